@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use crate::blueprint::load::{self, Files, Loaded, shared};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
-use crate::render;
+use crate::plan;
 use crate::rules;
 
 /// One base with its overlays in an environment, with the problems that only the renderers know, and with what it would take
@@ -39,7 +39,7 @@ fn alone(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
 /// What was loaded, with what the renderers know.
 fn finished(mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
-        loaded.problems.extend(render::problems(blueprint));
+        loaded.problems.extend(plan::problems(blueprint));
         loaded.problems.extend(rules::policy::problems(blueprint));
         load::sort(&loaded.document, &mut loaded.problems);
     }

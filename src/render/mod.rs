@@ -9,7 +9,6 @@ pub mod engine;
 pub mod quote;
 pub mod yaml;
 
-mod address;
 pub(crate) mod alerts;
 mod calendar;
 mod dns;
@@ -21,7 +20,7 @@ mod redis;
 
 use rayon::prelude::*;
 
-pub use alerts::problems;
+pub use crate::plan::problems;
 pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Object};
 pub use engine::{Engine, TemplateError};
 pub use jobs::{File, Job, Jobs, Renderer};

@@ -79,11 +79,7 @@ pub fn shell(text: &str, out: &mut dyn Write) -> Result<()> {
     if text.contains('\0') {
         return refuse("a shell script", text);
     }
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        return out.write_all(text.as_bytes());
-    }
-    write!(out, "'{}'", text.replace('\'', "'\\''"))
+    out.write_all(crate::plan::address::shell_word(text).as_bytes())
 }
 
 /// Text of a Markdown page: on one line, with everything escaped that could open markup.

@@ -6,11 +6,12 @@
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use super::global::{WATCHDOG, readable};
-use super::time::group_wait;
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Monitoring, Operations, SecretRef, Severity};
 use crate::blueprint::units::Duration;
+use crate::plan::alerts::global::{WATCHDOG, readable};
+use crate::plan::alerts::time::group_wait;
+use crate::plan::paging;
 
 /// The configuration, for the template.
 #[derive(Serialize)]
@@ -52,11 +53,6 @@ fn ways(operations: &Operations) -> (Vec<Channel>, Vec<Channel>) {
     // Without a pager of its own a critical alert goes to whatever there is.
     let first = if pager.is_some() { &pager } else { &mail };
     (first.iter().chain(&chat).cloned().collect(), warning)
-}
-
-/// Whether a critical alert has nowhere to go.
-pub fn reaches_nobody(blueprint: &Blueprint) -> bool {
-    ways(&blueprint.spec.operations).0.is_empty()
 }
 
 /// The configuration of Alertmanager.
@@ -151,9 +147,7 @@ fn file(operations: &Operations, secret: &SecretRef) -> String {
 
 /// The first contact of the escalation that a machine can page.
 fn pager(operations: &Operations) -> Option<Channel> {
-    let order = operations.escalation.iter().filter_map(|name| operations.contacts.get(name).map(|c| (name, c)));
-    let mut found = order.filter_map(|(name, contact)| contact.pagerduty.as_ref().map(|key| (name, key)));
-    found.next().map(|(name, key)| Channel {
+    paging::pager(operations).map(|(name, key)| Channel {
         integration: "pagerduty_configs",
         settings: json!({
             "routing_key_file": file(operations, key),
@@ -169,10 +163,7 @@ fn pager(operations: &Operations) -> Option<Channel> {
 }
 
 fn mail(operations: &Operations) -> Option<Channel> {
-    operations.smtp.as_ref()?;
-    let order = operations.escalation.iter().filter_map(|name| operations.contacts.get(name).map(|c| (name, c)));
-    let mut found = order.filter_map(|(name, contact)| contact.email.as_ref().map(|address| (name, address)));
-    found.next().map(|(name, address)| Channel {
+    paging::mailbox(operations).map(|(name, address)| Channel {
         integration: "email_configs",
         settings: json!({"to": address, "send_resolved": true}),
         words: format!("the mailbox of {name}"),

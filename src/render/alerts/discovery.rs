@@ -5,12 +5,13 @@
 
 use serde_json::{Value, json};
 
-use super::context::{Context, JOB_REDIS, JOB_SENTINEL};
-use super::promql::regex;
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::{Service, names};
-use crate::render::kubernetes::common::{counted_by_mesh, has_cert_manager};
-use crate::render::patroni::ETCD_METRICS;
+use crate::plan::alerts::context::{Context, JOB_REDIS, JOB_SENTINEL};
+use crate::plan::alerts::promql::regex;
+use crate::plan::calls::counted_by_mesh;
+use crate::plan::platform::has_cert_manager;
+use crate::plan::ports::ETCD_METRICS;
 
 /// A job with its comment.
 pub struct Discovered {

@@ -3,11 +3,11 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::context::Context;
-use super::global::{FEDERATED_ALERTS, readable};
 use super::{discovery, scrape};
 use crate::blueprint::raw::Monitoring;
 use crate::blueprint::{Blueprint, names};
+use crate::plan::alerts::context::Context;
+use crate::plan::alerts::global::{FEDERATED_ALERTS, readable};
 
 /// A scrape configuration, for the template.
 #[derive(Serialize)]

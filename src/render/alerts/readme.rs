@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::model::Alert;
-use super::rules::{Topic, severity};
-use super::time::page_latency;
+use super::rules::severity;
 use crate::blueprint::raw::Monitoring;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region};
+use crate::plan::alerts::Topic;
+use crate::plan::alerts::model::Alert;
+use crate::plan::alerts::time::page_latency;
 
 /// The page, for the template.
 #[derive(Serialize)]

@@ -7,18 +7,13 @@ use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Map, Value, json};
 use tera::Value as Shared;
 
-use super::model::{Alert, Series};
-use super::promql::Labels;
-use super::slo::Record;
 use crate::blueprint::raw::{Monitoring, Severity};
-use crate::blueprint::units::{Duration, exact_decimal};
 use crate::blueprint::{Blueprint, Region, names};
 use crate::document::Path;
-
-/// A duration in seconds, as an exact number of PromQL.
-pub fn seconds(duration: Duration) -> String {
-    exact_decimal(duration.millis(), 1000)
-}
+use crate::plan::alerts::Topic;
+use crate::plan::alerts::model::{Alert, Series};
+use crate::plan::alerts::promql::Labels;
+use crate::plan::alerts::slo::Record;
 
 /// The name of a severity, as the label carries it.
 pub const fn severity(severity: Severity) -> &'static str {
@@ -27,20 +22,6 @@ pub const fn severity(severity: Severity) -> &'static str {
         Severity::Warning => "warning",
         Severity::Info => "info",
     }
-}
-
-/// The rules about one thing: one file, one test file.
-pub struct Topic {
-    /// Its name, in paths, groups and objects.
-    pub name: &'static str,
-    /// What it is about, in a sentence.
-    pub title: &'static str,
-    /// Recording rules.
-    pub records: Vec<Record>,
-    /// Alerting rules.
-    pub alerts: Vec<Alert>,
-    /// What is left out, and why.
-    pub remarks: Vec<String>,
 }
 
 /// What every alert of a system carries.
@@ -321,17 +302,20 @@ impl<'a> Carried<'a> {
 
 /// The tests of a recording rule.
 fn tests_of_record(common: &Common<'_>, record: &Record) -> Vec<Test> {
-    let at = super::model::LEAD;
+    let at = crate::plan::alerts::model::LEAD;
     let labels = common.labels_of_record(record);
     let asked = |(expr, name, value): &(String, &str, Option<u32>)| ExprTest {
         expr: expr.clone(),
         eval_time: at.go(),
         exp_samples: value
             .iter()
-            .map(|value| Sample { labels: super::promql::series(name, &labels), value: f64::from(*value) })
+            .map(|value| Sample {
+                labels: crate::plan::alerts::promql::series(name, &labels),
+                value: f64::from(*value),
+            })
             .collect(),
     };
-    let test = |case: &super::slo::RecordCase| Test {
+    let test = |case: &crate::plan::alerts::slo::RecordCase| Test {
         name: format!("{}: {}", record.name, case.name),
         interval: "1m",
         input_series: case
@@ -356,7 +340,7 @@ fn tests_of(common: &Common<'_>, alerts: &[&Alert]) -> Vec<Test> {
             cases.push(case.name);
         }
     }
-    let at = alerts.iter().map(|alert| alert.tested_at()).max().unwrap_or(super::model::LEAD);
+    let at = alerts.iter().map(|alert| alert.tested_at()).max().unwrap_or(crate::plan::alerts::model::LEAD);
     let minutes = at.minutes() + 5;
     let carried: Vec<Carried<'_>> = alerts.iter().map(|alert| Carried::new(common, alert)).collect();
     let test = |case: &&str| {
@@ -484,8 +468,8 @@ pub fn metadata(blueprint: &Blueprint, name: &str) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use super::super::promql::labels;
     use super::*;
+    use crate::plan::alerts::promql::labels;
 
     #[test]
     fn an_annotation_is_expanded_as_prometheus_does() {

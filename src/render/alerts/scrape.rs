@@ -7,15 +7,15 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
-use super::context::{
-    Context, JOB_ETCD, JOB_HAPROXY, JOB_PATRONI, JOB_PGBACKREST, JOB_PGBOUNCER, JOB_POSTGRES, JOB_REDIS, JOB_SENTINEL,
-};
-use super::probes::{Probe, encrypted, probes};
-use super::promql::{Labels, labels};
 use super::rules::metadata;
 use crate::blueprint::raw::{Flavour, StoreTls};
 use crate::blueprint::{Postgres, Redis, names};
-use crate::render::address::host_port;
+use crate::plan::address::host_port;
+use crate::plan::alerts::context::{
+    Context, JOB_ETCD, JOB_HAPROXY, JOB_PATRONI, JOB_PGBACKREST, JOB_PGBOUNCER, JOB_POSTGRES, JOB_REDIS, JOB_SENTINEL,
+};
+use crate::plan::alerts::probes::{Probe, encrypted, probes};
+use crate::plan::alerts::promql::{Labels, labels};
 
 /// The module of blackbox_exporter that asks a host by HTTP.
 pub const MODULE_HTTP: &str = "http_2xx";

@@ -8,8 +8,10 @@ use std::path::PathBuf;
 
 use promql_parser::parser::{self, Expr, LabelModifier, VectorSelector};
 
-use super::{Context, Flavour, Topic, alert_names, global_topic, problems, region_topics};
+use super::{Context, Flavour, Topic, global_topic, region_topics};
 use crate::blueprint::{Blueprint, names, raw, resolve};
+use crate::plan::alerts::alert_names;
+use crate::plan::problems;
 use crate::render::{Engine, Family, Renderer, Selection};
 
 /// Labels that scraping puts on everything: Prometheus itself, the operator, and hagen's own scrape configuration.
@@ -269,7 +271,7 @@ fn every_alert_is_tested_firing_and_silent_and_can_be_explained() {
             let at = format!("{name}: {}", alert.name);
             assert!(alert.tests.iter().any(|case| !case.fires.is_empty()), "{at} never fires");
             let silent = alert.tests.iter().any(|case| case.fires.is_empty());
-            assert_eq!(silent, alert.name != super::global::WATCHDOG, "{at}");
+            assert_eq!(silent, alert.name != crate::plan::alerts::global::WATCHDOG, "{at}");
             for text in [&alert.summary, &alert.description, &alert.threshold] {
                 assert!(!text.is_empty(), "{at}");
             }

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use crate::blueprint::{Blueprint, Postgres, Region, Service, names, raw};
+use crate::plan::calls;
+use crate::plan::platform;
 use crate::render::kubernetes::{common, secrets_by_hand};
 use crate::render::{ArtifactKind, Job};
 
@@ -157,7 +159,7 @@ fn operators(blueprint: &Blueprint) -> Vec<String> {
         };
         all.push(format!("The External Secrets operator and its {kind} {store}, which holds every entry of the 10-secrets.yaml files."));
     }
-    if common::has_operator(blueprint) {
+    if platform::has_operator(blueprint) {
         let labels = &blueprint.spec.platform.monitoring.labels;
         let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}: {value}")).collect();
         let picks = if labels.is_empty() { String::new() } else { format!(" with {}", labels.join(", ")) };
@@ -222,7 +224,7 @@ fn network(blueprint: &Blueprint) -> Vec<String> {
 
 /// External names of which nobody says where they lead: nothing looks them up, and the policies take them for public.
 fn public_names(blueprint: &Blueprint) -> Option<String> {
-    let needs = blueprint.services.iter().filter(|service| service.on_kubernetes()).flat_map(common::needs);
+    let needs = blueprint.services.iter().filter(|service| service.on_kubernetes()).flat_map(calls::needs);
     let hosts: BTreeSet<&str> = needs
         .filter_map(|need| blueprint.spec.external.get(need.reference.strip_prefix("external.")?))
         .filter(|external| external.private.is_none())
@@ -297,7 +299,7 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
 
 /// What pgBackRest's servers and jobs show each other: a server lets in whoever has the common name, and nobody else.
 fn backup_certificates(blueprint: &Blueprint) -> Vec<String> {
-    if common::has_cert_manager(blueprint) {
+    if platform::has_cert_manager(blueprint) {
         return Vec::new();
     }
     let of = |cluster: &Postgres| {

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::blueprint::{Blueprint, Postgres, PostgresRole, Redis, Region, names, raw};
+use crate::plan::platform;
 use crate::render::Job;
-use crate::render::kubernetes::common;
 
 /// What is typed for a region.
 #[derive(Serialize)]
@@ -73,12 +73,12 @@ struct Tools<'a> {
 impl Tools<'_> {
     /// `kubectl`, pointed at the cluster of the region.
     fn kubectl(&self) -> String {
-        common::kubectl(self.region)
+        platform::kubectl(self.region)
     }
 
     /// The same inside the namespace.
     fn inside(&self) -> String {
-        common::kubectl_inside(self.blueprint, self.region)
+        platform::kubectl_inside(self.blueprint, self.region)
     }
 
     fn apply(&self, what: &str) -> String {

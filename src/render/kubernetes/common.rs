@@ -8,7 +8,8 @@ use std::net::IpAddr;
 use serde_json::{Map, Value, json};
 
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, Region, Service, names, raw};
+use crate::blueprint::{Blueprint, Region, names, raw};
+use crate::plan::calls::{callers, through_pool};
 
 /// The label that says which region an object is for.
 pub(crate) const REGION: &str = "hagen.dev/region";
@@ -91,32 +92,6 @@ pub(crate) fn monitor_labels(blueprint: &Blueprint, labels: &Labels) -> Labels {
         blueprint.spec.platform.monitoring.labels.iter().map(|(k, v)| (k.to_string(), v.to_string())).collect();
     all.extend(labels.clone());
     all
-}
-
-/// Whether ServiceMonitor and PodMonitor objects are wanted.
-pub(crate) fn has_operator(blueprint: &Blueprint) -> bool {
-    blueprint.spec.monitoring.as_ref().is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator)
-}
-
-/// `kubectl`, pointed at the cluster of a region where the blueprint names it; for people to type.
-pub(crate) fn kubectl(region: &Region) -> String {
-    let context = region.spec.kube_context.as_deref();
-    let context = context.map(|name| format!(" --context {}", shell(name))).unwrap_or_default();
-    format!("kubectl{context}")
-}
-
-/// The same inside the namespace of the blueprint.
-pub(crate) fn kubectl_inside(blueprint: &Blueprint, region: &Region) -> String {
-    format!("{} --namespace {}", kubectl(region), blueprint.namespace)
-}
-
-/// A word of a shell command, in quotes where it needs them.
-fn shell(text: &str) -> String {
-    let mut quoted = Vec::new();
-    match crate::render::quote::shell(text, &mut quoted) {
-        Ok(()) => String::from_utf8_lossy(&quoted).into_owned(),
-        Err(_) => String::new(),
-    }
 }
 
 /// `imagePullSecrets` of a pod; empty when there are none.
@@ -313,55 +288,6 @@ pub(crate) fn network_policy(
         }
     }
     policy
-}
-
-/// Whether cert-manager is there: an issuer is named.
-pub(crate) fn has_cert_manager(blueprint: &Blueprint) -> bool {
-    blueprint.spec.edge.tls.issuer.is_some()
-}
-
-/// What a service calls: its needs, and the fallbacks of these that it does not need otherwise.
-pub(crate) fn needs(service: &Service) -> Vec<Need> {
-    let mut needs = service.needs.clone();
-    for need in &service.needs {
-        let Some(fallback) = &need.spec.fallback else { continue };
-        if needs.iter().any(|known| known.reference == fallback.as_str()) {
-            continue;
-        }
-        let (section, name) = fallback.parts();
-        let target = NeedTarget::of_section(section);
-        let spec = raw::Need::default();
-        needs.push(Need { reference: fallback.to_string(), target, name: name.to_owned(), spec });
-    }
-    needs
-}
-
-/// The services on Kubernetes that call something, with the need that says how: `callers(blueprint, "redis.sessions")`.
-pub(crate) fn callers<'a>(blueprint: &'a Blueprint, reference: &str) -> Vec<(&'a Service, Need)> {
-    let of = |service: &'a Service| {
-        let need = needs(service).into_iter().find(|need| need.reference == reference)?;
-        Some((service, need))
-    };
-    let callers = blueprint.callers.get(reference).into_iter().flatten();
-    callers.filter_map(|at| blueprint.services.get(*at)).filter_map(of).collect()
-}
-
-/// Whether the objective of a service rests on what the mesh counts (`istio_requests_total`): it has one, and no counter of
-/// its own. What nobody reads is not scraped.
-pub(crate) fn counted_by_mesh(blueprint: &Blueprint, service: &Service) -> bool {
-    let edge = &blueprint.spec.edge;
-    let called = || !callers(blueprint, &format!("services.{}", service.name)).is_empty();
-    service.on_kubernetes()
-        && service.targets.availability.is_some()
-        && service.spec.metrics.requests.is_none()
-        && edge.mesh.is_some()
-        && edge.counts(service.spec.exposure, called()).is_ok()
-}
-
-/// Whether a need for PostgreSQL goes through the pool: as written, else through it where there is one.
-pub(crate) fn through_pool(blueprint: &Blueprint, need: &Need) -> bool {
-    let pooled = blueprint.postgres(&need.name).is_some_and(Postgres::has_pool);
-    pooled && need.spec.via != Some(raw::Via::Direct)
 }
 
 /// The network peers of the services that call something.

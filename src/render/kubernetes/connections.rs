@@ -9,6 +9,7 @@ use super::variables;
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, PostgresRole, Redis, Region, Service, names, raw};
+use crate::plan::calls;
 
 /// Where the certificates of data stores are mounted: below this, one directory for each.
 const CERTIFICATES: &str = "/etc/hagen/tls";
@@ -69,7 +70,7 @@ pub(super) fn connections(blueprint: &Blueprint, region: &Region, service: &Serv
         let connection = connect(blueprint, region, &need);
         (need, connection)
     };
-    common::needs(service).into_iter().map(of).collect()
+    calls::needs(service).into_iter().map(of).collect()
 }
 
 /// Everything that a service is told. No two needs set the same variable (BP121).
@@ -204,7 +205,7 @@ fn to_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, 
     let writer_is_elsewhere = !region.is_primary()
         && (need.spec.read != Some(raw::ReadFrom::Local)
             || !matches!(cluster.role(region), Some(PostgresRole::Standby | PostgresRole::Subscriber)));
-    let pooled = common::through_pool(blueprint, need);
+    let pooled = calls::through_pool(blueprint, need);
     // A standby region has a pool of its own, which leads to the writer: after a promotion it alone is repointed.
     let by_pool = pooled && cluster.has_pods(region);
     let reachable = cluster.endpoint(&cluster.primary_region).is_some();

@@ -12,6 +12,8 @@ use super::services;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, Service, dns, names, raw};
 use crate::path;
+use crate::plan::calls;
+use crate::plan::platform;
 use crate::render::Jobs;
 
 /// The namespace of the nginx ingress controller where none is written.
@@ -284,9 +286,9 @@ fn gateway(blueprint: &Blueprint, region: &Region, public: &[Public<'_>]) -> Gat
         // With sidecars each request is counted where it arrives.
         monitor: (istio
             && here
-            && common::has_operator(blueprint)
+            && platform::has_operator(blueprint)
             && mesh::is_ambient(blueprint)
-            && public.iter().any(|p| common::counted_by_mesh(blueprint, p.service)))
+            && public.iter().any(|p| calls::counted_by_mesh(blueprint, p.service)))
         .then(|| common::monitor_labels(blueprint, &labels)),
         interval,
         region: region.name.clone(),

@@ -13,6 +13,8 @@ use super::{services, workload};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, Region, Service, names, raw};
 use crate::path;
+use crate::plan::calls;
+use crate::plan::platform;
 use crate::render::Jobs;
 
 /// The waypoint of the namespace.
@@ -103,7 +105,7 @@ pub(super) fn proxy_object(gateway: &str) -> String {
 }
 
 fn callers<'a>(blueprint: &'a Blueprint, service: &Service) -> Vec<(&'a Service, Need)> {
-    common::callers(blueprint, &format!("services.{}", service.name))
+    calls::callers(blueprint, &format!("services.{}", service.name))
 }
 
 /// The labels of a Service: with a waypoint its callers go through that.
@@ -307,7 +309,7 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let targets = Rule::new("the services that are called", pods(&mut reached.iter().map(|s| s.name.as_str())), ports);
     let (Some(callers), Some(targets)) = (callers, targets) else { return };
     let labels = common::base_labels(blueprint, region);
-    let read = common::has_operator(blueprint) && reached.iter().any(|s| common::counted_by_mesh(blueprint, s));
+    let read = platform::has_operator(blueprint) && reached.iter().any(|s| calls::counted_by_mesh(blueprint, s));
     let interval = blueprint.spec.monitoring.as_ref().filter(|_| read).map(|m| m.interval);
     let monitor = interval.map(|interval| MonitorContext {
         labels: common::monitor_labels(blueprint, &labels),

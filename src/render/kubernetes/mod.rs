@@ -21,6 +21,7 @@ use serde::Serialize;
 use super::{ArtifactKind, File, Jobs};
 use crate::blueprint::{Blueprint, Region, Service};
 use crate::document::Path;
+use crate::plan::platform;
 
 pub(crate) use edge::NETWORK_BALANCER;
 pub(crate) use secrets::by_hand as secrets_by_hand;
@@ -47,7 +48,7 @@ fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
     services(blueprint).next().is_some()
         || blueprint.postgres_in(region).next().is_some()
         || blueprint.redis.iter().any(|r| r.on_kubernetes() && r.in_region(region))
-        || common::has_operator(blueprint)
+        || platform::has_operator(blueprint)
 }
 
 /// The services that are rendered.

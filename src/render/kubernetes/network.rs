@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::common;
 use super::{connections, edge, mesh};
 use crate::blueprint::{Blueprint, Region, Service};
+use crate::plan::calls;
 
 /// The port that pods of an ambient mesh speak to each other on.
 pub(super) const HBONE: u16 = 15008;
@@ -45,7 +46,7 @@ pub(super) fn wire(blueprint: &Blueprint, port: u16) -> Vec<u16> {
 
 fn ingress(blueprint: &Blueprint, service: &Service) -> Vec<Rule> {
     let reference = format!("services.{}", service.name);
-    let callers = common::callers(blueprint, &reference);
+    let callers = calls::callers(blueprint, &reference);
     let names: Vec<&str> = callers.iter().map(|(caller, _)| caller.name.as_str()).collect();
     let ports = wire(blueprint, service.spec.port);
     let mut rules = vec![Rule::new(

@@ -8,6 +8,7 @@ use super::common::{self, Labels};
 use super::connections;
 use crate::blueprint::{Blueprint, Redis, Region, names, raw};
 use crate::path;
+use crate::plan::platform;
 use crate::render::Jobs;
 
 /// Secrets by name, each with its keys and what these hold.
@@ -70,7 +71,7 @@ pub(crate) fn by_hand(blueprint: &Blueprint, region: &Region) -> Secrets {
             add(secret.as_str(), &AUTHORITY, &format!("{what} {name}"));
         }
     }
-    let made = super::common::has_cert_manager(blueprint);
+    let made = platform::has_cert_manager(blueprint);
     for cluster in blueprint.postgres_in(region).filter(|p| p.spec.backup.is_some() && !made) {
         let whose = format!("pgBackRest of PostgreSQL {}, for both ends", cluster.name);
         add(&names::postgres_backup_tls(&cluster.name), &AUTHORITY, &whose);

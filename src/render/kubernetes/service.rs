@@ -9,6 +9,7 @@ use super::network::{self, Policy};
 use super::workload::{self, Workload};
 use crate::blueprint::{Blueprint, Region, Service, raw};
 use crate::path;
+use crate::plan::calls;
 use crate::render::Jobs;
 
 /// The scrape timeout of Prometheus where nothing else is written.
@@ -96,7 +97,7 @@ fn context(blueprint: &Blueprint, region: &Region, service: &Service) -> Context
         disruption: spec.disruption,
         policy: network::policy(blueprint, region, service),
         monitor: monitor(blueprint, region, service, &labels),
-        sidecars: mesh::has_sidecars(blueprint) && common::counted_by_mesh(blueprint, service),
+        sidecars: mesh::has_sidecars(blueprint) && calls::counted_by_mesh(blueprint, service),
         mesh: mesh::of_service(blueprint, region, service),
         labels,
     }

@@ -9,7 +9,7 @@ use super::{Place, backup, scripts, sentinel};
 use crate::blueprint::placement::{Node, Sentinel, majority};
 use crate::blueprint::raw::RedisBackup;
 use crate::blueprint::{Redis, names};
-use crate::render::address::host_port;
+use crate::plan::address::host_port;
 use crate::render::calendar::on_calendar;
 use crate::render::{ArtifactKind, Jobs};
 

@@ -22,6 +22,7 @@ use crate::blueprint::placement::Node;
 use crate::blueprint::raw::{self, DestinationKind};
 use crate::blueprint::units::{Cpu, Duration};
 use crate::blueprint::{Redis, names};
+use crate::plan::platform;
 use crate::render::kubernetes::common::{self, Identity, Labels};
 use crate::render::{ArtifactKind, File, Jobs, engine};
 
@@ -460,7 +461,7 @@ fn monitors(place: &Place<'_>) -> Vec<Monitor> {
     let (Some(_), Some(monitoring)) = (exporter(place), place.blueprint.spec.monitoring.as_ref()) else {
         return Vec::new();
     };
-    if !common::has_operator(place.blueprint) {
+    if !platform::has_operator(place.blueprint) {
         return Vec::new();
     }
     let instance = identity(place.redis);

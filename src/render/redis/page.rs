@@ -9,7 +9,7 @@ use super::pods::{SCRIPTS, identity};
 use super::settings::restart_delay;
 use crate::blueprint::placement::majority;
 use crate::blueprint::{names, raw};
-use crate::render::kubernetes::common;
+use crate::plan::platform;
 
 /// What README.md tells.
 #[derive(Serialize)]
@@ -78,7 +78,7 @@ pub(super) fn readme(place: &Place<'_>, layout: &Layout) -> Readme {
         nodes_service: names::redis_nodes(&redis.name),
         domain: place.blueprint.spec.platform.kubernetes.domain.to_string(),
         failover: redis.failover_bound().to_string(),
-        kubectl: common::kubectl_inside(place.blueprint, place.region),
+        kubectl: platform::kubectl_inside(place.blueprint, place.region),
         // Any node will do: the script asks all of them.
         first: layout.nodes.first().map(|node| node.name.clone()).unwrap_or_default(),
         scripts: SCRIPTS,

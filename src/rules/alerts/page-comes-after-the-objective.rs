@@ -29,7 +29,7 @@
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{AlertOverride, CrossRegionMode, Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;
-use crate::render::alerts::time::page_latency;
+use crate::plan::alerts::time::page_latency;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

@@ -29,7 +29,7 @@ use crate::blueprint::names::record_host;
 use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
-use crate::render::alerts::time::page_latency;
+use crate::plan::alerts::time::page_latency;
 use crate::rules::prelude::*;
 use crate::rules::promised::{self, Item, Written};
 

@@ -27,7 +27,7 @@
 use crate::blueprint::raw::{Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
-use crate::render::alerts::time::{lag_threshold, page_latency};
+use crate::plan::alerts::time::{lag_threshold, page_latency};
 use crate::rules::prelude::*;
 use crate::rules::promised::{Objective, promise};
 

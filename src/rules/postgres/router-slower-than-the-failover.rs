@@ -34,7 +34,7 @@
 use super::configured::{Section, dcs, sections, text, text_at, word_after};
 use crate::blueprint::units::Duration;
 use crate::document::Node;
-use crate::render::patroni::router::{fall, longest};
+use crate::plan::router::{fall, longest};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

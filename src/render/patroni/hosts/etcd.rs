@@ -5,8 +5,8 @@ use serde::Serialize;
 use super::Output;
 use super::site::Host;
 use crate::blueprint::EtcdMember;
+use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
-use crate::render::address::host_port;
 
 #[derive(Serialize)]
 struct Context {

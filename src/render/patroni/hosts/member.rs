@@ -7,8 +7,8 @@ use super::Output;
 use super::site::{Host, Site};
 use crate::blueprint::raw::{CrossRegionMode, Watchdog};
 use crate::blueprint::{Member, PostgresRole, names};
+use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
-use crate::render::address::host_port;
 use crate::render::patroni::dcs;
 use crate::render::patroni::subscriber::{Place, Subscriber};
 

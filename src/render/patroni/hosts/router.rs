@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::site::{Host, Site};
 use super::{Output, procedures};
 use crate::blueprint::{PostgresRole, Router, raw};
+use crate::plan::address::host_port;
+use crate::plan::router::{Detection, HELD, RISE, detection, fast};
 use crate::render::ArtifactKind;
-use crate::render::address::host_port;
-use crate::render::patroni::router::{Detection, HELD, RISE, detection, fast};
 use crate::render::patroni::{dcs, versions};
 
 /// How long before a switchover the pool takes no new transaction, in seconds: those that run may end.

@@ -9,6 +9,7 @@ use super::members::RUN;
 use super::site::{self, BACKUP_TLS, KEYS, Part, Site, mount, plain, read};
 use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::{BackupType, PostgresRole, names, raw};
+use crate::plan::platform;
 use crate::render::Jobs;
 use crate::render::kubernetes::common::{self, Labels};
 use crate::render::patroni::dcs;
@@ -90,7 +91,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     shared.push(json!({"name": "restore", "ephemeral": {"volumeClaimTemplate": {"spec": site::claim(storage)}}}));
     let context = Context {
         annotations: annotations(site),
-        certificate: common::has_cert_manager(site.blueprint).then(|| Certificate {
+        certificate: platform::has_cert_manager(site.blueprint).then(|| Certificate {
             secret: names::postgres_backup_tls(&site.cluster.name),
             common_name: site.object.clone(),
             hosts: site.members().into_iter().map(|(_, host)| host).collect(),

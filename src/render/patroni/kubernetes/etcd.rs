@@ -3,9 +3,10 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::site::{self, ETCD_METRICS, Part, Site, TLS, field, mount, read};
+use super::site::{self, Part, Site, TLS, field, mount, read};
 use crate::blueprint::units::Bytes;
 use crate::blueprint::{names, raw};
+use crate::plan::ports::ETCD_METRICS;
 use crate::render::Jobs;
 use crate::render::kubernetes::common;
 

@@ -18,7 +18,6 @@ mod switchover;
 
 use super::Jobs;
 use crate::blueprint::Blueprint;
-pub(crate) use site::ETCD_METRICS;
 use site::Site;
 
 /// All files of clusters with `platform: kubernetes`.

@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 use super::site::{self, Part, Site, TLS, mount, read};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{PostgresRole, names};
+use crate::plan::router::{self, Detection, RISE, detection};
 use crate::render::Jobs;
 use crate::render::kubernetes::common;
-use crate::render::patroni::router::{self, Detection, RISE, detection};
 
 #[derive(Serialize)]
 struct Context {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use crate::blueprint::{Blueprint, Postgres, PostgresRole, Region, names, raw};
 use crate::document::Path;
 use crate::path;
+use crate::plan::platform;
 use crate::render::kubernetes::common::{self, Identity, Labels};
 use crate::render::patroni::repository::{self, Repository};
 use crate::render::{ArtifactKind, File, Jobs};
@@ -18,8 +19,6 @@ pub(super) const TLS: &str = "/etc/hagen/tls";
 pub(super) const BACKUP_TLS: &str = "/etc/pgbackrest/tls";
 /// Where service keys of object stores are mounted.
 pub(super) const KEYS: &str = "/etc/pgbackrest/keys";
-/// The port of etcd's metrics and health: no client of the data may be let in for them.
-pub const ETCD_METRICS: u16 = 2381;
 
 /// A cluster in a region.
 pub(super) struct Site<'a> {
@@ -215,7 +214,7 @@ impl<'a> Site<'a> {
     /// rules want them.
     pub(super) fn monitor(&self, name: &str, part: Part, endpoints: &[(&str, bool)]) -> Option<Value> {
         let monitoring = self.blueprint.spec.monitoring.as_ref()?;
-        if !common::has_operator(self.blueprint) || endpoints.is_empty() {
+        if !platform::has_operator(self.blueprint) || endpoints.is_empty() {
             return None;
         }
         let endpoint = |(port, encrypted): &(&str, bool)| {

@@ -6,7 +6,7 @@ use super::members::own_region;
 use super::page;
 use super::site::{Part, Site};
 use crate::blueprint::{PostgresRole, names};
-use crate::render::patroni::router::{HELD, RISE};
+use crate::plan::router::{HELD, RISE};
 use crate::render::{ArtifactKind, File, Jobs};
 
 /// How long transactions may go on before the old primary stops, in seconds.

@@ -6,7 +6,7 @@ use super::context::Context;
 use super::model::{Alert, Series, Values, constant, grows};
 use super::postgres::{Cluster, both};
 use super::promql::{Labels, Scope, labels};
-use super::rules::seconds;
+use super::time::seconds;
 use super::time::{gap_without, half_as_much_again, longest_gap};
 use crate::blueprint::raw::{Cron, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;

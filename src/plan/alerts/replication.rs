@@ -208,7 +208,7 @@ fn seconds(cluster: &Cluster<'_>) -> Alert {
     };
     let threshold = cluster.context.above("ReplicationLag", derived);
     let metric = cluster.exporter.metric("pg_replication_lag_seconds");
-    let seconds = super::rules::seconds(threshold);
+    let seconds = super::time::seconds(threshold);
     let late = threshold.secs() + 60;
     // The leader of a standby region is a standby, too, and may be the only member.
     let values = [if cluster.members > 1 { 0 } else { late }, late];
@@ -349,7 +349,7 @@ impl Rates {
     /// The condition that a region lacks more than is allowed.
     fn exceeded(&self, kept: &str) -> String {
         let measured =
-            format!("{kept} > {SEGMENT}\nand\n{kept} > {} * {}", super::rules::seconds(self.allowed), self.measured);
+            format!("{kept} > {SEGMENT}\nand\n{kept} > {} * {}", super::time::seconds(self.allowed), self.measured);
         match self.declared {
             Some(bytes) => format!("{kept} > {bytes}\nor\n{measured}"),
             None => measured,

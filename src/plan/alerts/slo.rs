@@ -10,7 +10,7 @@ use crate::blueprint::Service;
 use crate::blueprint::raw::{DataPlane, Severity};
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::path;
-use crate::render::kubernetes::common;
+use crate::plan::calls;
 
 /// The recorded ratio of failed requests; `rate` and the window follow.
 const RATIO: &str = "service:request_errors:ratio_rate";
@@ -120,7 +120,7 @@ fn counter(context: &Context<'_>, service: &Service) -> Option<Counter> {
         return Some(Counter { metric: metric.clone(), scope, code: service.spec.metrics.code.clone() });
     }
     let mesh =
-        context.blueprint.spec.edge.mesh.as_ref().filter(|_| common::counted_by_mesh(context.blueprint, service))?;
+        context.blueprint.spec.edge.mesh.as_ref().filter(|_| calls::counted_by_mesh(context.blueprint, service))?;
     // Each request once: where it arrives. In an ambient mesh that is the waypoint, and the Gateway for what comes from
     // outside: it goes past the waypoint and tells of itself as the source.
     let reporters: &[&str] = match (mesh.data_plane, service.is_public()) {
@@ -142,7 +142,7 @@ fn counter(context: &Context<'_>, service: &Service) -> Option<Counter> {
 fn uncounted(context: &Context<'_>, service: &Service) -> Option<&'static str> {
     let edge = &context.blueprint.spec.edge;
     edge.mesh.as_ref()?;
-    let called = !common::callers(context.blueprint, &format!("services.{}", service.name)).is_empty();
+    let called = !calls::callers(context.blueprint, &format!("services.{}", service.name)).is_empty();
     edge.counts(service.spec.exposure, called).err()
 }
 

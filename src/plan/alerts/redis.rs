@@ -12,7 +12,7 @@ use crate::blueprint::units::Duration;
 use crate::blueprint::{Redis, names};
 use crate::document::Path;
 use crate::path;
-use crate::render::kubernetes::common::kubectl_inside;
+use crate::plan::platform::kubectl_inside;
 
 /// One cluster in a region.
 struct Cluster<'a> {
@@ -287,7 +287,7 @@ fn replicas(cluster: &Cluster<'_>) -> Vec<Alert> {
             .fires("the link is down", linked(0), of_link)
             .silent("it is up", linked(1)),
         cluster
-            .alert("RedisReplicaLag", Severity::Warning, format!("max({lag}) > {}", super::rules::seconds(most)))
+            .alert("RedisReplicaLag", Severity::Warning, format!("max({lag}) > {}", super::time::seconds(most)))
             .minutes(2)
             .timed()
             .says(

@@ -9,12 +9,12 @@ use super::dns::scope;
 use super::model::{Alert, constant};
 use super::probes::{Encrypted, Probe, encrypted, probes};
 use super::promql::{Scope, labels};
-use super::rules::seconds;
+use super::time::seconds;
 use crate::blueprint::names;
 use crate::blueprint::raw::Severity;
 use crate::blueprint::units::Duration;
 use crate::path;
-use crate::render::kubernetes::common::has_cert_manager;
+use crate::plan::platform::has_cert_manager;
 
 /// 21 days.
 const DAYS_21: Duration = Duration::from_secs(21 * 86_400);

@@ -4,7 +4,7 @@ use super::backup::pushes;
 use super::context::Context;
 use super::model::{Alert, constant};
 use super::promql::{Scope, labels};
-use super::rules::seconds;
+use super::time::seconds;
 use crate::blueprint::names;
 use crate::blueprint::raw::Severity;
 use crate::blueprint::units::Duration;

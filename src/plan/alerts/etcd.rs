@@ -148,12 +148,12 @@ fn disk(context: &Context<'_>, name: &str, scope: &Scope) -> Alert {
     let expr = format!(
         "histogram_quantile(0.99, sum by (instance, le) (rate({bucket}[{}]))) > {}",
         context.window(),
-        super::rules::seconds(limit)
+        super::time::seconds(limit)
     );
     // Everything falls into the bucket that ends at twice the limit, or into one far below it.
     let into = |upper: u64| -> Vec<Series> {
         let edges = [limit.millis() / 100, limit.millis() / 10, limit.millis(), limit.millis() * 2];
-        let le = |millis: u64| super::rules::seconds(Duration::from_millis(millis.max(1)));
+        let le = |millis: u64| super::time::seconds(Duration::from_millis(millis.max(1)));
         let series = |le: &str, by: u64| {
             grows(scope.series("etcd_disk_wal_fsync_duration_seconds_bucket", 0, &[("le", le)]), by)
         };

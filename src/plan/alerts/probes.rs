@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::context::Context;
 use crate::blueprint::names;
 use crate::blueprint::raw::HealthProtocol;
-use crate::render::address::host_port;
+use crate::plan::address::host_port;
 
 /// An address that is asked again and again.
 #[derive(Debug, Clone)]

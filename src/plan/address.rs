@@ -1,8 +1,19 @@
-//! Addresses as they are written with a port.
+//! Addresses and names as people type them in commands.
+
+use std::borrow::Cow;
 
 /// `host:port`, with brackets around an IPv6 address.
 pub fn host_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+/// One word of a shell command, in quotes where it needs them.
+pub fn shell_word(text: &str) -> Cow<'_, str> {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:@%+=,".contains(c);
+    if !text.is_empty() && text.chars().all(plain) {
+        return text.into();
+    }
+    format!("'{}'", text.replace('\'', "'\\''")).into()
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use super::time::page_latency;
 use crate::blueprint::raw::{Monitoring, Severity};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Redis, Region, Service, names};
-use crate::render::patroni::ETCD_METRICS;
+use crate::plan::ports::ETCD_METRICS;
 
 /// A region with its monitoring.
 #[derive(Clone, Copy)]

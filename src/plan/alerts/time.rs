@@ -2,7 +2,7 @@
 
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::{Cron, Severity};
-use crate::blueprint::units::Duration;
+use crate::blueprint::units::{Duration, exact_decimal};
 
 /// How long Alertmanager waits for more alerts of a group before it tells (F-PR-05).
 pub const fn group_wait(severity: Severity) -> Duration {
@@ -45,6 +45,11 @@ pub fn gap_without(cron: &Cron, replaced_by: &[&Cron]) -> Duration {
         replaced_by.iter().filter_map(|other| schedule(other)).fold(own, |left, other| left.without(&other))
     });
     left.and_then(|left| left.longest_gap()).unwrap_or(Duration::from_secs(366 * 86_400))
+}
+
+/// A duration in seconds, as an exact number of PromQL.
+pub fn seconds(duration: Duration) -> String {
+    exact_decimal(duration.millis(), 1000)
 }
 
 #[cfg(test)]

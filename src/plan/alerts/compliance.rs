@@ -4,15 +4,15 @@
 //! Only what exporters tell is recorded. What is not known is absent, never 0 and never kept.
 
 use super::context::Context;
+use super::model::{Series, constant};
 use super::postgres::{Cluster, both};
 use super::promql::{Labels, labels, quote};
 use super::replication::{SEGMENT, readers, target, written};
-use super::rules::seconds;
 use super::slo::{Record, RecordCase};
+use super::time::seconds;
 use crate::blueprint::PostgresRole;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::render::alerts::model::{Series, constant};
 
 /// The recorded objective.
 const TARGET: &str = "postgres:rpo_target:seconds";

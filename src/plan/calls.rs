@@ -1,0 +1,47 @@
+//! Which service calls what.
+
+use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, Service, raw};
+
+/// What a service calls: its needs, and the fallbacks of these that it does not need otherwise.
+pub fn needs(service: &Service) -> Vec<Need> {
+    let mut needs = service.needs.clone();
+    for need in &service.needs {
+        let Some(fallback) = &need.spec.fallback else { continue };
+        if needs.iter().any(|known| known.reference == fallback.as_str()) {
+            continue;
+        }
+        let (section, name) = fallback.parts();
+        let target = NeedTarget::of_section(section);
+        let spec = raw::Need::default();
+        needs.push(Need { reference: fallback.to_string(), target, name: name.to_owned(), spec });
+    }
+    needs
+}
+
+/// The services on Kubernetes that call something, with the need that says how: `callers(blueprint, "redis.sessions")`.
+pub fn callers<'a>(blueprint: &'a Blueprint, reference: &str) -> Vec<(&'a Service, Need)> {
+    let of = |service: &'a Service| {
+        let need = needs(service).into_iter().find(|need| need.reference == reference)?;
+        Some((service, need))
+    };
+    let callers = blueprint.callers.get(reference).into_iter().flatten();
+    callers.filter_map(|at| blueprint.services.get(*at)).filter_map(of).collect()
+}
+
+/// Whether the objective of a service rests on what the mesh counts (`istio_requests_total`): it has one, and no counter of
+/// its own. What nobody reads is not scraped.
+pub fn counted_by_mesh(blueprint: &Blueprint, service: &Service) -> bool {
+    let edge = &blueprint.spec.edge;
+    let called = || !callers(blueprint, &format!("services.{}", service.name)).is_empty();
+    service.on_kubernetes()
+        && service.targets.availability.is_some()
+        && service.spec.metrics.requests.is_none()
+        && edge.mesh.is_some()
+        && edge.counts(service.spec.exposure, called()).is_ok()
+}
+
+/// Whether a need for PostgreSQL goes through the pool: as written, else through it where there is one.
+pub fn through_pool(blueprint: &Blueprint, need: &Need) -> bool {
+    let pooled = blueprint.postgres(&need.name).is_some_and(Postgres::has_pool);
+    pooled && need.spec.via != Some(raw::Via::Direct)
+}

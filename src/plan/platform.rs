@@ -1,0 +1,26 @@
+//! The Kubernetes cluster of a region: what runs in it besides the system, and how people address it.
+
+use super::address::shell_word;
+use crate::blueprint::{Blueprint, Region, raw};
+
+/// Whether ServiceMonitor and PodMonitor objects are wanted.
+pub fn has_operator(blueprint: &Blueprint) -> bool {
+    blueprint.spec.monitoring.as_ref().is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator)
+}
+
+/// Whether cert-manager is there: an issuer is named.
+pub fn has_cert_manager(blueprint: &Blueprint) -> bool {
+    blueprint.spec.edge.tls.issuer.is_some()
+}
+
+/// `kubectl`, pointed at the cluster of a region where the blueprint names it; for people to type.
+pub fn kubectl(region: &Region) -> String {
+    let context = region.spec.kube_context.as_deref();
+    let context = context.map(|name| format!(" --context {}", shell_word(name))).unwrap_or_default();
+    format!("kubectl{context}")
+}
+
+/// The same inside the namespace of the blueprint.
+pub fn kubectl_inside(blueprint: &Blueprint, region: &Region) -> String {
+    format!("{} --namespace {}", kubectl(region), blueprint.namespace)
+}

@@ -1,0 +1,115 @@
+//! Problems of a blueprint that show only against what will exist.
+
+use std::collections::BTreeMap;
+
+use super::alerts::alert_names;
+use super::paging;
+use crate::blueprint::raw::{Flavour, Monitoring};
+use crate::blueprint::{Blueprint, Postgres};
+use crate::diagnostics::{Diagnostic, Place, nearest};
+use crate::path;
+
+/// What in `monitoring` names something that is not rendered: an override without its alert, `above` on an alert whose
+/// threshold is no time, the endpoint of an unknown region. In silence such a line would promise what is not there.
+pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let Some(monitoring) = &blueprint.spec.monitoring else {
+        return Vec::new();
+    };
+    // Only an override needs the names, and to know them all alerts are made.
+    let known = if monitoring.alerts.is_empty() { BTreeMap::new() } else { alert_names(blueprint) };
+    let mut problems = Vec::new();
+    for (name, own) in &monitoring.alerts {
+        let at = path!["monitoring", "alerts", name];
+        match known.get(name.as_str()) {
+            None => {
+                let fix = nearest(name, known.keys().copied()).map_or_else(
+                    || "global/alerts/README.md lists the alerts".to_owned(),
+                    |near| format!("did you mean `{near}`?"),
+                );
+                let title = format!("no alert `{}` is rendered", name.escape_debug());
+                problems.push(
+                    Diagnostic::error("BP090", Place::Key(at), title)
+                        .because("an override of nothing changes nothing")
+                        .fix(fix),
+                );
+            }
+            Some(false) if own.above.is_some() => problems.push(
+                Diagnostic::error(
+                    "BP091",
+                    Place::Key(at.key("above")),
+                    format!("the threshold of `{name}` is no time"),
+                )
+                .because("`above` replaces a threshold in seconds; this alert counts something else")
+                .fix("leave `above` out; `for`, `severity` and `enabled` can be changed"),
+            ),
+            Some(_) => {}
+        }
+    }
+    for region in monitoring.prometheus.endpoints.keys().filter(|name| blueprint.region(name).is_none()) {
+        let at = path!["monitoring", "prometheus", "endpoints", region];
+        let title = format!("there is no region `{}`", region.escape_debug());
+        let fix = nearest(region, blueprint.regions.iter().map(|r| r.name.as_str()))
+            .map_or_else(|| "leave it out".to_owned(), |near| format!("did you mean `{near}`?"));
+        problems.push(Diagnostic::error("BP013", Place::Key(at), title).fix(fix));
+    }
+    problems.extend(unheard(blueprint, monitoring));
+    problems.extend(unmeasured(blueprint, monitoring));
+    problems
+}
+
+/// Stores in pods whose figures nobody exports: alerts about what is missing would fire for ever, all others never. On hosts the
+/// exporters are Debian's, and units of theirs are rendered.
+fn unmeasured(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
+    let exporters = &monitoring.exporters;
+    let postgres = |what: &str, has: fn(&Postgres) -> bool| {
+        blueprint
+            .postgres_in_pods()
+            .find(|cluster| has(cluster))
+            .map(|cluster| format!("the {what} of postgres.{}", cluster.name))
+    };
+    let redis = blueprint.redis.iter().find(|store| store.is_rendered() && store.on_kubernetes());
+    let all = [
+        ("postgres", "0.17.1", &exporters.postgres, postgres("members", |_| true)),
+        ("pgbouncer", "0.12.1", &exporters.pgbouncer, postgres("pool", Postgres::has_pool)),
+        ("pgbackrest", "0.23.0", &exporters.pgbackrest, postgres("backups", |cluster| cluster.spec.backup.is_some())),
+        ("redis", "1.88.0", &exporters.redis, redis.map(|store| format!("the nodes of redis.{}", store.name))),
+    ];
+    let say = |(field, version, pods): (&str, &str, String)| {
+        Diagnostic::warning("BP257", Place::Key(path!["monitoring", "exporters"]), format!("nobody measures {pods}"))
+            .because(format!("without {field}_exporter beside them the alerts that rest on it see nothing: those about what is missing fire all the time, the others never"))
+            .fix(format!("write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest IMAGE` tells the digest), or switch those alerts off if another one exports the same (global/alerts/README.md lists them)"))
+    };
+    let unnamed = all.into_iter().filter(|(_, _, image, _)| image.is_none());
+    unnamed.filter_map(|(field, version, _, pods)| Some(say((field, version, pods?)))).collect()
+}
+
+/// What would alert nobody: a Prometheus without an Alertmanager, pages without anybody to page.
+fn unheard(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
+    let mut problems = Vec::new();
+    if monitoring.exporters.alertmanagers.is_empty() {
+        let which = if monitoring.prometheus.flavour == Flavour::Files {
+            Some((path!["monitoring", "prometheus", "flavour"], "a region's Prometheus"))
+        } else if !monitoring.prometheus.endpoints.is_empty() {
+            Some((path!["monitoring", "prometheus", "endpoints"], "the Prometheus that looks at all regions"))
+        } else {
+            None
+        };
+        if let Some((at, who)) = which {
+            problems.push(
+                Diagnostic::warning("BP220", Place::Key(at), format!("{who} has no Alertmanager to send its alerts to"))
+                    .because("its rules are evaluated, and what fires reaches nobody; only an operator's Prometheus is told of Alertmanagers elsewhere")
+                    .fix("name them in monitoring.exporters.alertmanagers: `[alertmanager.example.com:9093]`"),
+            );
+        }
+    }
+    if paging::reaches_nobody(&blueprint.spec.operations) {
+        let written = !blueprint.spec.operations.escalation.is_empty();
+        let at = Place::Key(if written { path!["operations", "escalation"] } else { path!["monitoring"] });
+        problems.push(
+            Diagnostic::warning("BP221", at, "a critical alert reaches nobody")
+                .because("operations.escalation names no contact that Alertmanager can page: one with `pagerduty`, or with `email` and operations.smtp, or a chat channel with operations.slack")
+                .fix("give the first contact of operations.escalation a way to be paged"),
+        );
+    }
+    problems
+}
