@@ -1,14 +1,14 @@
-//! An alias record that should fail over never does, because it does not ask its target.
+//! An alias record never fails over, because it ignores its target's health.
 //!
 //! # What it finds
-//! An alias with `Failover`, `GeoLocation`, `Region` (latency) or `Weight`, with `EvaluateTargetHealth: false` and without
-//! `HealthCheckId`. What is answered when nothing else is left may go without: a `SECONDARY`, and the default location; and so
-//! may a weight of 0. By latency and weight, and for CloudFront, which cannot be asked, it is a warning. In its own files
-//! `verify` refuses it.
+//! An alias with `Failover`, `GeoLocation`, `Region` (latency) or `Weight` has `EvaluateTargetHealth: false` and no
+//! `HealthCheckId`. The rule skips records with a weight of 0 and last-resort records: a `SECONDARY` and the default location.
+//! The finding is a warning for latency and weighted records, and for CloudFront, whose health Route 53 cannot evaluate. In the
+//! rendered tree, `verify` rejects such a record.
 //!
 //! # Why it matters
-//! Route 53 asks neither the load balancer nor a health check: the region counts as healthy while nothing in it answers, and
-//! keeps its share of the clients.
+//! Route 53 consults neither the load balancer nor a health check. A region that is down still counts as healthy and keeps its
+//! share of the clients.
 //!
 //! # Example
 //! ```json
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `"EvaluateTargetHealth": true`; for CloudFront, which cannot be asked, a `HealthCheckId`.
+//! Set `"EvaluateTargetHealth": true`. CloudFront does not support this, so set a `HealthCheckId` there.
 //!
 //! # Source
 //! facts.md F-DN-04, F-DN-07, F-DN-15: Route 53 documentation, values of alias records; API reference, AliasTarget (no
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_aliases_that_ignore_health),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_aliases_that_ignore_health(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (_, set) in sets(estate) {
         let Some(policy) =
             set.policy().filter(|entry| matches!(&*entry.key, "Failover" | "GeoLocation" | "Region" | "Weight"))
@@ -53,18 +53,19 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let edge = text_at(target, &["DNSName"]).is_some_and(|name| plain(name).ends_with(".cloudfront.net"));
         let fix = if edge {
-            "create a health check of what stands behind CloudFront, which cannot be asked, and write its id as `HealthCheckId`"
+            "create a health check for the CloudFront origin and write its id as `HealthCheckId`; Route 53 \
+             cannot evaluate CloudFront itself"
         } else {
             "write `\"EvaluateTargetHealth\": true`"
         };
         let mut finding = RULE
             .finding(
                 Place::Span(asks.span),
-                format!("a record of `{}` counts as healthy for ever", set.name().escape_debug()),
+                format!("a record of `{}` always counts as healthy", set.name().escape_debug()),
             )
-            .label("its target is not asked")
-            .also(Place::Span(policy.key_span), "and nothing else decides on it")
-            .because("an alias reacts only with EvaluateTargetHealth or a health check of its own (F-DN-07)")
+            .label("ignores the target's health")
+            .also(Place::Span(policy.key_span), "routes without a health check")
+            .because("an alias fails over only with EvaluateTargetHealth or a health check of its own (F-DN-07)")
             .fix(fix);
         if edge || matches!(&*policy.key, "Region" | "Weight") {
             finding.level = Level::Warning;

@@ -1,13 +1,12 @@
-//! An alias record names a hosted zone that is not that of the load balancer.
+//! An alias record has the wrong hosted zone id for its load balancer.
 //!
 //! # What it finds
-//! `AliasTarget.HostedZoneId` beside a `DNSName` of an AWS load balancer, when it is not the id of the region and kind that
-//! the name tells, in the table of canonical ids. Where the table has none for them, an id is a finding only if it is known to
-//! belong elsewhere; where the name tells no region (DN004), if the table has it for no region at all. In a blueprint BP075
-//! refuses it.
+//! `DNSName` names an AWS load balancer, and `AliasTarget.HostedZoneId` is not the canonical id for the region and type in that
+//! name. If hagen's table has no id for them, the rule reports only an id that is known to belong elsewhere. If the name has no
+//! region (DN004), it reports an id that is not in the table at all. In a blueprint, validation rejects this (BP075).
 //!
 //! # Why it matters
-//! Route 53 rejects the record, and the whole batch with it, or the alias leads to something else.
+//! Route 53 rejects the record, and the whole batch with it, or the alias points to something else.
 //!
 //! # Example
 //! ```json
@@ -15,8 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! The canonical id of the load balancer: `aws elbv2 describe-load-balancers`, `CanonicalHostedZoneId`. It is not the id of
-//! your own hosted zone.
+//! Use the `CanonicalHostedZoneId` from `aws elbv2 describe-load-balancers`, not the id of your own hosted zone.
 //!
 //! # Source
 //! facts.md R-DN-03, section 5: the ids of load balancers by region.
@@ -34,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_wrong_alias_zones),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_wrong_alias_zones(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (_, set) in sets(estate) {
         let Some(target) = set.alias() else { continue };
         let Some((node, id)) = at(target, &["HostedZoneId"]).zip(text_at(target, &["HostedZoneId"])) else { continue };
@@ -47,9 +45,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(node.span),
-                format!("the alias of `{}` names another hosted zone", set.name().escape_debug()),
+                format!("the alias of `{}` names the wrong hosted zone", set.name().escape_debug()),
             )
-            .label("not that of the load balancer")
+            .label("not the load balancer's zone")
             .also(Place::Span(written.span), "the load balancer")
             .because(why)
             .fix(fix),
@@ -59,25 +57,26 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// What is wrong with an id beside the name of a load balancer, and what would be right.
 fn fault(said: &Balancer, id: &str) -> Option<(String, String)> {
-    let looked_up = || "write what `aws elbv2 describe-load-balancers` shows as CanonicalHostedZoneId".to_owned();
+    let looked_up = || "use the CanonicalHostedZoneId from `aws elbv2 describe-load-balancers`".to_owned();
     let word = |kind: LoadBalancerKind| if kind == LoadBalancerKind::Network { "network" } else { "application" };
     let owner = owner(id);
-    let belongs = owner.map(|(region, kind)| format!("; it is that of {} load balancers in {region}", word(kind)));
+    let belongs = owner.map(|(region, kind)| format!("; this id belongs to {} load balancers in {region}", word(kind)));
     let belongs = belongs.unwrap_or_default();
     match said {
         Balancer::In(region, kind) => match load_balancer(region, *kind) {
             Some(known) if known == id => None,
             Some(known) => Some((
-                format!("{} load balancers in {region} have {known} (R-DN-03){belongs}", word(*kind)),
+                format!("{} load balancers in {region} use {known}{belongs} (R-DN-03)", word(*kind)),
                 format!("write `\"HostedZoneId\": \"{known}\"`"),
             )),
             None if owner.is_some() => {
-                Some((format!("it does not belong to {region} (R-DN-03){belongs}"), looked_up()))
+                Some((format!("the load balancer is in {region}{belongs} (R-DN-03)"), looked_up()))
             }
             None => None,
         },
         Balancer::Nowhere if owner.is_none() => Some((
-            "no region's load balancers are known to have it (R-DN-03); one's own hosted zone is not what is asked for here"
+            "this is not a known load balancer zone id in any region; the field does not take the id of your \
+             own hosted zone (R-DN-03)"
                 .to_owned(),
             looked_up(),
         )),

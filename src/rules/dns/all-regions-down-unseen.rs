@@ -1,12 +1,12 @@
-//! When every region of a record is unhealthy Route 53 answers as if all were well, and no alert tells.
+//! No alert fires when all regions of a record are down.
 //!
 //! # What it finds
-//! A record that fails over, where `PublicEndpointDown` is not rendered: there is no `monitoring`, no
-//! `monitoring.exporters.blackbox`, or the alert is turned off.
+//! A record fails over, but hagen does not render `PublicEndpointDown`: `monitoring` or `monitoring.exporters.blackbox` is
+//! missing, or the alert is disabled.
 //!
 //! # Why it matters
-//! Route 53 fails open: with all regions unhealthy it answers with the primary. Its answers look as on a good day, and its
-//! health checks alarm nobody by themselves.
+//! Route 53 fails open: if all regions are unhealthy, it returns the primary. Its answers look normal, and its health checks send
+//! no alerts by themselves.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `monitoring: {exporters: {blackbox: HOST:PORT}}`: the public name is then asked as clients ask it.
+//! Set `monitoring: {exporters: {blackbox: HOST:PORT}}`. The exporter then probes the public name as a client would.
 //!
 //! # Source
 //! facts.md F-DN-04: Route 53 documentation, when all records are unhealthy.
@@ -34,13 +34,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["dns.records.*.failover", "monitoring.exporters.blackbox", "monitoring.alerts.*.enabled"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unmonitored_records),
 };
 
 /// The alert that asks the public name.
 const ALERT: &str = "PublicEndpointDown";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_records(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let monitoring = blueprint.spec.monitoring.as_ref();
     let off = monitoring.is_some_and(|m| m.alerts.get(ALERT).is_some_and(|alert| alert.enabled == Some(false)));
     if monitoring.is_some_and(|m| m.exporters.blackbox.is_some()) && !off {
@@ -53,22 +53,20 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Key(path!["dns", "records", record.label]),
-                format!("nobody is told when every region of `{}` is down", record.host),
+                format!("no alert fires when every region of `{}` is down", record.host),
             )
-            .label("with all regions unhealthy it answers as if all were well");
+            .label("still resolves when all regions are unhealthy");
         let fix = if off {
-            finding = finding.also(
-                Place::Value(path!["monitoring", "alerts", ALERT, "enabled"]),
-                "the alert that would tell is off",
-            );
-            format!("leave `{ALERT}` on")
+            finding =
+                finding.also(Place::Value(path!["monitoring", "alerts", ALERT, "enabled"]), "the alert is disabled");
+            format!("enable `{ALERT}`")
         } else {
-            format!("write `monitoring.exporters.blackbox`, which brings the alert `{ALERT}`")
+            format!("write `monitoring.exporters.blackbox`, which adds the alert `{ALERT}`")
         };
         findings.push(
             finding
                 .rests_on(path!["monitoring"])
-                .because("Route 53 treats all as healthy when none is, and its checks alarm nobody (F-DN-04)")
+                .because("if no region is healthy, Route 53 treats all as healthy, and its health checks send no alerts (F-DN-04)")
                 .fix(fix),
         );
     }

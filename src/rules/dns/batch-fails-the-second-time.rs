@@ -1,11 +1,11 @@
-//! A batch of DNS changes can be applied once only.
+//! A DNS change batch fails when it is applied again.
 //!
 //! # What it finds
 //! `Action: CREATE` in a batch of changes for Route 53. hagen itself renders `UPSERT` only.
 //!
 //! # Why it matters
-//! `CREATE` fails when the record exists, and a batch is applied as a whole or not at all. A second run, after a first one of
-//! which nobody knows how far it came, changes nothing: not the record that exists, and none of the others.
+//! `CREATE` fails if the record exists, and a batch is atomic. If you repeat a run whose result is unknown, one existing record
+//! blocks all changes in the batch.
 //!
 //! # Example
 //! ```json
@@ -13,7 +13,7 @@
 //! ```
 //!
 //! # Fix
-//! `"Action": "UPSERT"`.
+//! Use `"Action": "UPSERT"`.
 //!
 //! # Source
 //! facts.md F-DN-11: Route 53, ChangeResourceRecordSets.
@@ -29,10 +29,10 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_create_actions),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_create_actions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (_, change) in all_changes(estate) {
         let Some(action) = at(change, &["Action"]).filter(|_| text_at(change, &["Action"]) == Some("CREATE")) else {
             continue;
@@ -41,10 +41,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(action.span),
-                format!("the batch with `{}` can be applied once only", name.escape_debug()),
+                format!("the batch with `{}` can be applied only once", name.escape_debug()),
             )
-            .label("fails where the record exists, and the whole batch with it")
-            .because("CREATE refuses a record that exists, and a batch is applied as a whole or not at all (F-DN-11)")
+            .label("fails if the record exists")
+            .because("CREATE rejects an existing record, and one rejected change fails the whole batch (F-DN-11)")
             .fix("write `\"Action\": \"UPSERT\"`"),
         );
     }

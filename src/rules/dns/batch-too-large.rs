@@ -1,20 +1,20 @@
-//! A batch of DNS changes is larger than Route 53 takes.
+//! A DNS change batch exceeds the limits of Route 53.
 //!
 //! # What it finds
-//! A batch with more than 1000 records (each value and each alias is one) or more than 32,000 characters of values; those of
-//! an `UPSERT` count twice. hagen cuts its batches itself.
+//! A batch has more than 1000 records or more than 32,000 characters of values. Each value and each alias counts as one record,
+//! and an `UPSERT` counts twice. hagen splits the batches that it renders.
 //!
 //! # Why it matters
-//! The request is refused as a whole, when it is needed.
+//! Route 53 rejects the whole request just when you need it.
 //!
 //! # Example
 //! ```json
 //! {"Changes": [{"Action": "UPSERT"}]}
 //! ```
-//! with 501 such changes of one value each.
+//! A batch with 501 such changes, each with one value, is too large.
 //!
 //! # Fix
-//! Several batches: what aliases lead to first, then the aliases.
+//! Split the batch. Apply the alias targets first, then the aliases.
 //!
 //! # Source
 //! facts.md F-DN-12: Route 53 documentation, quotas.
@@ -31,13 +31,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_oversized_batches),
 };
 
 const RECORDS: usize = 1000;
 const CHARACTERS: usize = 32_000;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_oversized_batches(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for batch in estate.of(Kind::Route53Changes) {
         let Some(changes) = changes(batch) else { continue };
         let (mut records, mut characters) = (0, 0);
@@ -52,12 +52,12 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             () => continue,
         };
         findings.push(
-            RULE.finding(Place::Span(changes.span), format!("a batch of {count} {what} is refused"))
+            RULE.finding(Place::Span(changes.span), format!("a batch of {count} {what} is too large"))
                 .label("all in one request")
                 .because(format!(
-                    "Route 53 takes {most} {what} in a request, and counts those of an UPSERT twice (F-DN-12)"
+                    "Route 53 accepts at most {most} {what} per request, and an UPSERT counts twice (F-DN-12)"
                 ))
-                .fix(format!("cut it into {} batches or more", count.div_ceil(most))),
+                .fix(format!("split it into {} batches or more", count.div_ceil(most))),
         );
     }
 }

@@ -1,12 +1,13 @@
-//! A record is chosen by failover, location, latency or weight, and counts as healthy for ever.
+//! A failover, geolocation, latency or weighted record has no health check.
 //!
 //! # What it finds
-//! A record set with `Failover`, `GeoLocation`, `Weight`, `Region` (latency) or `MultiValueAnswer` and values of its own (no
-//! alias) without `HealthCheckId`. What is answered when nothing else is left may go without: a `SECONDARY`, and the default
-//! location; and so may a weight of 0. By latency and among several values it is a warning. hagen renders aliases only.
+//! A non-alias record set with `Failover`, `GeoLocation`, `Weight`, `Region` (latency) or `MultiValueAnswer` has no
+//! `HealthCheckId`. The rule skips records with a weight of 0 and last-resort records: a `SECONDARY` and the default location.
+//! The finding is a warning for latency and multivalue records. hagen renders only aliases.
 //!
 //! # Why it matters
-//! A record without a health check is always healthy. It is answered when what it leads to is gone, and nothing fails over.
+//! A record without a health check always counts as healthy. Route 53 returns it even when its endpoint is down, and never fails
+//! over.
 //!
 //! # Example
 //! ```json
@@ -15,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! A health check of the endpoint, and its id as `HealthCheckId`.
+//! Create a health check for the endpoint, and set `HealthCheckId` to its id.
 //!
 //! # Source
 //! facts.md F-DN-04: Route 53 documentation, DNS failover.
@@ -31,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_records_without_health_checks),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_records_without_health_checks(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (_, set) in sets(estate) {
         let Some(policy) = set.policy() else { continue };
         let level = match &*policy.key {
@@ -50,12 +51,12 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Span(policy.key_span),
-                format!("a record of `{}` counts as healthy for ever", set.name().escape_debug()),
+                format!("a record of `{}` always counts as healthy", set.name().escape_debug()),
             )
-            .label("chosen by this, and by no health check")
-            .also(Place::Span(values.key_span), "answered whether it is there or not")
-            .because("a record without health check is always healthy (F-DN-04)")
-            .fix("create a health check of what it leads to, and write its id as `HealthCheckId`");
+            .label("routes without a health check")
+            .also(Place::Span(values.key_span), "returned even when it is down")
+            .because("without a health check, Route 53 cannot detect that the endpoint is down (F-DN-04)")
+            .fix("create a health check for the endpoint, and write its id as `HealthCheckId`");
         finding.level = level;
         findings.push(finding);
     }

@@ -1,11 +1,11 @@
-//! A CNAME stands at the apex of its zone.
+//! A CNAME is at the zone apex.
 //!
 //! # What it finds
-//! In Route 53's change batches a CNAME of a name that also has an SOA, or an NS record, among the files. Which name is the
-//! apex is not in a file without them; a name right below a public ending such as `.com` always is one. hagen renders aliases only.
+//! A Route 53 change batch has a CNAME for a name that also has an SOA or NS record in the files. Without those records, the rule
+//! recognises an apex only if the name is directly below a public suffix such as `.com`. hagen renders only aliases.
 //!
 //! # Why it matters
-//! Beside a CNAME a name can have nothing else, and the apex always has SOA and NS: Route 53 refuses the batch.
+//! A name with a CNAME can have no other records, but the apex always has SOA and NS records. Route 53 rejects the batch.
 //!
 //! # Example
 //! ```json
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! An alias record of type A, and AAAA: it may stand at the apex.
+//! Use alias records of type A and AAAA, which are allowed at the apex.
 //!
 //! # Source
 //! facts.md F-DN-09: Route 53 documentation, alias records and others.
@@ -32,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_apex_cnames),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_apex_cnames(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut apexes = BTreeMap::new();
     for (batch, set) in sets(estate).filter(|(_, set)| matches!(set.kind(), "NS" | "SOA")) {
         let zone = text_at(batch, &["HostedZoneId"]).unwrap_or_default();
@@ -51,9 +51,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             |set: &super::records::Set<'_>| Place::Span(set.node.get("Type").map_or(set.node.span, |node| node.span));
         let finding = RULE
             .finding(place(&set), format!("`{}` cannot be a CNAME", set.name().escape_debug()))
-            .label("beside it nothing else may stand");
+            .label("must be the only record of this name");
         let finding = match apex {
-            Some(apex) => finding.also(place(apex), "and this does"),
+            Some(apex) => finding.also(place(apex), "another record of the same name"),
             None => finding,
         };
         findings.push(

@@ -1,12 +1,12 @@
-//! Route 53 alone needs longer than the RTO to send clients to another region.
+//! DNS failover alone takes longer than the RTO.
 //!
 //! # What it finds
-//! A record that fails over, where `failures × interval + 6 s` (a check's longest wait) and 60 s (what resolvers keep of an alias)
-//! add up to more than the RTO for the loss of a region: of the services behind the host, else the global one. What people and
-//! databases add is not counted, nor resolvers that keep answers longer than they may. Without an RTO it stays silent.
+//! A record fails over, and `failures × interval + 6 s + 60 s` exceeds the RTO for region loss. A health check waits at most 6 s,
+//! and resolvers cache an alias for 60 s. The rule uses the RTO of the services behind the host, or else the global RTO. Without
+//! an RTO it reports nothing. It does not count manual steps, databases or resolvers that cache beyond the TTL.
 //!
 //! # Why it matters
-//! Nothing that happens in the other region shortens this: the RTO cannot be met, however fast everything else is.
+//! You cannot meet the RTO, however fast the other region recovers.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `interval: 10s` and `failures: 3`: 96 seconds. Less than 76 seconds is not to be had from Route 53.
+//! Set `interval: 10s` and `failures: 3`, which gives 96 seconds. Route 53 cannot fail over in less than 76 seconds.
 //!
 //! # Source
 //! facts.md X-DN-1, X-DN-2, F-DN-02, F-DN-08: Route 53 documentation, how health checks decide, alias records.
@@ -43,7 +43,7 @@ pub static RULE: Rule = Rule {
         "objectives.scenarios",
         "objectives.rto",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_slow_dns_failover),
 };
 
 /// Four seconds for the connection, two for the answer (F-DN-02).
@@ -53,7 +53,7 @@ const TTL: u64 = 60;
 /// Detection and TTL with three failures, 10 s apart.
 const USUAL: u64 = 3 * 10 + ANSWER + TTL;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_slow_dns_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let records = records(&blueprint.spec, &blueprint.regions);
     if records.iter().all(|record| record.failover == DnsFailover::None) {
         return;
@@ -90,7 +90,7 @@ fn finding(record: &Record<'_>, rto: &Written) -> Option<Diagnostic> {
     let fix = if rto.value.secs() >= USUAL {
         format!("write `interval: 10s, failures: 3`: 3 × 10s + {ANSWER}s + {TTL}s = {USUAL}s")
     } else {
-        format!("even `interval: 10s, failures: 1` takes {}s: allow more for the loss of a region", 10 + ANSWER + TTL)
+        format!("even `interval: 10s, failures: 1` takes {}s: raise the RTO for region loss", 10 + ANSWER + TTL)
     };
     Some(
         RULE.finding(

@@ -1,13 +1,13 @@
-//! DNS sends clients to a region by itself whose database is a standby that people must first promote.
+//! DNS fails over automatically to a region whose database needs a manual promotion.
 //!
 //! # What it finds
-//! A record with `failover: automatic` where one region serves (any strategy but `active-active`) and a service behind the host,
-//! or one that it calls, writes to PostgreSQL. A service that only reads from its own region (`read: local`) does not write.
-//! Under `active-active` it stays silent: there every region serves reads anyway, and writes go to the primary region.
+//! A record has `failover: automatic`, and only one region serves traffic (any strategy except `active-active`). A service behind
+//! the host, or one that it calls, writes to PostgreSQL. A service with `read: local` only reads from its own region and does not
+//! count. The rule skips `active-active`, where every region already serves reads and writes go to the primary region.
 //!
 //! # Why it matters
-//! The services there connect to the writer in the region that was just lost. Clients get errors from a region that counts as
-//! healthy, and where the first region was only cut off from Route 53's checkers, traffic moves without need.
+//! Services in the failover region still connect to the primary database in the lost region. Clients get errors from a region
+//! that counts as healthy. If the first region was only cut off from Route 53's checkers, the traffic moves needlessly.
 //!
 //! # Example
 //! ```yaml
@@ -18,11 +18,11 @@
 //! ```
 //!
 //! # Fix
-//! `failover: gated` with a `gate`: people promote the database and then remove the object that holds the region back. It is
-//! the default here.
+//! Use `failover: gated` with a `gate`, which is the default in this case. Operators promote the database, then delete the gate
+//! object to admit traffic.
 //!
 //! # Source
-//! facts.md R-DN-15; decision 5 of the blueprint language.
+//! facts.md R-DN-15. Promotion across regions is manual, so DNS must wait for it.
 
 use crate::blueprint::dns::{failover, records};
 use crate::blueprint::raw::DnsFailover;
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["dns.records.*.failover", "strategy", "services.*.needs"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_failover_to_standbys),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_failover_to_standbys(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for record in records(&blueprint.spec, &blueprint.regions) {
         if record.failover != DnsFailover::Automatic || record.spec.failover.is_none() {
             continue;
@@ -53,13 +53,13 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at),
-                format!("`{}` is sent to a region where nothing can be written", record.host),
+                format!("`{}` fails over to a region that cannot accept writes", record.host),
             )
-            .label("by health checks alone")
-            .also(Place::Value(path!["strategy"]), "one region serves")
-            .also(Place::Key(path!["postgres"]), "a standby there, until people promote it")
-            .because("the services there still connect to the writer in the region that was left (R-DN-15)")
-            .fix("write `failover: gated` and a `gate`: people promote the database first, then let the clients in"),
+            .label("health checks alone trigger the failover")
+            .also(Place::Value(path!["strategy"]), "only one region serves traffic")
+            .also(Place::Key(path!["postgres"]), "a standby there until it is promoted manually")
+            .because("the services there still connect to the primary database in the failed region (R-DN-15)")
+            .fix("write `failover: gated` and a `gate`, so that operators promote the database before clients arrive"),
         );
     }
 }

@@ -1,14 +1,15 @@
-//! DNS leads to a region whose services are kept at zero.
+//! DNS points to a region whose services are scaled to zero.
 //!
 //! # What it finds
-//! A region with `warm: 0%` that a record answers first, or that takes over by itself (`failover: automatic`) although the
-//! strategy is `active-active` or `active-passive`. A gated failover is not reported: people start the services before they open
-//! the gate. Nor are `pilot-light` and `backup-and-restore`, which say that nothing runs there; nor a host without a public
-//! service of this blueprint.
+//! A region with `warm: 0%` is a record's first choice. Or it takes over automatically (`failover: automatic`) under the strategy
+//! `active-active` or `active-passive`.
+//!
+//! The rule skips a gated failover, because operators start the services before they open the gate. It also skips `pilot-light`
+//! and `backup-and-restore`, where an idle region is intended, and hosts without a public service in this blueprint.
 //!
 //! # Why it matters
-//! A target group without targets is unhealthy. Route 53 then never fails over: with both regions unhealthy it answers with the
-//! primary, so that the second region takes no load at all until people have started everything.
+//! A target group without targets is unhealthy, so Route 53 never fails over to it. If both regions are unhealthy, Route 53
+//! returns the primary. The second region gets no traffic until operators have started everything.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! Keep a share warm (two pods of each service is the least), or `failover: gated`, or the strategy that is meant.
+//! Keep part of the region warm (at least two pods per service), use `failover: gated`, or declare the strategy that you intend.
 //!
 //! # Source
 //! facts.md F-DN-07, F-DN-04: Route 53 documentation, alias records and target groups, all-unhealthy answers.
@@ -41,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["regions.*.warm", "dns.records.*.failover", "strategy"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_records_to_idle_regions),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_records_to_idle_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let empty: Vec<&Region> = blueprint.regions.iter().filter(|region| region.warm() == Percent::whole(0)).collect();
     if empty.is_empty() {
         return;
@@ -68,24 +69,24 @@ fn finding(record: &Record<'_>, region: &Region, first: bool) -> Diagnostic {
     let at = path!["dns", "records", record.label];
     let (what, why, fix) = if first {
         (
-            "is answered first for some clients",
-            "nothing answers there, so it counts as unhealthy: its clients are served from elsewhere every day, or not at all where \
+            "is the first choice for some clients",
+            "an idle region counts as unhealthy; its clients are always served from elsewhere, or not at all if \
              the record does not fail over (F-DN-07)",
-            "keep some of it warm, such as `warm: 30%`; or write the strategy that is meant: `active-passive` sends nobody there first",
+            "keep part of the region warm, such as `warm: 30%`; or use `active-passive`, which sends no clients there first",
         )
     } else {
         (
-            "takes over by itself",
-            "nothing answers there, so it counts as unhealthy: with both regions unhealthy Route 53 goes on answering with the one \
-             that is down (F-DN-07, F-DN-04)",
-            "keep some of it warm, such as `warm: 30%`; or let people open the way: `failover: gated`",
+            "takes over automatically",
+            "an idle region counts as unhealthy; if both regions are unhealthy, Route 53 keeps returning the \
+             failed one (F-DN-07, F-DN-04)",
+            "keep part of the region warm, such as `warm: 30%`; or fail over manually with `failover: gated`",
         )
     };
     RULE.finding(
         Place::Value(path!["regions", region.name, "warm"]),
-        format!("`{}` leads to {}, where nothing runs", record.host, region.name),
+        format!("`{}` points to {}, where nothing runs", record.host, region.name),
     )
-    .label("every service is kept at zero")
+    .label("every service is scaled to zero")
     .also(Place::Value(at.key("failover")), format!("{} {what}", region.name))
     .because(why)
     .fix(fix)

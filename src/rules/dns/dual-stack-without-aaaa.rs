@@ -1,9 +1,9 @@
-//! A load balancer has IPv6 addresses, and no record tells of them.
+//! A dual-stack load balancer has no AAAA record.
 //!
 //! # What it finds
-//! In Route 53's change batches an alias of type A to a name that begins with `dualstack.`, without one of type AAAA of the same
-//! name and set identifier among the files. In a blueprint AAAA is rendered where all balancers have IPv6, and BP058 warns
-//! where only some have.
+//! A Route 53 change batch has an A alias to a name that starts with `dualstack.`, and the files have no AAAA record with the
+//! same name and set identifier. For a blueprint, hagen renders AAAA records if all load balancers have IPv6, and warns if only
+//! some do (BP058).
 //!
 //! # Why it matters
 //! Clients that have only IPv6 find no address, although the load balancer would answer them.
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! The same record once more with `"Type": "AAAA"`.
+//! Add a copy of the record with `"Type": "AAAA"`.
 //!
 //! # Source
 //! facts.md R-DN-11.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_aaaa_records),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_aaaa_records(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<(String, Option<&str>)> = sets(estate)
         .filter(|(_, set)| set.kind() == "AAAA")
         .map(|(_, set)| (plain(set.name()), text_at(set.node, &["SetIdentifier"])))
@@ -52,10 +52,13 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(node.span),
-                format!("IPv6 clients find no address of `{}`", set.name().escape_debug()),
+                format!("IPv6 clients cannot resolve `{}`", set.name().escape_debug()),
             )
             .label("has IPv6 addresses too")
-            .also(Place::Span(set.node.get("Type").map_or(set.node.span, |node| node.span)), "only IPv4 is told")
+            .also(
+                Place::Span(set.node.get("Type").map_or(set.node.span, |node| node.span)),
+                "publishes only IPv4 addresses",
+            )
             .because("the load balancer is dual-stack, and there is no AAAA record beside this A (R-DN-11)")
             .fix("add the same record with `\"Type\": \"AAAA\"`"),
         );

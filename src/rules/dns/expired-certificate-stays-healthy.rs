@@ -1,13 +1,13 @@
-//! Health checks of Route 53 do not see an expired certificate, and no alert does.
+//! No alert warns before the public certificate expires.
 //!
 //! # What it finds
-//! A record that fails over by HTTPS checks, where no alert tells of a certificate that ends: `CertificateExpiresSoon` needs
-//! `monitoring.exporters.blackbox`; `KeptCertificateExpiresSoon` needs `edge.tls.issuer`, and an ingress that uses its
-//! certificate (not an ALB, whose certificate lies in ACM). One that is turned off does not count.
+//! A record fails over based on HTTPS health checks, and no alert covers certificate expiry. `CertificateExpiresSoon` needs
+//! `monitoring.exporters.blackbox`. `KeptCertificateExpiresSoon` needs `edge.tls.issuer` and an ingress that uses its certificate
+//! (not an ALB, whose certificate is in ACM). A disabled alert does not count.
 //!
 //! # Why it matters
-//! Route 53 does not validate certificates. With an expired one every client is refused while both regions count as healthy,
-//! and nothing fails over.
+//! Route 53 does not validate certificates. When one expires, every client fails, but both regions count as healthy and nothing
+//! fails over.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! `monitoring: {exporters: {blackbox: HOST:PORT}}`; `edge: {tls: {issuer: …}}` for certificates that cert-manager keeps.
+//! Set `monitoring: {exporters: {blackbox: HOST:PORT}}`. For certificates that cert-manager manages, set
+//! `edge: {tls: {issuer: …}}`.
 //!
 //! # Source
 //! facts.md F-DN-02: Route 53 documentation, how health checks decide.
@@ -40,10 +41,10 @@ pub static RULE: Rule = Rule {
         "edge.tls.issuer",
         "monitoring.alerts.*.enabled",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unmonitored_certificates),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if is_told(blueprint) {
         return;
     }
@@ -54,18 +55,21 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Key(path!["dns", "records", record.label]),
-                format!("nothing tells when the certificate of `{}` ends", record.host),
+                format!("no alert warns before the certificate of `{}` expires", record.host),
             )
-            .label("its HTTPS checks do not look at the certificate");
+            .label("its HTTPS checks do not validate the certificate");
         if blueprint.spec.monitoring.is_some() {
-            finding = finding
-                .also(Place::Key(path!["monitoring", "exporters"]), "no alert about this certificate comes from here");
+            finding =
+                finding.also(Place::Key(path!["monitoring", "exporters"]), "provides no alert for this certificate");
         }
         findings.push(
             finding
                 .rests_on(path!["monitoring"])
-                .because("Route 53 does not validate certificates: an expired one refuses every client, and every region counts as healthy (F-DN-02)")
-                .fix("write `monitoring.exporters.blackbox`, which brings the alert `CertificateExpiresSoon`"),
+                .because(
+                    "Route 53 does not validate certificates; when one expires, every client fails while every region \
+                 counts as healthy (F-DN-02)",
+                )
+                .fix("write `monitoring.exporters.blackbox`, which adds the alert `CertificateExpiresSoon`"),
         );
     }
 }

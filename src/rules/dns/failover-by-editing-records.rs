@@ -1,12 +1,12 @@
-//! Clients leave a lost region only when somebody edits DNS records, for which Route 53's control plane must be up.
+//! A region failover requires editing DNS records.
 //!
 //! # What it finds
-//! A record with `routing: simple` in a blueprint of several regions. Under `strategy: backup-and-restore` it stays silent: there
-//! the second region and its balancer come into being in the incident.
+//! A record has `routing: simple` in a blueprint with several regions. The rule skips `strategy: backup-and-restore`, where you
+//! create the second region and its load balancer during the incident.
 //!
 //! # Why it matters
-//! Health checks and failover records work in Route 53's data plane, in all of AWS. A change of a record goes through the
-//! control plane, which lies in us-east-1 alone, and through people, a batch and up to 60 s of propagation.
+//! Health checks and failover records run in Route 53's global data plane. A record change needs the control plane, which runs
+//! only in us-east-1. It also needs an operator, a change batch and up to 60 s of propagation.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `routing: failover`; with `failover: gated` people still decide, by removing an object, not by an edit.
+//! Use `routing: failover`. With `failover: gated`, operators still decide, but they delete an object instead of editing a
+//! record.
 //!
 //! # Source
 //! facts.md F-DN-13, X-DN-3: AWS Fault Isolation Boundaries, global services.
@@ -32,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["dns.records.*.routing", "strategy", "regions"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_records_without_failover),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_records_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(dns) = &blueprint.spec.dns else { return };
     if blueprint.regions.len() < 2 || blueprint.spec.strategy == Strategy::BackupAndRestore {
         return;
@@ -44,13 +45,17 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (label, _) in dns.records.iter().filter(|(_, record)| record.routing == Routing::Simple) {
         let at = path!["dns", "records", label];
         findings.push(
-            RULE.finding(Place::Value(at.key("routing")), format!("`{label}` leaves {primary} only when somebody edits it"))
-                .label("to the primary region, whatever happens")
-                .also(Place::Key(path!["regions", primary]), "the region that it leads to")
-                .because(
-                    "an edit needs people, Route 53's control plane in us-east-1, up to 60s of propagation and 60s of TTL (F-DN-13, X-DN-3)",
-                )
-                .fix("write `routing: failover`; `failover: gated` leaves the decision with people"),
+            RULE.finding(
+                Place::Value(at.key("routing")),
+                format!("`{label}` fails over from {primary} only if you edit the record"),
+            )
+            .label("always points to the primary region")
+            .also(Place::Key(path!["regions", primary]), "the region that it points to")
+            .because(
+                "an edit needs an operator, Route 53's control plane in us-east-1, up to 60s of propagation and 60s \
+                     of TTL (F-DN-13, X-DN-3)",
+            )
+            .fix("write `routing: failover`; `failover: gated` leaves the decision to operators"),
         );
     }
 }

@@ -1,13 +1,13 @@
-//! A health check of Route 53 is switched off, or says the opposite.
+//! A Route 53 health check is disabled or inverted.
 //!
 //! # What it finds
-//! In the configuration of a health check `Disabled: true`; or `Inverted: true`, unless it is a gate: a check that a calculated
-//! one among the files has as its child, by its caller reference, or whose caller reference, host or path has the word `gate` in
-//! it. hagen renders neither, but for its gates.
+//! A health check has `Disabled: true`, or has `Inverted: true` and is not a gate. A check counts as a gate if a calculated check
+//! in the files lists its caller reference as a child, or if its caller reference, host or path contains the word `gate`. hagen
+//! renders no disabled checks and inverts only its gates.
 //!
 //! # Why it matters
-//! A check that is disabled counts as healthy: its records are answered whatever happens. One that is inverted takes out
-//! what works, and lets in what does not.
+//! A disabled check counts as healthy, so Route 53 always returns its records. An inverted check removes healthy endpoints and
+//! admits failed ones.
 //!
 //! # Example
 //! ```json
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `"Disabled": false`, `"Inverted": false`.
+//! Set `"Disabled": false` and `"Inverted": false`.
 //!
 //! # Source
 //! facts.md F-DN-03: Route 53, health checks.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_disabled_or_inverted_checks),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_disabled_or_inverted_checks(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let children: BTreeSet<&str> = estate
         .of(Kind::Route53HealthCheck)
         .flat_map(|check| list_at(check, &["HealthCheckConfig", "ChildHealthChecks"]))
@@ -50,20 +50,20 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         if let Some(node) = on("Disabled") {
             findings.push(
-                RULE.finding(Place::Span(node.span), format!("the health check `{}` is switched off", name(check)))
+                RULE.finding(Place::Span(node.span), format!("the health check `{}` is disabled", name(check)))
                     .label("counts as healthy")
-                    .because("a disabled check is healthy, whatever happens to what it watches (F-DN-03)")
+                    .because("a disabled check counts as healthy even when its endpoint is down (F-DN-03)")
                     .fix("write `\"Disabled\": false`"),
             );
         }
         if let Some(node) = on("Inverted").filter(|_| !is_gate(check, &children)) {
             findings.push(
-                RULE.finding(Place::Span(node.span), format!("the health check `{}` says the opposite", name(check)))
-                    .label("healthy while what it watches is not")
+                RULE.finding(Place::Span(node.span), format!("the health check `{}` is inverted", name(check)))
+                    .label("healthy when its endpoint is down")
                     .because(
-                        "inverted it takes out what works and lets in what does not (F-DN-03); only a gate is meant so",
+                        "an inverted check removes healthy endpoints and admits failed ones; only a gate should be inverted (F-DN-03)",
                     )
-                    .fix("write `\"Inverted\": false`; a gate's caller reference has `gate` in it"),
+                    .fix("write `\"Inverted\": false`; if this is a gate, put `gate` in its caller reference"),
             );
         }
     }

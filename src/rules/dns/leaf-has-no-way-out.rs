@@ -1,15 +1,16 @@
-//! Clients of a location stay with a region that is down, because geolocation never fails over.
+//! A geolocation record does not fail over to another region.
 //!
 //! # What it finds
-//! A record with `routing: geolocation` and `failover: none`, with more than one region. Under `strategy:
-//! backup-and-restore` it stays silent: there the other region does not serve until it is rebuilt. In Route 53's change batches: a
-//! geolocation record other than the default that leads to AWS load balancers or addresses itself, where no larger location of
-//! its name and type is there, or all of them lead to the same region. A record that leads to another name is not judged:
-//! that name may fail over.
+//! A record has `routing: geolocation` and `failover: none` in a blueprint with several regions. The rule skips
+//! `strategy: backup-and-restore`, where the other region serves nothing until it is rebuilt.
+//!
+//! In Route 53 change batches: a non-default geolocation record points directly to AWS load balancers or addresses. Its name and
+//! type have no larger location, or all larger locations point to the same region. The rule skips a record that points to another
+//! name, because that name may fail over.
 //!
 //! # Why it matters
-//! Route 53 answers with the next larger location only: from a country to its continent to the default. A neighbouring
-//! region is no ancestor, and the clients of a lost one have nowhere to go, although the other region is well.
+//! Route 53 falls back only to the next larger location: from a country to its continent, then to the default. It never tries a
+//! neighbouring region. Clients of a lost region get no service although the other region is healthy.
 //!
 //! # Example
 //! ```yaml
@@ -19,8 +20,8 @@
 //! ```
 //!
 //! # Fix
-//! `failover: automatic`, or `gated` where people must first promote a database. Where the law keeps clients in their region,
-//! waive this with that reason.
+//! Set `failover: automatic`, or `gated` if operators must first promote a database. If the law requires clients to stay in their
+//! region, waive the finding with that reason.
 //!
 //! # Source
 //! facts.md F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
@@ -37,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["dns.records.*.failover", "dns.records.*.routing", "regions"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_locations_without_failover, find_locations_without_failover_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_locations_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(dns) = &blueprint.spec.dns else { return };
     if blueprint.regions.len() < 2 || blueprint.spec.strategy == Strategy::BackupAndRestore {
         return;
@@ -53,18 +54,18 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("failover")),
-                format!("who is sent to a region stays there when it is down: `{label}`"),
+                format!("clients of `{label}` stay with their region when it is down"),
             )
             .label("clients are never sent to another region")
-            .also(Place::Value(at.key("routing")), "by where they are")
+            .also(Place::Value(at.key("routing")), "routes by client location")
             .also(Place::Key(path!["regions"]), format!("{} regions", blueprint.regions.len()))
-            .because("another region is no larger location, so Route 53 does not fall back to it (F-DN-05, X-DN-4)")
-            .fix("write `failover: automatic`, or `gated` where people must first promote a database"),
+            .because("Route 53 falls back only to a larger location, not to a neighbouring region (F-DN-05, X-DN-4)")
+            .fix("write `failover: automatic`, or `gated` if operators must first promote a database"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_locations_without_failover_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Of a name there are at most 100 (F-DN-12): a larger group is none that Route 53 has.
     for group in groups(estate).into_iter().filter(|group| group.len() <= 100) {
         for set in &group {
@@ -74,19 +75,19 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 continue;
             }
             let mut larger = group.iter().filter(|other| may_hold(**other, *set, size)).peekable();
-            let title = format!("who is sent to a region stays there when it is down: `{}`", set.name().escape_debug());
+            let title = format!("clients of `{}` stay with their region when it is down", set.name().escape_debug());
             let finding = RULE.finding(Place::Span(location.key_span), title);
             let finding = if larger.peek().is_none() {
                 finding.label("no larger location, and no default")
             } else if region(*set).is_some() && larger.all(|other| is_leaf(*other) && region(*other) == region(*set)) {
-                finding.label("every larger location leads to the same region")
+                finding.label("every larger location points to the same region")
             } else {
                 continue;
             };
             findings.push(
                 finding
-                    .because("when this record is unhealthy the next larger location answers, and another region is none (F-DN-05, X-DN-4)")
-                    .fix("let it lead to a name below with a failover pair of both regions, or the default to the other region"),
+                    .because("Route 53 falls back only to a larger location, not to a neighbouring region (F-DN-05, X-DN-4)")
+                    .fix("point it to a subdomain with a failover pair for both regions, or point the default to the other region"),
             );
         }
     }

@@ -1,13 +1,12 @@
-//! Clients from most of the world get no answer, because no location stands for the others.
+//! Geolocation records have no default location.
 //!
 //! # What it finds
-//! Geolocation records of a name and type, in Route 53's change batches, of which none has `CountryCode: "*"`. A default that
-//! the zone has already is not in the files: then leave this to a waiver, or put the default beside them. In a blueprint BP053
-//! refuses it.
+//! In Route 53 change batches, no geolocation record of a name and type has `CountryCode: "*"`. If the zone already has a default
+//! that is not in the files, add it to them or waive the finding. In a blueprint, validation rejects this (BP053).
 //!
 //! # Why it matters
-//! Route 53 answers by the most specific location that fits. Whoever is in none of them, or cannot be placed at all, gets no
-//! address: the name does not exist for them.
+//! Route 53 returns the most specific matching location. A client that matches none, or whose location is unknown, cannot resolve
+//! the name.
 //!
 //! # Example
 //! ```json
@@ -15,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! A further record of the same name and type with `"GeoLocation": {"CountryCode": "*"}`.
+//! Add a record of the same name and type with `"GeoLocation": {"CountryCode": "*"}`.
 //!
 //! # Source
 //! facts.md F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
@@ -33,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_default_locations),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_default_locations(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in groups(estate) {
         let located: Vec<_> = group.iter().filter_map(|set| Some((set, set.node.entry("GeoLocation")?))).collect();
         let Some((first, entry)) = located.first() else { continue };
@@ -57,7 +56,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(entry.key_span),
                 format!("`{}` {} has no default location", first.name().escape_debug(), first.kind().escape_debug()),
             )
-            .label(format!("only clients in {} are answered", codes.join(", ")))
+            .label(format!("only clients in {} get an answer", codes.join(", ")))
             .because("a client that is in none of the locations gets no answer at all (F-DN-05, X-DN-4)")
             .fix("add a record of this name and type with `\"GeoLocation\": {\"CountryCode\": \"*\"}`"),
         );

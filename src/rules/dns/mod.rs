@@ -1,4 +1,4 @@
-//! Rules: DNS (facts.md §12.5).
+//! Rules for DNS.
 
 mod records;
 

@@ -1,12 +1,12 @@
-//! An alias record leads to a name that no load balancer has.
+//! An alias record points to an invalid load balancer name.
 //!
 //! # What it finds
-//! An `AliasTarget.DNSName` below `elb.amazonaws.com` without a region: an application load balancer is called
-//! `NAME-HASH.REGION.elb.amazonaws.com`, a network one `NAME-HASH.elb.REGION.amazonaws.com`. A name that is filled in later
-//! (`${…}`) is not judged. In a blueprint BP055 refuses it.
+//! An `AliasTarget.DNSName` under `elb.amazonaws.com` has no region. Application load balancers are named
+//! `NAME-HASH.REGION.elb.amazonaws.com`, and network load balancers `NAME-HASH.elb.REGION.amazonaws.com`. The rule skips names
+//! with placeholders (`${…}`). In a blueprint, validation rejects this (BP055).
 //!
 //! # Why it matters
-//! The name does not exist: the record is rejected, or answers nothing.
+//! The name does not exist, so Route 53 rejects the record or returns no answer.
 //!
 //! # Example
 //! ```json
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! The name of the load balancer: `aws elbv2 describe-load-balancers`, `DNSName`.
+//! Use the `DNSName` from `aws elbv2 describe-load-balancers`.
 //!
 //! # Source
 //! facts.md R-DN-04, section 5: the names of load balancers.
@@ -30,10 +30,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_invalid_balancer_names),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_invalid_balancer_names(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (_, set) in sets(estate) {
         let Some(target) = set.alias() else { continue };
         let Some((node, name)) = at(target, &["DNSName"]).zip(text_at(target, &["DNSName"])) else { continue };
@@ -43,11 +43,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(node.span),
-                format!("the alias of `{}` leads to a name that no load balancer has", set.name().escape_debug()),
+                format!("the alias of `{}` points to an invalid load balancer name", set.name().escape_debug()),
             )
-            .label("no region in it")
-            .because("AWS names them NAME-HASH.REGION.elb.amazonaws.com, network ones NAME-HASH.elb.REGION.amazonaws.com (R-DN-04)")
-            .fix("write what `aws elbv2 describe-load-balancers` shows as DNSName"),
+            .label("the name has no region")
+            .because(
+                "AWS names application load balancers NAME-HASH.REGION.elb.amazonaws.com and network load balancers \
+             NAME-HASH.elb.REGION.amazonaws.com (R-DN-04)",
+            )
+            .fix("use the DNSName from `aws elbv2 describe-load-balancers`"),
         );
     }
 }

@@ -1,10 +1,9 @@
-//! Records of one name and type are chosen by different policies.
+//! Records of one name and type use different routing types.
 //!
 //! # What it finds
-//! Record sets of one name and type, in Route 53's change batches, of which one has another routing field (`Failover`,
-//! `GeoLocation`, `Weight`, `Region`, `MultiValueAnswer`, …) than the first, or none where the first has one. Batches for
-//! the same hosted zone are looked at together; what a `DELETE` takes away does not count. A blueprint has one `routing` for
-//! a name.
+//! In Route 53 change batches, a record set has a different routing field (`Failover`, `GeoLocation`, `Weight`, `Region`,
+//! `MultiValueAnswer`, …) than the first set of its name and type, or lacks the field. The rule checks all batches for a hosted
+//! zone together and ignores records that a `DELETE` removes. A blueprint has only one `routing` per name.
 //!
 //! # Why it matters
 //! Route 53 refuses the change, and with it the whole batch.
@@ -16,7 +15,8 @@
 //! ```
 //!
 //! # Fix
-//! Nest: the name has one policy, and its records are aliases to names below, each with the policy of its own.
+//! Nest the records. Give the name one routing type, and make its records aliases to subdomains that each have their own routing
+//! type.
 //!
 //! # Source
 //! facts.md F-DN-06: Route 53 documentation, values of record sets.
@@ -31,24 +31,24 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_mixed_routing),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_mixed_routing(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in groups(estate) {
         let Some(first) = group.first() else { continue };
         let Some(other) = group.iter().find(|set| word(**set) != word(*first)) else { continue };
         findings.push(
             RULE.finding(
                 place(*other),
-                format!("`{}` {} has two routing policies", first.name().escape_debug(), first.kind().escape_debug()),
+                format!("`{}` {} has two routing types", first.name().escape_debug(), first.kind().escape_debug()),
             )
             .label(word(*other))
             .also(place(*first), word(*first))
             .because(
-                "the records of a name and type are all chosen in the same way; Route 53 refuses the batch (F-DN-06)",
+                "all records of a name and type must use the same routing, or Route 53 rejects the batch (F-DN-06)",
             )
-            .fix("give each policy a name of its own, and let the upper one lead to it by alias records"),
+            .fix("give each routing type its own name, and point the parent name to it with alias records"),
         );
     }
 }

@@ -1,13 +1,18 @@
-//! Route 53 refuses a whole batch, because of one record in it.
+//! An invalid record makes Route 53 reject the whole batch.
 //!
 //! # What it finds
-//! In change batches, in what is created: a record of type A or AAAA with a value that is no such address, a TXT value without quotes, an
-//! alias with `TTL` or values of its own, and an alias to a load balancer, CloudFront or an S3 website of another type than an address.
-//! A CNAME to an address, which is taken and leads nowhere. What is filled in later is unknown, not wrong.
-//! So is a word for an address, such as `serverIP`.
+//! A change batch creates one of these:
+//!
+//! - an A or AAAA record whose value is not an address of that type;
+//! - a TXT value without quotes;
+//! - an alias with its own `TTL` or values;
+//! - an alias to a load balancer, CloudFront or an S3 website whose type is not an address type;
+//! - a CNAME to an IP address, which Route 53 accepts but which does not resolve.
+//!
+//! The rule skips placeholders, including words such as `serverIP`.
 //!
 //! # Why it matters
-//! A batch is carried out as a whole or not at all: none of its records changes, in the middle of a failover perhaps.
+//! A batch is atomic. If one record is invalid, no record changes, possibly in the middle of a failover.
 //!
 //! # Example
 //! ```json
@@ -15,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! An address for A and AAAA; a CNAME or an alias for a name.
+//! Use an IP address in A and AAAA records. Use a CNAME or an alias to point to a name.
 //!
 //! # Source
 //! Route 53, API reference: ChangeResourceRecordSets, AliasTarget; supported record types.
@@ -34,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_invalid_records),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_invalid_records(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // What others are made of holds what is filled in later, in whatever form.
     let made =
         |set: &Set<'_>| estate.sources.get(set.node.span.file as usize).is_some_and(|source| is_pattern(&source.name));
@@ -55,9 +60,11 @@ fn alias(set: Set<'_>) -> Option<Diagnostic> {
     let own = ["TTL", "ResourceRecords"].into_iter().find_map(|key| set.node.entry(key));
     if let Some(entry) = own.filter(|entry| !entry.value.is_null()) {
         return Some(
-            refused(Place::Span(entry.key_span), format!("an alias has no `{}`", entry.key.escape_debug()))
-                .because("Route 53 takes either an alias or values with a TTL, and refuses the batch")
-                .fix(format!("take `{}` out: an alias has those of its target", entry.key.escape_debug())),
+            refused(Place::Span(entry.key_span), format!("an alias cannot have `{}`", entry.key.escape_debug()))
+                .because(
+                    "a record has either an alias or values with a TTL; Route 53 rejects a batch that combines them",
+                )
+                .fix(format!("remove `{}`: an alias uses the TTL and values of its target", entry.key.escape_debug())),
         );
     }
     // CloudFront also has the type that tells browsers of HTTP/3.
@@ -71,9 +78,13 @@ fn alias(set: Set<'_>) -> Option<Diagnostic> {
     Some(
         refused(
             Place::Span(kind.span),
-            format!("an alias to `{}` is an address, no {}", target.escape_debug(), set.kind().escape_debug()),
+            format!(
+                "an alias to `{}` must be an address record, not {}",
+                target.escape_debug(),
+                set.kind().escape_debug()
+            ),
         )
-        .because("an alias has the type of its target, and that of a load balancer or a website is A or AAAA")
+        .because("an alias must have its target's type, which is A or AAAA for a load balancer or website")
         .fix("write `\"Type\": \"A\"`"),
     )
 }
@@ -87,21 +98,23 @@ fn values(set: Set<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let name = text.escape_debug();
         let (title, fix) = match set.kind() {
-            "A" if text.parse::<Ipv4Addr>().is_err() => (format!("`{name}` is no IPv4 address"), otherwise(text, "A")),
+            "A" if text.parse::<Ipv4Addr>().is_err() => {
+                (format!("`{name}` is not an IPv4 address"), otherwise(text, "A"))
+            }
             "AAAA" if text.parse::<Ipv6Addr>().is_err() => {
-                (format!("`{name}` is no IPv6 address"), otherwise(text, "AAAA"))
+                (format!("`{name}` is not an IPv6 address"), otherwise(text, "AAAA"))
             }
-            "TXT" | "SPF" if !text.starts_with('"') => (
-                format!("the text `{name}` has no quotes of its own"),
-                "write `\"\\\"…\\\"\"`: the quotes belong to the value",
+            "TXT" | "SPF" if !text.starts_with('"') => {
+                (format!("the text `{name}` is not quoted"), "write `\"\\\"…\\\"\"`: the quotes belong to the value")
+            }
+            "CNAME" if text.parse::<IpAddr>().is_ok() => (
+                format!("a CNAME must point to a name, but `{name}` is an address"),
+                "write `\"Type\": \"A\"`, or `AAAA`",
             ),
-            "CNAME" if text.parse::<IpAddr>().is_ok() => {
-                (format!("a CNAME leads to a name, and `{name}` is an address"), "write `\"Type\": \"A\"`, or `AAAA`")
-            }
             _ => continue,
         };
         findings.push(
-            refused(Place::Span(value.span), title).because("a batch is carried out as a whole or not at all").fix(fix),
+            refused(Place::Span(value.span), title).because("a batch is applied as a whole or not at all").fix(fix),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Route 53's files as rules look at them: changes, record sets, the names of load balancers.
+//! Reads Route 53 files: changes, record sets and load balancer names.
 
 use std::collections::BTreeMap;
 

@@ -1,13 +1,13 @@
-//! A load balancer may be deleted by a slip.
+//! A load balancer has no deletion protection.
 //!
 //! # What it finds
-//! An ALB or NLB that an Ingress, a Service or a Gateway asks for by annotations, without `deletion_protection.enabled=true` among
-//! its attributes. The Ingresses of a group are looked at together; parameters of a class that are not among the files, and attributes
-//! that are filled in later, are taken for right.
+//! An Ingress, Service or Gateway requests an ALB or NLB through annotations, without the attribute
+//! `deletion_protection.enabled=true`. The rule checks the Ingresses of a group together. It assumes that placeholders, and class
+//! parameters outside the files, are correct.
 //!
 //! # Why it matters
-//! The balancer goes with its object: a namespace that is deleted, a chart that is removed, a name that changes. The next one
-//! has another name, and every DNS record and allowlist that leads to the old one leads nowhere.
+//! The load balancer is deleted with its object, for example when you delete a namespace, remove a chart or change a name. Its
+//! replacement has a different name, which breaks every DNS record and allowlist that refers to the old one.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! `deletion_protection.enabled=true` in the attributes of the balancer.
+//! Add `deletion_protection.enabled=true` to the load balancer's attributes.
 //!
 //! # Source
 //! facts.md R-LB-04, F-LB-05.
@@ -32,25 +32,26 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_deletion_protection),
 };
 
 const ATTRIBUTE: &str = "deletion_protection.enabled";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_deletion_protection(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for balancer in balancers(estate).iter().filter(|balancer| balancer.has(ATTRIBUTE, "true") == Some(false)) {
         findings.push(
             RULE.finding(
                 balancer.place(),
                 format!(
-                    "the {} of `{}` can be deleted by a slip",
+                    "the {} of `{}` can be deleted by accident",
                     balancer.kind(),
                     balancer.object.name().escape_debug()
                 ),
             )
             .label("no deletion protection")
             .because(
-                "off is the default (F-LB-05); a new balancer has another name, and DNS leads to the old one (R-LB-04)",
+                "deletion protection is off by default; a new load balancer gets a different name, and DNS still \
+                 points to the old one (F-LB-05, R-LB-04)",
             )
             .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key())),
         );

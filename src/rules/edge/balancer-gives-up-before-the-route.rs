@@ -1,15 +1,18 @@
-//! A load balancer closes idle connections sooner than a route lets a request take.
+//! The load balancer's idle timeout is shorter than a route's timeout.
 //!
 //! # What it finds
-//! Behind an ALB (`edge.ingress: alb`), a route whose timeout and 5 s exceed 4000 s, the longest idle timeout that an ALB has; up to
-//! there hagen sets it longer than every route. Behind a Gateway of the class `istio` in a region of AWS, a route of more than
-//! 350 s: its network balancer forgets a connection on which nothing was sent for so long. Whether an answer sends something
-//! meanwhile, as a stream does, is not known. In files: an HTTPRoute with a `timeouts.request` above 350 s, whose Gateway asks for a
-//! network balancer of AWS by annotations and does not set `tcp.idle_timeout.seconds` of its listeners.
+//! Behind an ALB (`edge.ingress: alb`): a route's timeout plus 5 s exceeds 4000 s, the ALB's maximum idle timeout. Up to that
+//! limit, hagen sets the idle timeout above every route's timeout.
+//!
+//! Behind a Gateway of class `istio` in an AWS region: a route's timeout exceeds 350 s, after which the network load balancer
+//! drops an idle connection. hagen cannot tell whether a response sends data in the meantime, as a stream does.
+//!
+//! In files: an HTTPRoute has a `timeouts.request` above 350 s. Its Gateway requests an AWS network load balancer through
+//! annotations and does not set `tcp.idle_timeout.seconds` on its listeners.
 //!
 //! # Why it matters
-//! The service is still at work when the balancer hangs up: the client sees a broken connection, tries again, and the work is
-//! done twice. It happens on the slowest requests only, and looks sporadic.
+//! The load balancer closes the connection while the service is still working. The client retries, and the work is done twice.
+//! Only the slowest requests are affected, so the fault looks sporadic.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! Shorten the route and let the client ask for the result; or send something at shorter intervals.
+//! Shorten the route's timeout and let the client poll for the result, or send data at shorter intervals.
 //!
 //! # Source
 //! facts.md R-LB-07, F-LB-05; Elastic Load Balancing documentation, "Update the TCP idle timeout for your Network Load
@@ -41,7 +44,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.route.timeout", "edge.ingress", "edge.gateway.class", "regions.*.provider"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_routes_above_idle_timeout, find_routes_above_idle_timeout_in_files),
 };
 
 /// The longest idle timeout of an ALB, less the five seconds that hagen adds to the longest route.
@@ -49,19 +52,19 @@ const ALB: Duration = Duration::from_secs(3995);
 /// The idle timeout of a TCP listener of an NLB.
 const NLB: Duration = Duration::from_secs(350);
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let edge = &blueprint.spec.edge;
     let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == Provider::Aws);
     let (most, place, why) = match edge.ingress {
         Ingress::Alb => (
             ALB,
             path!["edge", "ingress"],
-            "an ALB closes a connection that is idle for 4000s at the latest, and hagen asks for 5s more than the route (F-LB-05, R-LB-07)",
+            "an ALB's idle timeout is at most 4000s, and hagen needs 5s more than the route's timeout (F-LB-05, R-LB-07)",
         ),
         Ingress::GatewayApi if edge.gateway.is_istio() && on_aws => (
             NLB,
             path!["edge", "gateway", "class"],
-            "the network balancer of the Gateway forgets a connection on which nothing is sent for 350s (R-LB-07)",
+            "the Gateway's network load balancer drops a connection that is idle for 350s (R-LB-07)",
         ),
         _ => return,
     };
@@ -70,17 +73,17 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(path!["services", service.name, "route", "timeout"]),
-                format!("the balancer may hang up on `{}` before it answers", service.name),
+                format!("the load balancer may close the connection before `{}` responds", service.name),
             )
             .label(format!("{} > {most}", route.timeout))
-            .also(Place::Value(place.clone()), "what is in front of it")
+            .also(Place::Value(place.clone()), "selects the load balancer")
             .because(why)
-            .fix(format!("write `timeout: {most}` or less, or have the answer send something at shorter intervals")),
+            .fix(format!("write `timeout: {most}` or less, or send response data at shorter intervals")),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_routes_above_idle_timeout_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let decides = |gateway: &Object<'_>| is_nlb(*gateway) && !names(*gateway, "tcp.idle_timeout.seconds");
     let gateways: Vec<Object<'_>> = of_kind(estate, "Gateway").filter(decides).collect();
     for route in of_kind(estate, "HTTPRoute") {
@@ -98,14 +101,15 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(node.span),
-                    format!("the balancer may hang up on `{}` before it answers", route.name().escape_debug()),
+                    format!(
+                        "the load balancer may close the connection before `{}` responds",
+                        route.name().escape_debug()
+                    ),
                 )
                 .label(format!("{timeout} > {NLB}"))
-                .also(gateway.place(), "what is in front of it")
-                .because(
-                    "the network balancer of the Gateway forgets a connection on which nothing is sent for 350s (R-LB-07)",
-                )
-                .fix(format!("write {NLB} or less, or have the answer send something at shorter intervals")),
+                .also(gateway.place(), "selects the load balancer")
+                .because("the Gateway's network load balancer drops a connection that is idle for 350s (R-LB-07)")
+                .fix(format!("write {NLB} or less, or send response data at shorter intervals")),
             );
         }
     }

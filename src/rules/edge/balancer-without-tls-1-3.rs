@@ -1,12 +1,13 @@
-//! A load balancer is told a policy of TLS that is out of date.
+//! A load balancer does not support TLS 1.3.
 //!
 //! # What it finds
-//! `alb.ingress.kubernetes.io/ssl-policy`, or `service.beta.kubernetes.io/aws-load-balancer-ssl-negotiation-policy` of a Service or
-//! Gateway, with a predefined policy that has no TLS 1.3. Where none is written the controller decides, which no file shows.
+//! `alb.ingress.kubernetes.io/ssl-policy`, or `service.beta.kubernetes.io/aws-load-balancer-ssl-negotiation-policy` on a Service
+//! or Gateway, names a predefined `ELBSecurityPolicy` without TLS 1.3. Without the annotation the controller chooses, and the
+//! files do not show its choice.
 //!
 //! # Why it matters
-//! Every connection takes a round trip more, which is what a failover to a distant region needs least, and the older policies
-//! admit ciphers without forward secrecy, or TLS 1.0.
+//! Every connection needs an extra round trip, which hurts most after a failover to a distant region. The older settings also
+//! allow TLS 1.0 or ciphers without forward secrecy.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! `ELBSecurityPolicy-TLS13-1-2-2021-06`: TLS 1.2 and 1.3.
+//! Use `ELBSecurityPolicy-TLS13-1-2-2021-06`, which supports TLS 1.2 and 1.3.
 //!
 //! # Source
 //! facts.md R-LB-06: Elastic Load Balancing documentation, security policies.
@@ -30,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_tls_1_3),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_tls_1_3(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in objects(estate).filter(|object| matches!(object.kind(), "Ingress" | "Service" | "Gateway")) {
         for node in tls_policies(object) {
             let Some(scalar) = node.scalar() else { continue };
@@ -44,10 +45,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(node.span),
-                    format!("the balancer of `{}` does not speak TLS 1.3", object.name().escape_debug()),
+                    format!("the load balancer of `{}` does not support TLS 1.3", object.name().escape_debug()),
                 )
-                .label("no TLS 1.3 in this policy")
-                .because("the policies with TLS 1.3 have TLS13 in their names (R-LB-06)")
+                .label("no TLS 1.3")
+                .because("only an ELBSecurityPolicy with TLS13 in its name supports TLS 1.3 (R-LB-06)")
                 .fix("write `ELBSecurityPolicy-TLS13-1-2-2021-06`"),
             );
         }

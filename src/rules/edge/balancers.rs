@@ -1,4 +1,4 @@
-//! Load balancers of AWS as Kubernetes objects ask for them: annotations that the AWS load balancer controller reads.
+//! Reads the annotations with which Kubernetes objects request load balancers from the AWS load balancer controller.
 
 use crate::document::Node;
 use crate::document::node::Entry;

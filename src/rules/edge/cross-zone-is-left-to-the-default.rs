@@ -1,13 +1,14 @@
-//! Nobody decided whether a network load balancer sends to other zones.
+//! A network load balancer has no cross-zone setting.
 //!
 //! # What it finds
-//! An NLB that a Service or a Gateway asks for by annotations, with `load_balancing.cross_zone.enabled` neither among its attributes nor
-//! among those of its target groups, whichever value it has; the older annotation `…-cross-zone-load-balancing-enabled` decides it, too.
+//! A Service or Gateway requests an NLB through annotations, and neither its attributes nor its target group attributes set
+//! `load_balancing.cross_zone.enabled`. Either value satisfies the rule. So does the older annotation
+//! `…-cross-zone-load-balancing-enabled`.
 //!
 //! # Why it matters
-//! Off is the default: the address in each zone sends to targets of that zone only. When all of them are gone, the clients that
-//! hold this address wait until DNS takes it away, a health check and a TTL longer than the others; and zones with fewer pods
-//! get as much as those with more.
+//! Cross-zone load balancing is off by default, so each zone's address sends only to targets in that zone. If they all fail,
+//! clients of that address wait until DNS removes it, which adds a health check and a TTL. Also, a zone with few pods gets as
+//! much traffic as a zone with many.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! `load_balancing.cross_zone.enabled=true` in `service.beta.kubernetes.io/aws-load-balancer-attributes`; or `false`, where the traffic
-//! between zones costs more than that.
+//! Set `load_balancing.cross_zone.enabled=true` in `service.beta.kubernetes.io/aws-load-balancer-attributes`. Set it to `false`
+//! if the cost of cross-zone traffic outweighs the risk.
 //!
 //! # Source
 //! facts.md R-LB-08, F-LB-03, X-LB-4.
@@ -35,12 +36,12 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_cross_zone_settings),
 };
 
 const ATTRIBUTE: &str = "load_balancing.cross_zone.enabled";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_cross_zone_settings(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for balancer in balancers(estate).iter().filter(|balancer| !balancer.is_application) {
         let text = |name: &str| own(balancer.object, &format!("{NLB}{name}")).and_then(Node::scalar).map(|s| &*s.text);
         let lists = [text("attributes"), text("target-group-attributes")];
@@ -56,14 +57,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .finding(
                 balancer.place(),
                 if meant.is_some() {
-                    format!("the NLB of `{name}` is told about other zones by a name that nobody reads")
+                    format!("the NLB of `{name}` sets cross-zone load balancing with an unknown annotation")
                 } else {
-                    format!("nobody decided whether the NLB of `{name}` sends to other zones")
+                    format!("the NLB of `{name}` has no cross-zone setting")
                 },
             )
             .label("cross-zone balancing is off by default")
             .because(
-                "the clients of a zone without targets wait for DNS, a TTL longer than the others (X-LB-4, R-LB-08)",
+                "if a zone loses its targets, its clients wait an extra TTL until DNS removes the address (X-LB-4, R-LB-08)",
             )
             .fix(if balancer.may_be_built_in() {
                 format!("write `{NLB}cross-zone-load-balancing-enabled: \"true\"`")

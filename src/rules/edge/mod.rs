@@ -1,4 +1,4 @@
-//! Rules: Load balancers (facts.md §12.6).
+//! Rules for load balancers.
 
 mod balancers;
 

@@ -1,14 +1,13 @@
-//! A balancer drains its targets for longer than the pods behind them live.
+//! Pods are killed before the load balancer has drained them.
 //!
 //! # What it finds
-//! `deregistration_delay.timeout_seconds` of an ALB or NLB whose targets are pods (`target-type: ip`), or its default of 300 s where
-//! it is not written, above the `terminationGracePeriodSeconds` of the pods that the Service leads to. Where the targets are nodes, or
-//! the pods are not among the files, nothing is said. The default is only worth knowing: requests that are shorter than the grace end
-//! well.
+//! An ALB or NLB targets pods (`target-type: ip`), and its `deregistration_delay.timeout_seconds` (default 300 s) exceeds the
+//! `terminationGracePeriodSeconds` of the Service's pods. The rule skips node targets and pods that are not in the files. With
+//! the default delay the finding is an info, because requests shorter than the grace period finish normally.
 //!
 //! # Why it matters
-//! The balancer takes a pod out and lets its open connections go on for so long. The pod is killed before: connections that
-//! the balancer still holds for good break in the middle of an answer, at every rollout and every scale-down.
+//! The load balancer deregisters a pod and keeps its connections open for the delay. If the pod is killed sooner, those
+//! connections break in the middle of a response. This happens in every rollout and scale-down.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `deregistration_delay.timeout_seconds` a little below the grace, and both above the longest request.
+//! Set `deregistration_delay.timeout_seconds` slightly below the grace period, and keep both above the longest request.
 //!
 //! # Source
 //! facts.md R-LB-03, F-LB-02, X-K8-9.
@@ -41,14 +40,14 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_long_deregistration_delays),
 };
 
 const ATTRIBUTE: &str = "deregistration_delay.timeout_seconds";
 /// So many seconds, where nothing is written (F-LB-02).
 const DEFAULT: i64 = 300;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_long_deregistration_delays(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     for ingress in of_kind(estate, "Ingress").filter(|ingress| is_alb(estate, *ingress)) {
         let key = format!("{ALB}target-group-attributes");
@@ -91,13 +90,16 @@ fn judge(
     let mut found = RULE
         .finding(
             written.map_or_else(|| object.place(), |node| Place::Span(node.span)),
-            format!("the balancer drains `{}` for longer than its pods live", service.name().escape_debug()),
+            format!(
+                "the pods of `{}` are killed before the load balancer has drained them",
+                service.name().escape_debug()
+            ),
         )
         .label(format!("{delay} s{says}"))
         .also(at.map_or_else(|| pods.object.place(), |node| Place::Span(node.span)), format!("killed after {grace} s"))
-        .because(format!("{delay} s > {grace} s: connections that the balancer still drains break (R-LB-03, X-K8-9)"))
+        .because(format!("{delay} s > {grace} s, so connections break while they are still draining (R-LB-03, X-K8-9)"))
         .fix(format!(
-            "write `{ATTRIBUTE}={}` into the target-group-attributes, or let the pods live longer",
+            "write `{ATTRIBUTE}={}` into the target-group-attributes, or raise the pods' grace period",
             grace.saturating_sub(5).max(1)
         ));
     if text.is_none() {

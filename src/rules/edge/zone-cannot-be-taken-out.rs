@@ -1,13 +1,13 @@
-//! No zone can be taken out of a load balancer by hand.
+//! A load balancer has zonal shift disabled.
 //!
 //! # What it finds
-//! An ALB or NLB that an Ingress, a Service or a Gateway asks for by annotations, without `zonal_shift.config.enabled=true` among its
-//! attributes. The Ingresses of a group are looked at together; parameters of a class that are not among the files, and attributes that
-//! are filled in later, are taken for right.
+//! An Ingress, Service or Gateway requests an ALB or NLB through annotations, without the attribute
+//! `zonal_shift.config.enabled=true`. The rule checks the Ingresses of a group together. It assumes that placeholders, and class
+//! parameters outside the files, are correct.
 //!
 //! # Why it matters
-//! A zone that answers slowly or loses packets passes health checks. Zonal shift takes it out within minutes, with one command
-//! that needs none of what is broken; without the attribute the command is refused.
+//! A zone that is slow or loses packets still passes health checks. Zonal shift removes it within minutes, with one command that
+//! does not depend on the impaired zone. Without the attribute, AWS rejects that command.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `zonal_shift.config.enabled=true` in the attributes of the balancer.
+//! Add `zonal_shift.config.enabled=true` to the load balancer's attributes.
 //!
 //! # Source
 //! facts.md R-LB-05, F-LB-05, F-DN-16.
@@ -33,25 +33,25 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_zonal_shift),
 };
 
 const ATTRIBUTE: &str = "zonal_shift.config.enabled";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_zonal_shift(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for balancer in balancers(estate).iter().filter(|balancer| balancer.has(ATTRIBUTE, "true") == Some(false)) {
         findings.push(
             RULE.finding(
                 balancer.place(),
                 format!(
-                    "no zone can be taken out of the {} of `{}`",
+                    "the {} of `{}` cannot shift traffic away from a zone",
                     balancer.kind(),
                     balancer.object.name().escape_debug()
                 ),
             )
             .label("no zonal shift")
             .because(
-                "off is the default (F-LB-05): the command that takes a bad zone out is refused (F-DN-16, R-LB-05)",
+                "zonal shift is off by default, so AWS rejects the command that removes an impaired zone (F-LB-05, F-DN-16, R-LB-05)",
             )
             .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key())),
         );

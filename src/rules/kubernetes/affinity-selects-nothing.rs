@@ -1,16 +1,18 @@
-//! A rule that should keep pods of a workload apart selects none of them.
+//! An anti-affinity term or spread constraint selects none of the workload's pods.
 //!
 //! # What it finds
-//! A term of pod anti-affinity whose selector names the workload itself by a value, and of which no requirement fits a label of
-//! its own template; a selector that picks pods of another workload in these files is about those and is not judged. A topology
-//! spread constraint whose selector does not pick the pods of its own template, or that has none, which picks nobody: a spread
-//! counts the pods that it selects, and is for nothing else. Labels that only a running cluster sets are taken to fit, and where a
-//! Kustomization of these files adds labels, only what names the workload is judged.
-//! What a patch of kustomize among the files may change is not judged.
+//! A pod anti-affinity term whose selector has the workload's name as a value, but no requirement that matches a label of its
+//! template. The rule skips a selector that matches the pods of another workload in the files.
+//!
+//! A topology spread constraint whose selector is missing or does not match its own template. A constraint counts only the pods
+//! that it selects.
+//!
+//! Labels that only a running cluster sets are assumed to match. If a Kustomization in the files adds labels, the rule checks
+//! only selectors that name the workload. The rule skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! The API server takes it, the scheduler finds nothing to keep away from, and all pods may stand in one zone or on one node.
-//! Nothing shows it before that zone or node is lost.
+//! The API server accepts the selector, but the scheduler finds no pods to avoid. All pods may run in one zone or on one node.
+//! You notice only when that zone or node fails.
 //!
 //! # Example
 //! ```yaml
@@ -26,7 +28,7 @@
 //! ```
 //!
 //! # Fix
-//! The labels of the template in the selector of the term.
+//! Use the template's labels in the term's selector.
 //!
 //! # Source
 //! facts.md R-K8-06, F-K8-10; Kubernetes, Assigning Pods to Nodes, inter-pod affinity.
@@ -45,10 +47,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unmatched_placement_selectors),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmatched_placement_selectors(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all: Vec<_> = settled(estate, &["affinity", "topologySpreadConstraints", "labels"]).collect();
     let adds = |object: Object<'_>| ["labels", "commonLabels"].iter().any(|key| object.node.get(key).is_some());
     let relabeled = of_kind(estate, "Kustomization").any(adds);
@@ -104,8 +106,8 @@ fn without(workload: &Workload<'_>, constraint: &Node) -> Option<Diagnostic> {
             Place::Span(key.span),
             format!("the spread of `{}` selects none of its pods", shown(workload.object)),
         )
-        .label("no `labelSelector` beside it")
-        .because("a constraint without labelSelector counts no pods, and so keeps none apart (R-K8-06)")
+        .label("`labelSelector` is missing")
+        .because("a constraint without labelSelector counts no pods, so it does not spread them (R-K8-06)")
         .fix("write the labels of the template in `labelSelector.matchLabels`"),
     )
 }
@@ -117,10 +119,10 @@ fn misses(workload: &Workload<'_>, selector: &Node, what: &str) -> Diagnostic {
             Place::Span(selector.span),
             format!("the {what} of `{}` selects none of its pods", shown(workload.object)),
         )
-        .because("a selector that no pod fits keeps nothing apart, and nothing says so (R-K8-06)");
+        .because("a selector that matches no pod does not keep pods apart, and Kubernetes reports no error (R-K8-06)");
     match at(workload.template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
         Some(labels) => found
-            .label("does not fit the labels of the template")
+            .label("does not match the template's labels")
             .also(Place::Span(labels.span), "the labels of its pods")
             .fix("write the labels of the template in the selector"),
         None => found

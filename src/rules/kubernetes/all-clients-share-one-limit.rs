@@ -1,15 +1,17 @@
-//! A limit per client address counts all clients as one.
+//! A per-client rate limit counts all clients as one.
 //!
 //! # What it finds
-//! `limit-rps`, `limit-rpm` or `limit-connections` of an Ingress of ingress-nginx, and nothing that gives the controller the
-//! client's address. Its ConfigMap would: `use-forwarded-headers` (or `enable-real-ip`) behind a balancer of requests,
-//! `use-proxy-protocol` behind one of connections; so would a Service of the controller with `externalTrafficPolicy: Local`, or a
-//! controller on the network of its host. When nothing of the controller is among the files, its defaults are assumed, and that
-//! it stands behind a balancer, as nearly all do: the finding says so, and is a warning.
+//! An Ingress for ingress-nginx sets `limit-rps`, `limit-rpm` or `limit-connections`, but the controller does not see the
+//! client's address. The controller sees it if its ConfigMap sets `use-forwarded-headers` (or `enable-real-ip`) behind an HTTP
+//! load balancer, or `use-proxy-protocol` behind a TCP load balancer. It also sees it if its Service has
+//! `externalTrafficPolicy: Local`, or if it uses the host network.
+//!
+//! If the controller is not in the files, the rule assumes default settings and a load balancer in front, as in nearly all
+//! installations. The finding then states this assumption and is a warning.
 //!
 //! # Why it matters
-//! The controller sees the address of the balancer or of the node that hands the packets on. All users together have the
-//! requests and connections of one, and from there on get 503: the limit is an outage that waits for a busy hour.
+//! The controller sees the address of the load balancer or node that forwards the traffic. All users share the request and
+//! connection limit of one client. In a busy hour they exceed it and get 503.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! In the ConfigMap of the controller `use-forwarded-headers: "true"` with `proxy-real-ip-cidr`, the range of the balancer; or
-//! `use-proxy-protocol: "true"` on both sides.
+//! In the controller's ConfigMap, set `use-forwarded-headers: "true"` and set `proxy-real-ip-cidr` to the load balancer's range.
+//! Or set `use-proxy-protocol: "true"` and enable the protocol on the load balancer too.
 //!
 //! # Source
 //! facts.md R-K8-33: ingress-nginx, annotations.md, "Rate limiting", and configmap.md.
@@ -35,7 +37,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_shared_client_limits),
 };
 
 /// The annotations that count by the address of the client.
@@ -43,7 +45,7 @@ const LIMITS: [&str; 3] = ["limit-rps", "limit-rpm", "limit-connections"];
 /// The settings of the controller that give it this address.
 const SETTINGS: [&str; 3] = ["use-forwarded-headers", "use-proxy-protocol", "enable-real-ip"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_shared_client_limits(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if configs(estate).any(knows_clients) || reached_directly(estate) {
         return;
     }
@@ -59,15 +61,16 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     Place::Span(entry.value.span),
                     format!("all clients of `{}` share one `{name}`", ingress.name().escape_debug()),
                 )
-                .label("counted by the address of the balancer")
+                .label("counted by the load balancer's address")
                 .fix("write `use-forwarded-headers: \"true\"` and `proxy-real-ip-cidr` into the ConfigMap of the controller, or `use-proxy-protocol: \"true\"` on both sides");
             findings.push(match config {
                 Some(config) => finding
                     .also(config.place(), "neither use-forwarded-headers nor use-proxy-protocol")
-                    .because("the controller takes the address that the connection comes from: that of the balancer or node before it (R-K8-33)"),
+                    .because("the controller uses the connection's source address, which belongs to the load balancer or node in \
+                     front of it (R-K8-33)"),
                 None => Diagnostic { level: Level::Warning, ..finding }.because(
-                    "assumed, as the ConfigMap of the controller is not among the files: its defaults, behind a balancer; then the \
-                     address is the balancer's (R-K8-33)",
+                    "the controller sees only the load balancer's address; its ConfigMap is not in the files, so \
+                     default settings and a load balancer are assumed (R-K8-33)",
                 ),
             });
         }

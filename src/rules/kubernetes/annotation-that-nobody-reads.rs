@@ -1,13 +1,13 @@
-//! An annotation below the prefix of ingress-nginx is none that the controller knows.
+//! An ingress-nginx annotation is unknown.
 //!
 //! # What it finds
-//! A key below `nginx.ingress.kubernetes.io/` of an Ingress that no release of ingress-nginx since 1.0 reads. The names stand in
-//! `annotations.txt`; those that a later release dropped (OpenTracing, InfluxDB, the global rate limit) are
-//! among them.
+//! An Ingress annotation with the prefix `nginx.ingress.kubernetes.io/` that no ingress-nginx release since 1.0 reads.
+//! `annotations.txt` lists the known names, including those that a later release dropped (OpenTracing, InfluxDB, the global rate
+//! limit).
 //!
 //! # Why it matters
-//! The controller ignores it without a word: what it was to set up never existed. A health check that way is the usual case:
-//! ingress-nginx has none, it sends to the endpoints that readiness probes leave.
+//! The controller silently ignores the annotation. The usual case is a health check: ingress-nginx has none, and sends requests
+//! to all endpoints that pass their readiness probes.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Remove it, or write the name that exists.
+//! Remove the annotation, or correct its name.
 //!
 //! # Source
 //! facts.md R-K8-30, F-LB-06: ingress-nginx, annotations.md and annotations-risk.md.
@@ -34,13 +34,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unknown_annotations),
 };
 
 /// The annotations of ingress-nginx, without their prefix, one a line.
 const KNOWN: &str = include_str!("annotations.txt");
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_annotations(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for ingress in of_kind(estate, "Ingress") {
         for (name, entry) in own(ingress) {
             if KNOWN.lines().any(|known| known == name) || super::services::is_later(name) {
@@ -48,17 +48,17 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
             let near = nearest(name, KNOWN.lines());
             let why = if name.contains("health") {
-                "it is ignored: ingress-nginx has no health checks, it sends to the endpoints that readiness probes leave (F-LB-06)"
+                "ingress-nginx has no health checks; it sends requests to all endpoints that pass their readiness probes (F-LB-06)"
             } else {
-                "it is ignored without a word: what it says never takes effect (R-K8-30)"
+                "the controller silently ignores unknown annotations (R-K8-30)"
             };
             findings.push(
                 RULE.finding(
                     Place::Span(entry.key_span),
-                    format!("ingress-nginx knows no annotation `{}`", name.escape_debug()),
+                    format!("ingress-nginx has no annotation `{}`", name.escape_debug()),
                 )
-                .label("nobody reads it")
-                .also(ingress.place(), "of this Ingress")
+                .label("has no effect")
+                .also(ingress.place(), "in this Ingress")
                 .because(why)
                 .fix(near.map_or_else(|| "remove it".to_owned(), |near| format!("did you mean `{near}`?"))),
             );

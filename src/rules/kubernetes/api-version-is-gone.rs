@@ -1,12 +1,12 @@
-//! An object is written for an API version that Kubernetes has removed.
+//! The object uses an API version that Kubernetes has removed.
 //!
 //! # What it finds
-//! An object of a version that no supported release serves any more, such as `extensions/v1beta1` or `policy/v1beta1`: with the release that
-//! removed it, and what to write instead. What programs are tested with (`testdata`, `fixtures`) is not judged.
+//! An object with an API version that no supported release serves, such as `extensions/v1beta1` or `policy/v1beta1`. The finding
+//! names the release that removed it and the replacement. The rule skips test data (`testdata`, `fixtures`).
 //!
 //! # Why it matters
-//! The API server refuses it: `no matches for kind`. It shows when a cluster is built anew, which is after a disaster; in a running one the
-//! object has long been converted.
+//! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only
+//! when you rebuild the cluster after a disaster.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! The version that the message names. `kubectl convert -f FILE` writes most objects anew.
+//! Use the version that the finding names. `kubectl convert -f FILE` converts most objects.
 //!
 //! # Source
 //! Kubernetes, Deprecated API Migration Guide.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_removed_api_versions),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in objects(estate).filter(|object| !estate.places().is_input(object.node.span.file)) {
         // What has nothing but a name and annotations is a patch, and what it is for may be gone as well.
         let says = |entry: &crate::document::node::Entry| !matches!(&*entry.key, "apiVersion" | "kind" | "metadata");
@@ -48,7 +48,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let found = RULE
             .finding(
                 Place::Span(node.span),
-                format!("Kubernetes refuses {} `{}`: its API version is gone", object.kind(), shown(object)),
+                format!("Kubernetes rejects {} `{}`: its API version was removed", object.kind(), shown(object)),
             )
             .label(format!("removed in 1.{}", gone.since))
             .because(format!("no release since 1.{} has {} in `{version}`", gone.since, object.kind()))

@@ -1,14 +1,16 @@
-//! Each apply of a manifest sets the number of pods that an autoscaler has found.
+//! Each apply resets the replica count that the autoscaler chose.
 //!
 //! # What it finds
-//! `spec.replicas` above zero on what a HorizontalPodAutoscaler, or a ScaledObject of KEDA, of the same namespace scales. Zero
-//! switches autoscaling off and may be meant. What must not be scaled at all, as its pods share a volume for one node, is K8102's. It is a warning
-//! in examples and tests, and in what looks like a demonstration: one pod, no namespace of its own, no Kustomization.
-//! What a patch of kustomize among the files may change is not judged.
+//! `spec.replicas` is above zero on a workload that a HorizontalPodAutoscaler or KEDA ScaledObject in the same namespace scales.
+//! Zero disables autoscaling and may be intended. K8102 covers workloads that must not scale because their pods share a
+//! single-node volume.
+//!
+//! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization). The rule
+//! skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! A deployment at the busiest hour takes the service back to what the manifest says. The pods that are too many are stopped
-//! at once, and the autoscaler starts them again one step after the other.
+//! A deployment at peak load scales the service back to the count in the manifest. The extra pods stop at once, and the
+//! autoscaler restores them only step by step.
 //!
 //! # Example
 //! ```yaml
@@ -19,8 +21,8 @@
 //! ```
 //!
 //! # Fix
-//! Leave `replicas` out. In a cluster where it was applied once, take it out of the last applied configuration first, or the
-//! removal itself scales to one pod.
+//! Remove `replicas`. If it was already applied, remove it from the last applied configuration first. Otherwise the removal
+//! scales the workload to one pod.
 //!
 //! # Source
 //! facts.md F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
@@ -37,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_replica_resets),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["replicas"]) {
         let Some(scaler) = workload.scaler else { continue };
         let Some(node) = at(workload.object.node, &["spec", "replicas"]) else { continue };
@@ -61,7 +63,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     if replicas == 1 { "" } else { "s" }
                 ),
             )
-            .label("whatever the load");
+            .label("regardless of the load");
         let homeless = text_at(workload.object.node, &["metadata", "namespace"]).is_none_or(|name| name == "default");
         if sample || replicas == 1 && homeless && !estate.places().is_built(node.span.file) {
             found.level = Level::Warning;
@@ -71,8 +73,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(
             found
-                .because("an apply writes `replicas`, and what the autoscaler had found is gone (F-K8-06)")
-                .fix("leave `replicas` out"),
+                .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
+                .fix("remove `replicas`"),
         );
     }
 }

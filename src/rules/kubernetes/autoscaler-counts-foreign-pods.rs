@@ -1,13 +1,13 @@
 //! An autoscaler counts pods that belong to another workload.
 //!
 //! # What it finds
-//! A HorizontalPodAutoscaler that looks at the use of CPU or memory, and a workload of the same namespace whose pods the selector of
-//! the one that is scaled picks as well. Two of one name are the same one, as two overlays write it.
-//! What a patch of kustomize among the files may change is not judged.
+//! A HorizontalPodAutoscaler scales on CPU or memory, and its target's selector also matches the pods of another workload in the
+//! namespace. Two workloads with the same name count as one workload in two overlays. The rule skips fields that a kustomize
+//! patch in the files may change.
 //!
 //! # Why it matters
-//! The autoscaler finds the pods by the selector, not by their owner. Those of the other workload change the average; and when one
-//! of them has no request, there is no average at all and nothing is scaled.
+//! The autoscaler finds pods by selector, not by owner. The other workload's pods distort the average. If one of them has no
+//! request, the autoscaler cannot compute an average and does not scale.
 //!
 //! # Example
 //! ```yaml
@@ -21,8 +21,8 @@
 //! ```
 //!
 //! # Fix
-//! A label of its own for each workload, in its selector and in its template. The selector of an existing one cannot be changed:
-//! change the labels of the other.
+//! Give each workload its own label, in its selector and its template. An existing selector is immutable, so change the labels of
+//! the other workload.
 //!
 //! # Source
 //! Kubernetes, Horizontal Pod Autoscaling, algorithm details; kubernetes/kubernetes issue 108920.
@@ -40,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_overlapping_autoscaler_selectors),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_overlapping_autoscaler_selectors(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all: Vec<_> = settled(estate, &["labels", "selector"]).collect();
     for workload in &all {
         let Some(scaler) = workload.scaler.filter(Scaler::is_horizontal).filter(|scaler| !scaler.metrics().is_empty())
@@ -70,11 +70,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(selector.span),
                 format!("the autoscaler of `{}` counts the pods of `{}` as well", shown(own), shown(other.object)),
             )
-            .label("picks the pods of both")
+            .label("matches the pods of both")
             .also(other.object.place(), "its pods have these labels, too")
-            .also(scaler.object.place(), "looks at all pods that the selector picks")
-            .because("an autoscaler finds pods by the selector of what it scales: foreign ones change the average, or leave none")
-            .fix(format!("give the pods of `{}` labels that this selector does not pick", shown(other.object))),
+            .also(scaler.object.place(), "measures all pods that the selector matches")
+            .because("an autoscaler finds pods by its target's selector; other pods distort the average or make it impossible to compute")
+            .fix(format!("give the pods of `{}` labels that this selector does not match", shown(other.object))),
         );
     }
 }

@@ -1,16 +1,18 @@
-//! An autoscaler aims so high that the loss of one zone overloads the pods that are left.
+//! The autoscaler's CPU target leaves no headroom for the loss of a zone.
 //!
 //! # What it finds
-//! `autoscale.cpu` above `100 % × (Z − 1) / Z`, with Z zones in the region: when one zone is lost, the same load meets
-//! `(Z − 1) / Z` of the pods, and their use rises to `target × Z / (Z − 1)` of the request. Memory is left out: most of what
-//! a process holds does not follow its load. In files: a HorizontalPodAutoscaler that keeps three pods or more and aims so high that the
-//! pods which are left, two thirds of them with the three zones that a region commonly has, would need more CPU than their limit. Without a
-//! limit they take what their node has to spare. Where no metric is written, Kubernetes aims at 80 % of the CPU request.
+//! `autoscale.cpu` is above `100 % × (Z − 1) / Z`, where Z is the number of zones in the region. When one zone fails,
+//! `(Z − 1) / Z` of the pods carry the same load, and their usage rises to `target × Z / (Z − 1)` of the request. The rule
+//! ignores memory, because most memory usage does not follow the load.
+//!
+//! In files: a HorizontalPodAutoscaler keeps three or more pods, and its target is so high that the remaining pods would need
+//! more CPU than their limit. The rule assumes the usual three zones, so two thirds of the pods remain. Pods without a limit use
+//! their node's spare CPU. Without a metric, Kubernetes targets 80 % of the CPU request.
 //!
 //! # Why it matters
-//! Above 100 % of its request a pod gets only what its node has to spare. The autoscaler does not help: it counts the pods that it
-//! gets no figures of as 0 % of their request, and finds that there are enough. The lost pods are replaced once their nodes are
-//! given up and others have room, and that is exactly when every other service asks for nodes as well.
+//! Above 100 % of its request, a pod gets only its node's spare CPU. The autoscaler does not help: it counts pods without metrics
+//! as using 0 % and concludes that there are enough. Kubernetes replaces the lost pods only after it gives up on their nodes and
+//! finds room elsewhere. Every other service needs nodes at the same moment.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! With three zones aim at 66 % or less, with two at 50 %; or raise `replicas.min` and keep the pods idle instead.
+//! Set the target to at most 66 % with three zones, or 50 % with two. Or raise `replicas.min` and keep idle pods.
 //!
 //! # Source
 //! facts.md X-K8-6 (arithmetic); the controller's formula: Kubernetes, Horizontal Pod Autoscaling, algorithm details (F-K8-16).
@@ -39,10 +41,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.autoscale.cpu", "regions.*.zones"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_high_cpu_targets, find_high_cpu_targets_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     // The region with the fewest zones loses the largest share; with one zone nothing is left, whatever the target.
     let Some(region) = blueprint.regions.iter().min_by_key(|region| region.spec.zones.len()) else { return };
     let zones = region.spec.zones.len() as u64;
@@ -67,7 +69,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 "the same load on {left} of {zones} pods is {target} × {zones}/{left} = {after} of the request, until the \
                  lost ones are replaced (X-K8-6)"
             ))
-            .fix(format!("aim at {most}% or less"))
+            .fix(format!("set the target to {most}% or less"))
             .edit(at, format!("{most}%")),
         );
     }
@@ -82,7 +84,7 @@ fn shown(target: Percent, zones: u64) -> String {
     format!("{}%", exact_decimal(tenths, 10))
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_high_cpu_targets_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["resources"]) {
         let Some(scaler) = workload.scaler.filter(Scaler::is_horizontal) else { continue };
         if workload.least().is_some_and(|least| least.count >= ZONES) {
@@ -112,16 +114,16 @@ fn of_metric(workload: &Workload<'_>, scaler: Scaler<'_>, metric: Metric<'_>) ->
             format!("the loss of one zone takes `{}` to {after} of its CPU request", scaler.name.escape_debug()),
         )
         .label(if metric.is_default {
-            format!("no metric is written: {target}% of the CPU request")
+            format!("no metric is set; the default is {target}% of the CPU request")
         } else {
-            format!("{target}%, with {ZONES} zones as is common")
+            format!("{target}%, assuming {ZONES} zones")
         })
         .also(workload.object.place(), format!("its limit is {}% of the request", limit * 100 / request))
         .because(format!(
-            "the same load on {left} of {ZONES} pods is {target}% × {ZONES}/{left} = {after} of the request, and the limit slows them \
-             down until the lost ones are replaced (X-K8-6)"
+            "the same load on {left} of {ZONES} pods is {target}% × {ZONES}/{left} = {after} of the request, \
+             and the limit throttles them until the lost ones are replaced (X-K8-6)"
         ))
-        .fix(format!("aim at {most}% or less, or raise the limit")),
+        .fix(format!("set the target to {most}% or less, or raise the limit")),
     )
 }
 

@@ -1,14 +1,15 @@
-//! An autoscaler looks at the use of a resource that a container does not request.
+//! An autoscaler scales on a resource that a container does not request.
 //!
 //! # What it finds
-//! A metric of a HorizontalPodAutoscaler that is a percentage of a request, `cpu` where no metric is written, and a container of
-//! what it scales that has neither a request nor a limit for that resource. A metric of one container asks that one only. A
-//! LimitRange of the namespace that gives a default, and requests of the whole pod, count as requests; amounts
-//! (`averageValue`) need none. What an admission controller adds is not known. Examples and tests are not judged.
-//! What a patch of kustomize among the files may change is not judged.
+//! A HorizontalPodAutoscaler metric is a percentage of a request (`cpu` by default), and a container of its target has neither a
+//! request nor a limit for that resource. A container metric concerns only the named container. A LimitRange default in the
+//! namespace and pod-level requests count as requests. Absolute targets (`averageValue`) need no request.
+//!
+//! hagen cannot see what an admission controller adds. The rule skips examples, tests and fields that a kustomize patch in the
+//! files may change.
 //!
 //! # Why it matters
-//! A share of nothing cannot be computed: the autoscaler takes no action for that metric. Under load nothing starts.
+//! Without a request, the autoscaler cannot compute a percentage and ignores the metric. It adds no pods under load.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `resources.requests` in every container of the pod.
+//! Set `resources.requests` in every container of the pod.
 //!
 //! # Source
 //! facts.md F-K8-06: Kubernetes, Horizontal Pod Autoscaling, algorithm details.
@@ -37,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_metrics_without_requests),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_metrics_without_requests(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let limits: Vec<Object<'_>> = of_kind(estate, "LimitRange").collect();
     for workload in settled(estate, &["resources"]) {
         let Some(scaler) = workload.scaler.filter(|scaler| scaler.object.kind() == "HorizontalPodAutoscaler") else {
@@ -79,12 +80,12 @@ fn of_metric(workload: &Workload<'_>, scaler: Scaler<'_>, metric: &Metric<'_>, f
             .also(
                 metric.place.clone(),
                 if metric.is_default {
-                    format!("`{}` looks at the use of CPU, as no metric is written", shown(scaler.object))
+                    format!("`{}` sets no metric, so it scales on CPU", shown(scaler.object))
                 } else {
-                    "a share of the requests".to_owned()
+                    "a percentage of the requests".to_owned()
                 },
             )
-            .because("for a pod of which one container has no request the metric is left out (F-K8-06)")
+            .because("the autoscaler ignores the metric if any container of the pod has no request (F-K8-06)")
             .fix(format!("write `resources.requests.{resource}` in every container of the pod")),
         );
     }

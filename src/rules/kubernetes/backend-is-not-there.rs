@@ -1,14 +1,15 @@
-//! A route or an Ingress leads to a Service or a port that is not there.
+//! A route or Ingress points to a missing Service or port.
 //!
 //! # What it finds
-//! The Service of a backend of an Ingress, of a route of the Gateway API, or of a destination of a VirtualService, that is not among
-//! the files, or a port that this Service does not have. It is only said where the namespace of the Service has Services among the
-//! files, and nothing in it that makes more of them: a chart, a custom resource of an operator. Where the values of a chart lie beside
-//! them, the name must be off by a slip. Of a VirtualService only hosts that
-//! can be no other than a Service are looked at, and none that a ServiceEntry declares.
+//! A backend of an Ingress, Gateway API route or VirtualService names a Service that is not in the files, or a port that the
+//! Service does not have.
+//!
+//! The rule reports this only if the files contain Services of that namespace, and nothing there creates more (a chart, an
+//! operator's custom resource). If chart values lie beside the files, it reports only names that look like typos. In a
+//! VirtualService it checks only hosts that must be Services and that no ServiceEntry declares.
 //!
 //! # Why it matters
-//! Requests get 503 (Ingress, Istio) or 500 (Gateway API); the object itself is accepted, and most often looks well.
+//! Requests get 503 (Ingress, Istio) or 500 (Gateway API). The API server accepts the object, and it usually looks healthy.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! The name of the Service, and a port of the Service: its number or name, not the `targetPort`.
+//! Use the Service's name and the number or name of one of its ports, not the `targetPort`.
 //!
 //! # Source
 //! facts.md R-K8-40: Kubernetes, Ingress; Gateway API, HTTPRoute; Istio, virtual_service.proto.
@@ -42,7 +43,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_backends),
 };
 
 /// What a route names: a Service and perhaps a port, with the nodes that say so.
@@ -57,7 +58,7 @@ struct Backend<'a> {
 /// The Services of a namespace by name; one in each cluster.
 type Services<'a> = BTreeMap<&'a str, Vec<Object<'a>>>;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     let mut namespaces = BTreeMap::<&str, Services<'_>>::new();
     for service in of_kind(estate, "Service").filter(|service| text_at(service.node, &["apiVersion"]) == Some("v1")) {
@@ -94,14 +95,15 @@ fn missing(backend: &Backend<'_>, near: Option<&str>) -> Diagnostic {
     RULE.finding(
         Place::Span(backend.at.span),
         format!(
-            "`{}` leads to the Service `{}`, which is not there",
+            "`{}` points to the Service `{}`, which does not exist",
             backend.route.name().escape_debug(),
             backend.name.escape_debug()
         ),
     )
     .label(format!("no such Service in namespace `{namespace}`"))
     .because(
-        "the other Services of this namespace are among the files; a backend that is not there answers 503 (R-K8-40)",
+        "the files contain the other Services of this namespace but not this one; requests to a missing \
+         backend get 503 (R-K8-40)",
     )
     .fix(near.map_or_else(
         || "name a Service that exists".to_owned(),
@@ -130,7 +132,7 @@ fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnosti
     let target = ports(*service).find(|port| text_at(port, &["targetPort"]) == Some(wanted));
     let fix = match target.and_then(|port| text_at(port, &["port"])) {
         Some(port) => {
-            format!("write {}: {} is where that port leads to in the pods", port.escape_debug(), wanted.escape_debug())
+            format!("write {}: {} is the `targetPort` of that port", port.escape_debug(), wanted.escape_debug())
         }
         None => format!("write a port that it has: {}", has.join(", ")),
     };
@@ -138,7 +140,7 @@ fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnosti
         RULE.finding(
             Place::Span(node.span),
             format!(
-                "`{}` leads to port `{}`, which the Service `{}` does not have",
+                "`{}` points to port `{}`, which the Service `{}` does not have",
                 backend.route.name().escape_debug(),
                 wanted.escape_debug(),
                 backend.name.escape_debug()
@@ -146,7 +148,7 @@ fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnosti
         )
         .label("no such port")
         .also(service.place(), format!("it has {}", has.join(", ")))
-        .because("a backend without this port answers 503 (R-K8-40)")
+        .because("requests to a missing port get 503 (R-K8-40)")
         .fix(fix),
     )
 }

@@ -1,13 +1,14 @@
-//! A pod stays bound to a lost node for longer than the recovery time objective allows.
+//! A pod on a lost node is replaced too late for the RTO.
 //!
 //! # What it finds
-//! `toleration` is written, and the time to see that the node is gone (40 s or 50 s by the version of Kubernetes, and its
-//! monitor period of 5 s), the toleration, and the start of the new pod (`start`, else 30 s) are more than the RTO of a
-//! node's loss. Without an RTO nothing is said. Where `toleration` is left out, it is derived so that they fit; an RTO that
-//! not even a toleration of zero meets is for the assessment.
+//! `toleration` is set, and detection + toleration + startup exceeds the RTO for node loss. Detection takes 40 s or 50 s,
+//! depending on the Kubernetes version, plus the monitor period of 5 s. Startup takes `start`, by default 30 s.
+//!
+//! The rule skips services without an RTO. If you omit `toleration`, hagen derives a value that fits. An RTO that even a zero
+//! toleration misses is left to the assessment.
 //!
 //! # Why it matters
-//! Until the toleration ends, the replacement is not even created. Traffic goes to the other pods sooner, but the capacity
+//! Kubernetes creates the replacement only when the toleration expires. Traffic moves to the other pods sooner, but the capacity
 //! is missing until then.
 //!
 //! # Example
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave `toleration` out, or write what the RTO leaves.
+//! Remove `toleration`, or shorten it to fit the RTO.
 //!
 //! # Source
 //! facts.md X-K8-5, F-K8-01, F-K8-02: Kubernetes, Nodes; Taints and Tolerations.
@@ -36,10 +37,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.toleration", "services.*.start", "objectives.scenarios", "platform.kubernetes.version"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_long_tolerations),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let kubernetes = &blueprint.spec.platform.kubernetes;
     let seen = seen(kubernetes.minor());
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
@@ -57,15 +58,18 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("a lost node keeps a pod of `{}` for longer than the RTO of {rto}", service.name),
+                format!("replacing a pod of `{}` after a node loss takes longer than the RTO of {rto}", service.name),
             )
             .label(format!("{toleration} until it is replaced"))
-            .also(Place::Value(path!["platform", "kubernetes", "version"]), format!("{seen} until the loss is seen"))
-            .because(format!("{seen} to see it + {toleration} + {start} to start = {sum} > {rto} (X-K8-5)"))
+            .also(
+                Place::Value(path!["platform", "kubernetes", "version"]),
+                format!("{seen} until the loss is detected"),
+            )
+            .because(format!("{seen} to detect the loss + {toleration} + {start} to start = {sum} > {rto} (X-K8-5)"))
             .fix(if left.secs() > 0 {
-                format!("leave `toleration` out, or write {left} or less")
+                format!("remove `toleration`, or write {left} or less")
             } else {
-                "leave `toleration` out: `0s` is derived, all that the RTO leaves".to_owned()
+                "remove `toleration`; hagen then derives `0s`, because the RTO leaves no time".to_owned()
             })
             .edit(at, left.min(Duration::from_secs(60))),
         );

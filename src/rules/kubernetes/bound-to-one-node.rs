@@ -1,14 +1,14 @@
-//! Pods may only run on one node, and are gone with it.
+//! The pods are pinned to one node.
 //!
 //! # What it finds
-//! A Deployment or StatefulSet whose `nodeSelector`, or required affinity to nodes, names a single `kubernetes.io/hostname`, or that has
-//! a `nodeName`. A pod that
-//! uses what only that node has, a directory or device of it, is not judged; nor are examples and tests.
-//! What a patch of kustomize among the files may change is not judged.
-//! Of a single pod that keeps data it is only worth knowing: its volume may lie on that node.
+//! A Deployment or StatefulSet has a `nodeName`, or its `nodeSelector` or required node affinity names a single
+//! `kubernetes.io/hostname`. For a single pod that stores data the finding is an info, because its volume may be on that node.
+//!
+//! Pods that use a directory or device of that node are exempt. The rule skips examples, tests and fields that a kustomize patch
+//! in the files may change.
 //!
 //! # Why it matters
-//! When the node is lost, drained or replaced by one of another name, the pods stay Pending, however many nodes are free.
+//! If the node is lost, drained or replaced under another name, the pods stay Pending even when other nodes are free.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave it out; or a label that several nodes have, such as `node.kubernetes.io/instance-type`.
+//! Remove the constraint, or select a label that several nodes have, such as `node.kubernetes.io/instance-type`.
 //!
 //! # Source
 //! Kubernetes, Assigning Pods to Nodes.
@@ -37,12 +37,12 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_pods_pinned_to_one_node),
 };
 
 const HOST: &str = "kubernetes.io/hostname";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_pods_pinned_to_one_node(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["nodeSelector", "affinity", "nodeAffinity", "nodeName"])
         .filter(|workload| workload.is_counted())
     {
@@ -63,14 +63,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.finding_as(
                 level,
                 Place::Span(node.span),
-                format!("`{}` is gone with one node", shown(workload.object)),
+                format!("`{}` is pinned to one node", shown(workload.object)),
             )
             .label("no other node may run it")
             .because(format!(
-                "when `{}` is lost, drained or replaced, its pods stay Pending, however many nodes are free",
+                "when `{}` is lost, drained or replaced, its pods stay Pending even if other nodes are free",
                 name.escape_debug()
             ))
-            .fix("leave it out, or select by a label that several nodes have"),
+            .fix("remove it, or select by a label that several nodes have"),
         );
     }
 }

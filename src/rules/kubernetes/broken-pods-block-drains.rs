@@ -1,12 +1,12 @@
-//! Pods that are broken hold up the drain of their node.
+//! Unhealthy pods block node drains.
 //!
 //! # What it finds
-//! A PodDisruptionBudget without `unhealthyPodEvictionPolicy: AlwaysAllow`. One that was chosen for pods which must catch up
-//! with one another before the next may go is to be waived with that reason.
+//! A PodDisruptionBudget without `unhealthyPodEvictionPolicy: AlwaysAllow`. If the pods must catch up with each other before the
+//! next eviction, waive the finding with that reason.
 //!
 //! # Why it matters
-//! By default a pod that is not ready may only be evicted while the budget is met by the others. Pods in a crash loop, of which
-//! nothing is worth keeping, then stop the upgrade of the whole cluster.
+//! By default, Kubernetes evicts an unready pod only while the other pods satisfy the budget. Pods in a crash loop can therefore
+//! block the upgrade of the whole cluster.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `unhealthyPodEvictionPolicy: AlwaysAllow`.
+//! Set `unhealthyPodEvictionPolicy: AlwaysAllow`.
 //!
 //! # Source
 //! facts.md F-K8-08: Kubernetes, Specifying a Disruption Budget, unhealthy pod eviction policy.
@@ -32,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_budgets_that_keep_unhealthy_pods),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_budgets_that_keep_unhealthy_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for budget in of_kind(estate, "PodDisruptionBudget") {
         // A budget without selector is a patch of one.
         let selects = at(budget.node, &["spec", "selector"]).is_some_and(|selector| !selector.is_null());
@@ -47,14 +47,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 written.map_or_else(|| budget.place(), |node| Place::Span(node.span)),
-                format!("broken pods that `{}` selects hold up drains", shown(budget)),
+                format!("unhealthy pods that `{}` selects block drains", shown(budget)),
             )
             .label(if written.is_some() {
-                "evicts a broken pod only while enough others are well"
+                "evicts an unhealthy pod only while enough others are healthy"
             } else {
                 "`unhealthyPodEvictionPolicy` is missing"
             })
-            .because("by default a pod that is not ready goes only while the budget is met without it (F-K8-08)")
+            .because("by default, an unready pod is evicted only while the other pods satisfy the budget (F-K8-08)")
             .fix("write `unhealthyPodEvictionPolicy: AlwaysAllow`"),
         );
     }

@@ -1,16 +1,17 @@
-//! A PodDisruptionBudget never lets a pod go, so that no node can be drained.
+//! A PodDisruptionBudget allows no eviction and blocks node drains.
 //!
 //! # What it finds
-//! `maxUnavailable` of zero, `minAvailable` of 100 %, or a `minAvailable` that is, after rounding up, as many pods as always run
-//! of all that the budget selects: by their replicas, or by the least of their autoscalers. Where it selects nothing in
-//! these files, or something whose number is not known, only the first two are judged. And a second budget for the same pods, by
-//! the labels of their template. A blueprint cannot say it (BP016).
-//! What a patch of kustomize among the files may change is not judged.
+//! `maxUnavailable` is zero, `minAvailable` is 100 %, or `minAvailable` (rounded up) reaches the minimum number of selected pods.
+//! That number comes from `replicas` or the autoscalers' minimum. If the budget selects nothing in the files, or the number is
+//! unknown, the rule checks only the first two cases. It also reports a second budget that matches the same pod template.
+//!
+//! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
+//! change.
 //!
 //! # Why it matters
-//! Upgrades of a cluster and autoscalers of nodes drain one node after the other. The drain waits for the budget, which waits
-//! for nothing: the upgrade stands, or somebody deletes the pods by hand, all at once and against the budget. A pod with two
-//! budgets is not evicted at all: the API server answers each request with an error.
+//! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
+//! or someone bypasses the budget and deletes all the pods by hand. A pod with two budgets cannot be evicted at all: the API
+//! server returns an error.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `maxUnavailable: 1`, and one pod more than has to be left; one budget for each pod.
+//! Set `maxUnavailable: 1`, and run one pod more than must stay available. Cover each pod with only one budget.
 //!
 //! # Source
 //! facts.md F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget; API-initiated Eviction, stuck evictions.
@@ -40,12 +41,12 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_budgets_that_block_drains),
 };
 
-const FIX: &str = "write `maxUnavailable: 1`, and have one pod more than has to be left";
+const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must stay available";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(estate);
     for budget in of_kind(estate, "PodDisruptionBudget") {
         findings.extend(never(budget).or_else(|| none_left(budget, all)));
@@ -81,15 +82,15 @@ fn twice(estate: &Estate, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>) 
                 continue;
             }
             findings.push(
-                RULE.finding(second.place(), format!("two budgets hold the pods of `{}`", shown(workload.object)))
+                RULE.finding(second.place(), format!("two budgets select the pods of `{}`", shown(workload.object)))
                     .label("the second one")
                     .also(first.place(), "the first one")
                     .also(workload.object.place(), "both select its pods")
                     .because(
-                        "the API server refuses to evict a pod that has more than one PodDisruptionBudget: the drain of its node \
-                         waits for ever (F-K8-08)",
+                        "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of its \
+                         node never ends (F-K8-08)",
                     )
-                    .fix("keep one of them, or let their selectors share no pod"),
+                    .fix("keep one budget, or change the selectors so that they do not overlap"),
             );
         }
     }
@@ -100,11 +101,12 @@ fn never(budget: Object<'_>) -> Option<Diagnostic> {
     let written = |key| at(budget.node, &["spec", key]).and_then(|node| Some((node, Share::of(node)?)));
     let zero = written("maxUnavailable").filter(|(_, share)| matches!(share, Share::Count(0) | Share::Percent(0)));
     let all = written("minAvailable").filter(|(_, share)| matches!(share, Share::Percent(100..)));
-    let (node, label) = zero.map(|(node, _)| (node, "none may go")).or(all.map(|(node, _)| (node, "all must stay")))?;
+    let (node, label) =
+        zero.map(|(node, _)| (node, "no pod may be evicted")).or(all.map(|(node, _)| (node, "all must stay")))?;
     Some(
-        RULE.finding(Place::Span(node.span), format!("budget `{}` never lets a pod go", shown(budget)))
+        RULE.finding(Place::Span(node.span), format!("budget `{}` allows no eviction", shown(budget)))
             .label(label)
-            .because("no eviction is ever allowed: a node with one of its pods is never drained (X-K8-10)")
+            .because("a node that runs one of its pods can never be drained (X-K8-10)")
             .fix(FIX),
     )
 }
@@ -114,7 +116,7 @@ fn none_left(budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
     let node = at(budget.node, &["spec", "minAvailable"])?;
     let share = Share::of(node)?;
     let selector = at(budget.node, &["spec", "selector"]).filter(|selector| !selector.is_null())?;
-    let mut found = RULE.finding(Place::Span(node.span), format!("budget `{}` never lets a pod go", shown(budget)));
+    let mut found = RULE.finding(Place::Span(node.span), format!("budget `{}` allows no eviction", shown(budget)));
     let mut count: i64 = 0;
     for workload in all.iter().filter(|workload| workload.object.namespace() == budget.namespace()) {
         if !workload.picked(selector) {
@@ -132,8 +134,7 @@ fn none_left(budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
         found
             .label(if left == count { "all of them must stay".to_owned() } else { format!("{left} must stay") })
             .because(format!(
-                "{count} healthy − {left} that must stay allow no eviction: the drain of a node with one of them waits for ever \
-                 (X-K8-10)"
+                "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends (X-K8-10)"
             ))
             .fix(FIX),
     )

@@ -1,16 +1,16 @@
-//! The data of a database go with its pod.
+//! A database has no persistent volume.
 //!
 //! # What it finds
-//! A container with an image of PostgreSQL, MySQL, MariaDB or MongoDB whose data directory is on an `emptyDir`, or on no volume at
-//! all. Where the directory is set by a variable, or volumes are claimed by a template, it is looked for among the mounts; a
-//! database among examples or tests is not judged.
-//! A warning where the data on an `emptyDir` may have copies or be a cache: Spilo, Cassandra, ClickHouse, CouchDB, Elasticsearch,
-//! OpenSearch, and Redis that is started with `--appendonly yes`.
-//! What a patch of kustomize among the files may change is not judged.
+//! A PostgreSQL, MySQL, MariaDB or MongoDB container has its data directory on an `emptyDir` or on no volume. If an environment
+//! variable sets the directory, or the volumes come from claim templates, the rule looks for the directory among the mounts.
+//!
+//! The finding is a warning if the data on an `emptyDir` may be replicated or a cache: Spilo, Cassandra, ClickHouse, CouchDB,
+//! Elasticsearch, OpenSearch, and Redis with `--appendonly yes`. The rule skips examples, tests and fields that a kustomize patch
+//! in the files may change.
 //!
 //! # Why it matters
-//! An `emptyDir` is deleted with its pod: a drain of the node, an eviction or the next rollout begins with an empty database. What
-//! is on no volume does not even outlive a crash of the process.
+//! An `emptyDir` is deleted with its pod. After a node drain, an eviction or a rollout, the database is empty. Data outside any
+//! volume does not even survive a process crash.
 //!
 //! # Example
 //! ```yaml
@@ -23,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! A StatefulSet with `volumeClaimTemplates`, and backups that are not on the same volume.
+//! Use a StatefulSet with `volumeClaimTemplates`, and keep backups outside that volume.
 //!
 //! # Source
 //! Kubernetes, Volumes, emptyDir: "When a Pod is removed from a node for any reason, the data in the emptyDir is deleted
@@ -42,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_databases_without_volumes),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_databases_without_volumes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["volumes", "volumeMounts", "volumeClaimTemplates"]) {
         if !estate.places().is_sample(workload.object.node.span.file) {
             findings.extend(containers(workload.template).filter_map(|container| fault(workload, container)));
@@ -63,7 +63,7 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
             (
                 empty.key_span,
                 "deleted with the pod",
-                "an emptyDir is deleted when its pod goes, by a drain, an eviction or a rollout",
+                "a drain, an eviction or a rollout deletes the pod and its emptyDir",
             )
         }
         None => {
@@ -78,7 +78,7 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
             (
                 image.span,
                 "no volume for its data",
-                "what is on no volume is gone with the container, after a crash as well",
+                "data outside a volume is lost with the container, even after a crash",
             )
         }
     };
@@ -103,7 +103,7 @@ fn risk(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
             format!("{name} of `{}` loses its data with its pod", shown(workload.object)),
         )
         .label("deleted with the pod")
-        .because("an emptyDir is deleted when its pod goes: only what another pod has a copy of comes back")
+        .because("an emptyDir is deleted with its pod; only data replicated to another pod survives")
         .fix("claim a volume for each pod, with `volumeClaimTemplates` of a StatefulSet");
     finding.level = Level::Warning;
     Some(finding)

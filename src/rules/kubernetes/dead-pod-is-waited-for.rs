@@ -1,11 +1,11 @@
-//! The ingress waits long for a connection to a pod that is gone.
+//! The ingress connect timeout is too long.
 //!
 //! # What it finds
-//! `proxy-connect-timeout` above 5 s: as an annotation of an Ingress, or in the ConfigMap of the controller of ingress-nginx.
+//! `proxy-connect-timeout` is above 5 s, in an Ingress annotation or in the ConfigMap of the ingress-nginx controller.
 //!
 //! # Why it matters
-//! A pod on a lost node answers nothing, not even that the port is closed. Until its endpoint is taken away, every request
-//! that is sent there hangs for so long before the next pod is tried; the timeout counts for each of the tries.
+//! A pod on a lost node does not respond, not even to refuse the connection. Until its endpoint is removed, each request to it
+//! waits for the full timeout before nginx tries the next pod. The timeout applies to each try.
 //!
 //! # Example
 //! ```yaml
@@ -13,7 +13,7 @@
 //! ```
 //!
 //! # Fix
-//! 2 to 5 s; leave it out for 5 s. How long an answer may take is `proxy-read-timeout`.
+//! Set 2 to 5 s, or remove the setting to get the default of 5 s. Use `proxy-read-timeout` for slow responses.
 //!
 //! # Source
 //! facts.md R-K8-32, F-LB-06: ingress-nginx, annotations.md, "Custom timeouts".
@@ -30,7 +30,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_long_connect_timeouts),
 };
 
 /// So many seconds are enough, and the default.
@@ -38,7 +38,7 @@ const ENOUGH: i64 = 5;
 /// So many pods are tried for one request, unless something else is written.
 const TRIES: i64 = 3;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_long_connect_timeouts(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for ingress in of_kind(estate, "Ingress") {
         let tries = setting(ingress, "proxy-next-upstream-tries").and_then(seconds);
         judge(ingress, setting(ingress, "proxy-connect-timeout"), tries, findings);
@@ -56,14 +56,13 @@ fn judge(object: Object<'_>, timeout: Option<&Node>, tries: Option<i64>, finding
     findings.push(
         RULE.finding(
             Place::Span(node.span),
-            format!("`{}` waits {seconds} s for a pod that is gone", object.name().escape_debug()),
+            format!("`{}` waits {seconds} s to connect to a lost pod", object.name().escape_debug()),
         )
         .label(format!("{seconds} s > {ENOUGH} s"))
         .because(format!(
-            "a request to a lost node hangs until the connection is given up, and so with each of {tries} tries: up to {} s \
-             (R-K8-32)",
+            "a request to a lost node waits for the connect timeout on each of {tries} tries: up to {} s (R-K8-32)",
             seconds.saturating_mul(tries)
         ))
-        .fix("write 2 to 5, or leave it out for 5"),
+        .fix("write 2 to 5, or remove it to get the default of 5"),
     );
 }

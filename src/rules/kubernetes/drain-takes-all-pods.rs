@@ -1,18 +1,22 @@
-//! The drain of a node may take every pod of a service at once.
+//! A node drain may evict all pods of a service at once.
 //!
 //! # What it finds
-//! `disruption` of a service is as large as the number of pods that always run in a region: its PodDisruptionBudget protects
-//! nothing. A service with a single pod is K8024's. In files: a Deployment or StatefulSet of which two pods or more always run,
-//! by its replicas or by the least of its autoscaler, and that no PodDisruptionBudget of its namespace selects, or one whose
-//! `maxUnavailable` is, after rounding up, as many as always run of all that it selects, or whose `minAvailable` is zero. Without any budget it is only said of what requests reach from outside, by an
-//! Ingress, a route or a Service of type LoadBalancer, and of StatefulSets, which are data stores as a rule. Labels
-//! that only a running cluster sets, such as the role of a database, are taken to fit. Examples and tests are not judged.
-//! What a patch of kustomize among the files may change is not judged.
-//! Of what is no data store and is without any probe or resources it is only worth knowing: those come first (K8103, K8104).
+//! A service's `disruption` reaches its minimum pod count in a region, so its PodDisruptionBudget protects nothing. K8024 covers
+//! services with a single pod.
+//!
+//! In files: a Deployment or StatefulSet always runs two or more pods (by `replicas` or its autoscaler's minimum), and no
+//! PodDisruptionBudget in its namespace selects it. Or its budget has a `minAvailable` of zero, or a `maxUnavailable` that,
+//! rounded up, reaches the minimum number of selected pods. Labels that only a running cluster sets, such as a database role, are
+//! assumed to match.
+//!
+//! The rule reports a missing budget only for StatefulSets, which are usually data stores, and for workloads that receive
+//! external traffic through an Ingress, a route or a LoadBalancer Service. The finding is an info if the workload is not a data
+//! store and has neither probes nor resources: add those first (K8103, K8104). The rule skips examples, tests and fields that a
+//! kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Upgrades of a cluster drain node after node, and an autoscaler of nodes drains whenever it saves one. The budget is what
-//! makes them wait for the replacement of one pod before they take the next.
+//! Cluster upgrades drain one node after another, and node autoscalers drain nodes to scale down. The budget makes them wait for
+//! one pod's replacement before they evict the next.
 //!
 //! # Example
 //! ```yaml
@@ -23,7 +27,7 @@
 //! ```
 //!
 //! # Fix
-//! `disruption: 1`, or leave it out. A service with many pods may allow more, as long as the rest carries the load.
+//! Set `disruption: 1`, or remove the field. A service with many pods may allow more if the remaining pods can carry the load.
 //!
 //! # Source
 //! facts.md F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget.
@@ -43,10 +47,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.disruption", "services.*.replicas.min", "regions.*.warm"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unprotected_pods, find_unprotected_pods_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let pods = blueprint.regions.iter().map(|region| (service.replicas(region).0, region));
         let Some((least, region)) = pods.filter(|(pods, _)| *pods >= 2).min_by_key(|(pods, _)| *pods) else { continue };
@@ -56,8 +60,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         let place = Place::Value(at.key("disruption"));
         findings.push(
-            RULE.finding(place, format!("a node drain may take all pods of `{}` at once", service.name))
-                .label(format!("so many may go at once: {disruption}"))
+            RULE.finding(place, format!("a node drain may evict all pods of `{}` at once", service.name))
+                .label(format!("{disruption} may be evicted at once"))
                 .also(Place::Value(at.key("replicas").key("min")), format!("{least} always run in {}", region.name))
                 .because(format!(
                     "the budget allows healthy − (pods − maxUnavailable) = {least} − max(0, {least} − {disruption}) = \
@@ -69,7 +73,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_pods_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let budgets: Vec<Object<'_>> = of_kind(estate, "PodDisruptionBudget").collect();
     let selectors: Vec<_> = budgets.iter().map(|budget| selector(*budget).map(Selector::Labels)).collect();
     let selecting = BySelector::of(&selectors);
@@ -91,11 +95,11 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.finding_as(
                 if workload.is_bare() && !may_be_a_store(workload) { Level::Info } else { RULE.level },
                 workload.object.place(),
-                format!("a node drain may take all pods of `{}` at once", shown(workload.object)),
+                format!("a node drain may evict all pods of `{}` at once", shown(workload.object)),
             )
             .label("no PodDisruptionBudget selects its pods")
             .also(least.place, least.what)
-            .because("without a budget every eviction is allowed, whatever else is gone (F-K8-08)")
+            .because("without a budget, Kubernetes allows every eviction, even when the other pods are down (F-K8-08)")
             .fix("write a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template"),
         );
     }
@@ -121,8 +125,12 @@ fn allows_all(budget: Object<'_>, all: &[Workload<'_>], labelled: &ByLabel<'_>) 
         return None;
     }
     let mut found = RULE
-        .finding(Place::Span(node.span), format!("budget `{}` lets a node drain take all pods at once", shown(budget)))
-        .label(if may_go.is_some() { format!("{gone} may go at once") } else { "none must stay".to_owned() });
+        .finding(Place::Span(node.span), format!("budget `{}` lets a node drain evict all pods at once", shown(budget)))
+        .label(if may_go.is_some() {
+            format!("{gone} may be evicted at once")
+        } else {
+            "no pod has to stay".to_owned()
+        });
     for least in picked {
         found = found.also(least.place, least.what);
     }

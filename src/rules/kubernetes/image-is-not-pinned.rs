@@ -1,16 +1,18 @@
-//! An image is named so that it may be another one tomorrow.
+//! The image is not pinned.
 //!
 //! # What it finds
-//! An image with the tag `latest`, or with neither tag nor digest, in a container or init container of a workload or a CronJob; what
-//! runs once, a pod or a job by itself, is started with its file. Any other tag is taken for one that stays. Names with placeholders (`${TAG}`, `{{ .Values.image }}`) are not judged, nor
-//! what a Kustomization of these files names under `images`, or Skaffold builds. A name without registry and owner (`api`) is that
-//! of an official image, or one that a tool puts another in place of: only the former is judged. Examples, tests and small tools
-//! such as busybox, or `kubectl wait`, are left out. A blueprint with such an image is refused (BP019).
-//! An image is one warning a file; its further places there are infos.
+//! A container or init container of a workload or CronJob uses an image with the tag `latest`, or with neither tag nor digest.
+//! Any other tag counts as pinned. The first use of an image in a file is a warning, and further uses are infos. In a blueprint,
+//! validation rejects such an image (BP019).
+//!
+//! The rule skips standalone Pods and Jobs, which run only once, and names with placeholders (`${TAG}`, `{{ .Values.image }}`).
+//! It skips images that a Kustomization in the files lists under `images` or that Skaffold builds. It also skips examples, tests
+//! and small tools such as busybox or `kubectl wait`. It checks a name without registry and owner (`api`) only if that is an
+//! official image, because a tool replaces the others.
 //!
 //! # Why it matters
-//! A node that starts the pod next week, or a cluster that is built anew after a disaster, gets what the tag means by then. A
-//! rollback to the same manifest does not bring the former image back.
+//! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
+//! same manifest does not restore the previous image.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! The tag of a release and the digest of what it means: `registry.example.com/shop/api:1.8.2@sha256:…`.
+//! Use a release tag and its digest: `registry.example.com/shop/api:1.8.2@sha256:…`.
 //!
 //! # Source
 //! facts.md R-K8-02: kube-linter has the same check, `latest-tag`.
@@ -39,10 +41,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unpinned_images),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let replaced = replaced(estate);
     let once = |object: &Object<'_>| matches!(object.kind(), "Job" | "Pod") && !estate.is_whole();
     let judged = objects(estate).filter(|object| !once(object) && !estate.places().is_sample(object.node.span.file));
@@ -164,16 +166,16 @@ fn fault(object: Object<'_>, image: &Node, replaced: &[&str], whole: bool) -> Op
         return None;
     }
     let (label, why) = match tag {
-        Some(_) => ("moves with every build", "`latest` is what was pushed last, not a release"),
-        None => ("no tag: `latest`", "without tag and digest `latest` is meant, which is what was pushed last"),
+        Some(_) => ("changes with every build", "`latest` is the most recent push, not a release"),
+        None => ("no tag: `latest`", "an image without tag or digest defaults to `latest`, the most recent push"),
     };
     Some(
         RULE.finding(
             Place::Span(image.span),
-            format!("`{}` runs whatever `{}` is on the day it starts", shown(object), name.escape_debug()),
+            format!("`{}` uses the image `{}`, which is not pinned", shown(object), name.escape_debug()),
         )
         .label(label)
-        .because(format!("{why}: neither a rollback nor a rebuild brings back what ran before (R-K8-02)"))
-        .fix("write the tag of a release and its digest"),
+        .because(format!("{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"))
+        .fix("write a release tag and its digest"),
     )
 }

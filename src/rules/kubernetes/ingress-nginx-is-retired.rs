@@ -1,15 +1,15 @@
 //! Requests come in through ingress-nginx, which is retired.
 //!
 //! # What it finds
-//! An Ingress of the class `nginx`, one without a class that carries annotations of ingress-nginx, and a container with an
-//! image of its controller. A class that another controller serves, which an IngressClass among the files or an annotation of
-//! `nginx.org/` says, is none of it, nor are examples and tests. In a blueprint BP026 warns.
-//! Where the controller is among the files the warning stands there, and its Ingresses are only worth knowing.
-//! Otherwise it stands at the first Ingress: to leave the controller is one decision.
+//! An Ingress of class `nginx`, an Ingress with ingress-nginx annotations and no class, or a container that runs the controller's
+//! image. The rule skips examples, tests and classes that another controller serves, as shown by an IngressClass in the files or
+//! an `nginx.org/` annotation. In a blueprint, validation warns (BP026).
+//!
+//! Replacing the controller is one decision. So the warning points at the controller if it is in the files, and otherwise at the
+//! first Ingress. The other Ingresses get infos.
 //!
 //! # Why it matters
-//! The project ended in March 2026: no releases, and no fixes of what is found in it from then on, in the one component that
-//! the whole Internet can talk to.
+//! The project ended in March 2026. It gets no more releases or fixes, and the controller is exposed to the whole Internet.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! A maintained controller; best one of the Gateway API, whose routes outlive the next change of controllers.
+//! Move to a maintained controller. Prefer a Gateway API controller, because its routes survive the next change of controller.
 //!
 //! # Source
 //! facts.md R-K8-31, F-LB-07: ingress-nginx, README.md.
@@ -34,13 +34,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_ingress_nginx),
 };
 
-const WHY: &str = "ingress-nginx gets no fixes since March 2026, security fixes included (F-LB-07)";
-const FIX: &str = "move to a maintained controller, best one of the Gateway API: the routes become HTTPRoutes";
+const WHY: &str = "ingress-nginx has received no fixes since March 2026, security fixes included (F-LB-07)";
+const FIX: &str = "move to a maintained controller, preferably one for the Gateway API: the routes become HTTPRoutes";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_ingress_nginx(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let judged = |object: &Object<'_>| !estate.places().is_sample(object.node.span.file);
     let mut level = if controllers(estate).any(|(object, _)| judged(&object)) { Level::Info } else { RULE.level };
     for ingress in of_kind(estate, "Ingress").filter(judged) {

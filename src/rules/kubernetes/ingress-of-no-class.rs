@@ -1,13 +1,13 @@
-//! An Ingress does not say which controller serves it.
+//! An Ingress has no class.
 //!
 //! # What it finds
-//! An Ingress with neither `spec.ingressClassName` nor the annotation `kubernetes.io/ingress.class`. It stays silent where an
-//! IngressClass among the files is marked as the default, and for Ingresses with annotations of GKE, whose own controller takes those
-//! without a class.
+//! An Ingress has neither `spec.ingressClassName` nor the annotation `kubernetes.io/ingress.class`. The rule does not apply if an
+//! IngressClass in the files is marked as the default. It skips Ingresses with GKE annotations, because GKE's controller serves
+//! Ingresses without a class.
 //!
 //! # Why it matters
-//! The class comes from the cluster: its default, or whichever controller takes Ingresses without one. A second controller, a
-//! new cluster or a restore into another region serves it differently, or not at all.
+//! The cluster decides: the Ingress goes to the default class, or to any controller that accepts Ingresses without a class. After
+//! you add a controller, build a new cluster or restore into another region, the Ingress may be served differently or not at all.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! `spec.ingressClassName`, the name of an IngressClass of the cluster.
+//! Set `spec.ingressClassName` to an IngressClass of the cluster.
 //!
 //! # Source
 //! facts.md R-K8-29: Kubernetes, Ingress, "Default IngressClass".
@@ -33,13 +33,13 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_ingresses_without_class),
 };
 
 /// What marks the class of Ingresses that name none.
 const DEFAULT: &str = "ingressclass.kubernetes.io/is-default-class";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_ingresses_without_class(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let is_default = |node: &crate::document::Node| node.scalar().is_some_and(|scalar| &*scalar.text == "true");
     if of_kind(estate, "IngressClass").any(|class| annotation(class, DEFAULT).is_some_and(is_default)) {
         return;
@@ -57,9 +57,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            RULE.finding(ingress.place(), format!("`{}` names no class", ingress.name().escape_debug()))
-                .label("served by whatever is the default of the cluster")
-                .because("a default that exists in one cluster and not in the next decides who serves it (R-K8-29)")
+            RULE.finding(ingress.place(), format!("`{}` has no ingress class", ingress.name().escape_debug()))
+                .label("uses the cluster's default class")
+                .because("another cluster may have a different default class, or none (R-K8-29)")
                 .fix("write `spec.ingressClassName`"),
         );
     }

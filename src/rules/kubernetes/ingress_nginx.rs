@@ -1,4 +1,4 @@
-//! ingress-nginx as rules look at it: the Ingresses that it serves, what its controller runs as, what its ConfigMap says.
+//! Finds the Ingresses, controller workloads and ConfigMaps of ingress-nginx.
 
 use super::objects::{Object, list_at, objects, of_kind, text_at};
 use super::services::{annotation, annotations, class};

@@ -1,17 +1,20 @@
-//! A pod is killed before the requests that it has taken can end.
+//! A pod is killed before its requests finish.
 //!
 //! # What it finds
-//! `shutdown.grace` is written and less than `drain` and the longest request together. The longest request is what its
-//! route allows, what the slowest of its needs may take, or what a caller waits for it, whichever is longest; where none of
-//! these is written, nothing is said. In files: `terminationGracePeriodSeconds`, 30 s where it is not written, below what `preStop`
-//! sleeps and the longest time that a route to the workload gives a request: `proxy-read-timeout` of an Ingress for nginx,
-//! `timeout` of a VirtualService, `timeouts.request` of an HTTPRoute. Where the Service in between is not in these files, the
-//! workload of its name counts. More than ten minutes are those of streams, which clients open again, and are not judged, nor is the
-//! minute that nginx gives a request where nothing is written. It is a warning: few requests take what a route allows.
-//! What a patch of kustomize among the files may change is not judged.
+//! `shutdown.grace` is set and is shorter than `drain` plus the longest request. The longest request is the largest of the
+//! route's timeout, the timeouts in the service's `needs`, and its callers' timeouts. If none of these is set, the rule reports
+//! nothing.
+//!
+//! In files: `terminationGracePeriodSeconds` (default 30 s) is shorter than the `preStop` sleep plus the longest timeout of a
+//! route to the workload. That is `proxy-read-timeout` of an nginx Ingress, `timeout` of a VirtualService or `timeouts.request`
+//! of an HTTPRoute. If a route's Service is not in the files, the rule uses the workload with the same name and namespace.
+//!
+//! The rule ignores nginx's default of one minute. It also ignores timeouts above ten minutes: those are for streams, which
+//! clients reopen. The finding is a warning, because few requests use the full timeout. The rule skips fields that a kustomize
+//! patch in the files may change.
 //!
 //! # Why it matters
-//! At the end of the grace comes SIGKILL: every request that is under way is cut, in each rollout and each node drain.
+//! Kubernetes sends SIGKILL when the grace period ends. Every rollout and node drain then aborts the requests in flight.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave `grace` out: drain, the longest request and 5 s are rendered.
+//! Remove `grace`. hagen then renders `drain` + the longest request + 5 s.
 //!
 //! # Source
 //! facts.md X-K8-9, F-K8-11.
@@ -47,10 +50,10 @@ pub static RULE: Rule = Rule {
         "services.*.route.timeout",
         "services.*.needs.*.timeout",
     ],
-    check: Check::Both(check, files),
+    check: Check::Both(find_short_grace_periods, find_short_grace_periods_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let Some(grace) = service.spec.shutdown.grace else { continue };
         let (drain, longest) = (service.spec.shutdown.drain, service.longest_request);
@@ -66,10 +69,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("`{}` is killed before its requests have ended", service.name),
             )
             .label(format!("{grace} and then SIGKILL"))
-            .also(Place::Value(at.key("drain")), format!("{drain} until the last request has come"))
+            .also(Place::Value(at.key("drain")), format!("requests still arrive for {drain}"))
             .also(place, format!("{whose} {longest}"))
             .because(format!("drain {drain} + longest request {longest} = {needed} > {grace} (X-K8-9)"))
-            .fix(format!("leave `grace` out, or write {} or more", Duration::from_secs(needed.secs() + 5))),
+            .fix(format!("remove `grace`, or write {} or more", Duration::from_secs(needed.secs() + 5))),
         );
     }
 }
@@ -99,7 +102,7 @@ const STREAM: i64 = 600;
 /// Seconds that nginx gives a request by itself: who writes them down has decided nothing.
 const NGINX: i64 = 60;
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_short_grace_periods_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = Traffic::of(estate);
     for workload in settled(estate, &["lifecycle", "terminationGracePeriodSeconds"]) {
         let chosen = |timeout: i64, kind: &str| timeout <= STREAM && (timeout != NGINX || kind != "Ingress");
@@ -133,7 +136,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .also(place, format!("a request may take {longest} s"))
             .also(route.place.clone(), route.says());
         if let Some((seconds, hook)) = slept {
-            found = found.also(Place::Span(hook.node.span), format!("{seconds} s until the last request has come"));
+            found = found.also(Place::Span(hook.node.span), format!("requests still arrive for {seconds} s"));
         }
         findings.push(
             found

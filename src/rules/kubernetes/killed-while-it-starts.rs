@@ -1,18 +1,19 @@
-//! A pod is killed while it still starts.
+//! A probe may kill a pod during startup.
 //!
 //! # What it finds
-//! `start` of a service is declared, and its startup probe gives up earlier: `initialDelay + failures × period < start`.
-//! Where no startup probe is written, five minutes are rendered. Without `start` nothing is said. In files, which do not tell how long
-//! a start takes: a liveness probe without a startup probe that gives up, by `initialDelaySeconds + failures × period`, after 15 s or less;
-//! and one that asks a database, which first goes through its log after a crash, and gives up in less than five minutes. Whether a port is open, which most
-//! programs see to first, is judged for neither, nor are balancers and caches, which are up at once, and examples and tests.
-//! What a patch of kustomize among the files may change is not judged.
-//! For Jenkins and Keycloak, which have no such log, two minutes are enough.
+//! A service declares `start`, and its startup probe gives up sooner: `initialDelay + failures × period < start`. The default
+//! startup probe allows five minutes. The rule skips services without `start`.
+//!
+//! In files, the startup time is unknown. The rule reports a container without a startup probe whose liveness probe gives up
+//! after 15 s or less (`initialDelaySeconds + failures × period`). A database needs five minutes, because it replays its log
+//! after a crash. Jenkins and Keycloak have no such log and need two minutes.
+//!
+//! TCP probes are exempt, because most programs open their port first. So are load balancers and caches, which start at once. The
+//! rule skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Starts are slowest after a failure, when everything starts at once and caches are cold. A probe that is only
-//! patient enough on a quiet day turns the recovery into a loop of restarts, with longer and longer pauses (back-off up to
-//! 300 s).
+//! Startup is slowest after a failure, when everything starts at once and caches are cold. A probe tuned for a quiet day then
+//! causes a restart loop, with a back-off that grows to 300 s.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! More `failures`: a startup probe that succeeds early costs nothing.
+//! Raise `failures`. A startup probe that succeeds early costs nothing.
 //!
 //! # Source
 //! facts.md F-K8-04, X-K8-1: Kubernetes, Configure Liveness, Readiness and Startup Probes.
@@ -42,10 +43,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.probes.startup", "services.*.start"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_short_startup_limits, find_short_startup_limits_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let Some(start) = service.spec.start else { continue };
         let written = service.spec.probes.startup.as_ref();
@@ -66,10 +67,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let startup = at.key("probes").key("startup");
         let place = if written.is_some() { startup.key("failures") } else { at.key("start") };
         let mut finding = RULE
-            .finding(Place::Value(place), format!("`{}` may be killed while it still starts", service.name))
+            .finding(Place::Value(place), format!("`{}` may be killed during startup", service.name))
             .label(format!("gives up after {patience} s"))
             .because(format!(
-                "{delay} s + {failures} × {period} s = {patience} s, and a start takes up to {start} (X-K8-1)"
+                "{delay} s + {failures} × {period} s = {patience} s, and startup takes up to {start} (X-K8-1)"
             ))
             .fix(format!("write `startup: {{period: {period}s, failures: {needed}}}` or more"));
         if written.is_some() {
@@ -89,7 +90,7 @@ const QUICK: i64 = 15;
 /// Seconds in which a large Java program starts that has no data to go through.
 const SLOW: i64 = 120;
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let enough = i64::from(STARTUP.period) * i64::from(STARTUP.failures);
     for (object, template) in running(estate, &["livenessProbe", "readinessProbe", "startupProbe"]) {
         if estate.places().is_sample(object.node.span.file) {
@@ -113,19 +114,17 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let whose = shown_container(object, container);
             let why = match store {
                 Some(store) => format!(
-                    "{} goes through its log after a crash before it answers, and begins anew with each kill",
+                    "{} replays its log after a crash before it responds, and starts over after each kill",
                     store.name
                 ),
-                None => "a start takes longer when the whole node starts, and each kill makes the next wait longer"
-                    .to_owned(),
+                None => "startup is slower when the whole node starts, and each kill increases the back-off".to_owned(),
             };
             findings.push(
-                RULE.finding(live.place(), format!("`{whose}` may be killed while it still starts"))
+                RULE.finding(live.place(), format!("`{whose}` may be killed during startup"))
                     .label(format!("gives up after {patience} s, and there is no startup probe"))
                     .because(format!("{delay} s + {failures} × {period} s = {patience} s; {why} (X-K8-1)"))
                     .fix(format!(
-                        "write a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing where the \
-                         start is quick",
+                        "write a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing if startup is fast",
                         STARTUP.period, STARTUP.failures
                     )),
             );

@@ -1,11 +1,11 @@
-//! Kubernetes knows no such kind: it is misspelt, or of another API.
+//! The kind is misspelt or belongs to another API.
 //!
 //! # What it finds
-//! An object of an API of Kubernetes itself whose `kind` differs from one that this API has by capitals only (`DEPLOYMENT`), by a slip, or
-//! that another API has (a Deployment of `v1`).
+//! An object of a built-in Kubernetes API whose `kind` has the wrong case (`DEPLOYMENT`), has a typo, or belongs to another API
+//! (a Deployment in `v1`).
 //!
 //! # Why it matters
-//! The API server refuses it: `no matches for kind`. Every other check passes it by, for to them it is an object that they do not know.
+//! The API server rejects the object with `no matches for kind`. All other rules skip it, because they do not recognise it.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! The kind and the version as the message writes them.
+//! Use the kind and version that the finding names.
 //!
 //! # Source
 //! Kubernetes API Reference; names of kinds are compared letter by letter.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unknown_kinds),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_kinds(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let judged = objects(estate).filter(|object| !estate.places().is_input(object.node.span.file));
     findings.extend(judged.filter_map(fault));
 }
@@ -49,18 +49,14 @@ fn fault(object: Object<'_>) -> Option<Diagnostic> {
         return None;
     }
     let finding = |place: Place, label: String, fix: String| {
-        RULE.finding(place, format!("Kubernetes refuses `{}`: it knows no such kind", shown(object)))
+        RULE.finding(place, format!("Kubernetes rejects `{}`: its kind is unknown", shown(object)))
             .label(label)
-            .because("names of kinds and versions are compared letter by letter: `no matches for kind`")
+            .because("kind and version must match exactly, or the API server returns `no matches for kind`")
             .fix(fix)
     };
     let Some((version, kinds)) = SERVED.iter().find(|(version, _)| *version == written) else {
         let (version, _) = SERVED.iter().find(|(version, _)| version.eq_ignore_ascii_case(written))?;
-        return Some(finding(
-            place("apiVersion")?,
-            "in other letters".to_owned(),
-            format!("write `apiVersion: {version}`"),
-        ));
+        return Some(finding(place("apiVersion")?, "wrong case".to_owned(), format!("write `apiVersion: {version}`")));
     };
     if kinds.contains(&kind) {
         return None;
@@ -69,7 +65,7 @@ fn fault(object: Object<'_>) -> Option<Diagnostic> {
     // Of the first API other programs use the name as well: there only capitals tell for sure.
     let near = same.or_else(|| nearest(kind, kinds.iter().copied().filter(|_| *version != "v1")));
     if let Some(home) = home(kind) {
-        let label = format!("{kind} is of `{home}`");
+        let label = format!("{kind} belongs to `{home}`");
         return Some(finding(place("apiVersion")?, label, format!("write `apiVersion: {home}`")));
     }
     near.map(|near| (near, place("kind"))).and_then(|(near, place)| {

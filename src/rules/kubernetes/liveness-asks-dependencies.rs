@@ -1,16 +1,17 @@
-//! The liveness probe asks what other systems answer, so that their outage restarts every pod.
+//! The liveness probe depends on other systems.
 //!
 //! # What it finds
-//! `probes.liveness.asks` names something; or liveness and readiness ask the same path of a service that has `needs`: an
-//! answer that is right for readiness, which may look at dependencies, is wrong for liveness, which must not. A service
-//! without `needs` may use one path for both. In files, a warning: liveness asks a path that answers for more than the process, by its
-//! name: one for readiness (`/ready`, `/readyz`, `/health/ready`), or all of Spring Boot's `/actuator/health`, which looks at the database and
-//! the broker. What any other path asks is not in these files. Examples and tests are not judged.
-//! What a patch of kustomize among the files may change is not judged.
+//! `probes.liveness.asks` names a dependency, or a service with `needs` uses the same path for liveness and readiness. Readiness
+//! may check dependencies, but liveness must not. A service without `needs` may use one path for both.
+//!
+//! In files: the name of the liveness path shows that it checks more than the process. Spring Boot's full `/actuator/health`,
+//! which checks the database and the broker, is a warning. A readiness path (`/ready`, `/readyz`, `/health/ready`) is an info.
+//! The files do not show what other paths check. The rule skips examples, tests and fields that a kustomize patch in the files
+//! may change.
 //!
 //! # Why it matters
-//! A restart mends a process that hangs. It does not mend a database, and the pods that come back all at once, with cold
-//! caches and new connections, keep the database from coming back.
+//! An outage of the dependency restarts every pod. A restart fixes a hung process, but not a database. All pods return at once,
+//! with cold caches and new connections, and keep the database from recovering.
 //!
 //! # Example
 //! ```yaml
@@ -23,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! Give liveness a path of its own that answers from the process alone; leave `http` out to have the port asked.
+//! Give liveness its own path that checks only the process. Or remove `http` to probe only the port.
 //!
 //! # Source
 //! facts.md X-K8-11: Kubernetes, Liveness, Readiness and Startup Probes.
@@ -45,10 +46,10 @@ pub static RULE: Rule = Rule {
         "services.*.probes.readiness.http",
         "services.*.needs",
     ],
-    check: Check::Both(check, files),
+    check: Check::Both(find_liveness_dependencies, find_liveness_dependencies_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_liveness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         findings.extend(asks(service).or_else(|| same_path(service)));
     }
@@ -65,10 +66,10 @@ fn asks(service: &Service) -> Option<Diagnostic> {
             format!("an outage of `{first}` restarts every pod of `{}`", service.name),
         )
         .because(format!(
-            "liveness asks {}; when that does not answer, all pods are killed together, and again after each start (X-K8-11)",
+            "liveness checks {}; while that is down, all pods are killed together, and again after each restart (X-K8-11)",
             all.join(", ")
         ))
-        .fix("let liveness answer from the process alone, and leave `asks` out"),
+        .fix("make liveness check only the process, and remove `asks`"),
     )
 }
 
@@ -81,19 +82,19 @@ fn same_path(service: &Service) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             Place::Value(at.key("probes").key("liveness").key("http")),
-            format!("liveness and readiness of `{}` ask the same", service.name),
+            format!("liveness and readiness of `{}` use the same path", service.name),
         )
-        .label("decides on restarts")
-        .also(Place::Value(at.key("probes").key("readiness").key("http")), "decides on traffic")
-        .also(Place::Key(at.key("needs").key(&need.reference)), "what readiness may look at")
+        .label("controls restarts")
+        .also(Place::Value(at.key("probes").key("readiness").key("http")), "controls traffic")
+        .also(Place::Key(at.key("needs").key(&need.reference)), "readiness may check this dependency")
         .because(format!(
-            "as soon as `{live}` looks at a dependency for readiness, its outage restarts every pod as well (X-K8-11)"
+            "if `{live}` checks a dependency for readiness, an outage of that dependency also restarts every pod (X-K8-11)"
         ))
-        .fix("give liveness a path of its own that answers from the process alone"),
+        .fix("give liveness its own path that checks only the process"),
     )
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_liveness_dependencies_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, template) in running(estate, &["livenessProbe", "readinessProbe", "startupProbe"]) {
         if estate.places().is_sample(object.node.span.file) {
             continue;
@@ -103,15 +104,15 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let Some((what, path)) = more_than_itself(asked) else { continue };
             let whose = shown_container(object, container);
             let mut found = RULE
-                .finding(place, format!("the liveness probe of `{whose}` asks for more than its process"))
+                .finding(place, format!("the liveness probe of `{whose}` checks more than its process"))
                 .label(what)
                 .because(
-                    "as soon as a dependency decides on the answer, its outage kills all pods together, and again after each start \
-                     (X-K8-11)",
+                    "if the path checks a dependency, an outage of that dependency kills all pods together, and again \
+                     after each restart (X-K8-11)",
                 )
                 .fix(path.as_ref().map_or_else(
-                    || "ask a path that answers from the process alone, or only its port (`tcpSocket`)".to_owned(),
-                    |path| format!("ask `{path}`, or another path that answers from the process alone"),
+                    || "probe a path that checks only the process, or probe only the port (`tcpSocket`)".to_owned(),
+                    |path| format!("probe `{path}`, or another path that checks only the process"),
                 ));
             // Nobody knows here what the path looks at.
             found.level = if path.is_some() { Level::Warning } else { Level::Info };
@@ -125,10 +126,10 @@ fn more_than_itself(path: &str) -> Option<(&'static str, Option<String>)> {
     let path = path.split('?').next().unwrap_or_default().trim_end_matches('/');
     if let Some(base) = path.strip_suffix("/actuator/health") {
         return Some((
-            "looks at the database and the broker as well",
+            "also checks the database and the broker",
             Some(format!("{base}/actuator/health/liveness").escape_debug().to_string()),
         ));
     }
     let last = path.rsplit('/').next()?;
-    matches!(last, "ready" | "readyz" | "readiness").then_some(("answers whether it is ready", None))
+    matches!(last, "ready" | "readyz" | "readiness").then_some(("a readiness path", None))
 }

@@ -1,15 +1,15 @@
-//! After the loss of a zone its pod has nowhere to go, because the others hold one each already.
+//! Required anti-affinity prevents replacing the pod of a lost zone.
 //!
 //! # What it finds
-//! A Deployment whose pods must not share a zone with one another (as in K8003), and that always has more pods, by its replicas or
-//! by the least of its autoscaler, than zones are left when one of three is lost. How many zones there are is not in these
-//! files: three are commonly taken, and with a fourth that is free the pod would find room. Pods of a StatefulSet
-//! on a lost node are not replaced at all and are left out.
-//! What a patch of kustomize among the files may change is not judged.
+//! A Deployment allows only one pod per zone (as in K8003), and always runs more pods than the two zones that remain of three.
+//! The pod count comes from `replicas` or the autoscaler's minimum. The files do not show the number of zones, so the rule
+//! assumes the usual three. A free fourth zone would have room for the pod.
+//!
+//! StatefulSets are exempt, because their pods on a lost node are not replaced at all. The rule skips fields that a kustomize
+//! patch in the files may change.
 //!
 //! # Why it matters
-//! Who counts on a replacement in another zone waits for it until the lost one is back, and serves that long with what is
-//! left.
+//! No replacement starts in another zone. The service runs at reduced capacity until the lost zone returns.
 //!
 //! # Example
 //! ```yaml
@@ -24,8 +24,8 @@
 //! ```
 //!
 //! # Fix
-//! Spread instead: `topologySpreadConstraints` with `maxSkew: 1`, `whenUnsatisfiable: DoNotSchedule` and
-//! `nodeTaintsPolicy: Honor` over the zone; anti-affinity over `kubernetes.io/hostname` where two pods must not share a node.
+//! Spread the pods over zones with `topologySpreadConstraints`: `maxSkew: 1`, `whenUnsatisfiable: DoNotSchedule` and
+//! `nodeTaintsPolicy: Honor`. If two pods must not share a node, use anti-affinity on `kubernetes.io/hostname`.
 //!
 //! # Source
 //! facts.md X-K8-7, F-K8-10; Kubernetes, Assigning Pods to Nodes.
@@ -41,28 +41,28 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_irreplaceable_zone_pods),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_irreplaceable_zone_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["affinity"]).filter(|workload| workload.object.kind() == "Deployment") {
         let Some(key) = workload.zone_term().and_then(|term| at(term, &["topologyKey"])) else { continue };
         let Some(least) = workload.least().filter(|least| least.count >= ZONES) else { continue };
         findings.push(
             RULE.finding(
                 Place::Span(key.span),
-                format!("a lost zone takes a pod of `{}` that no other zone may start", shown(workload.object)),
+                format!("a pod of `{}` in a lost zone cannot be replaced in another zone", shown(workload.object)),
             )
             .label("one pod in each zone")
             .also(least.place, least.what)
             .because(format!(
-                "one pod per zone by required anti-affinity: of {ZONES} zones {} are left for {} pods (X-K8-7)",
+                "required anti-affinity allows one pod per zone; of {ZONES} zones, {} remain for {} pods (X-K8-7)",
                 ZONES - 1,
                 least.count
             ))
             .fix(
-                "spread instead: topologySpreadConstraints over the zone with maxSkew 1, DoNotSchedule and nodeTaintsPolicy \
-                 Honor; anti-affinity over kubernetes.io/hostname",
+                "spread over zones with topologySpreadConstraints (maxSkew 1, DoNotSchedule, nodeTaintsPolicy \
+                 Honor); use anti-affinity only on kubernetes.io/hostname",
             ),
         );
     }

@@ -1,15 +1,16 @@
-//! A spread constraint asks for more zones than there are, or asks so where it may not.
+//! A spread constraint's `minDomains` is too high or not allowed.
 //!
 //! # What it finds
-//! `minDomains` of a constraint that is not `DoNotSchedule`, which the API server rejects. And `minDomains` over zones above the
-//! two that are left of three, where more pods may run than two zones take by `maxSkew`; how many zones there are is not in
-//! these files: three are commonly taken. Pods with volumes of their own are left out of the latter: they do not change the
-//! zone anyway.
-//! What a patch of kustomize among the files may change is not judged.
+//! `minDomains` is set on a constraint that is not `DoNotSchedule`. The API server rejects this.
+//!
+//! Or `minDomains` requires more than the two zones that remain of three, and the workload may run more pods than `maxSkew`
+//! allows in two zones. The files do not show the number of zones, so the rule assumes the usual three. Pods with their own
+//! volumes are exempt from this second case, because they cannot change zones anyway. The rule skips fields that a kustomize
+//! patch in the files may change.
 //!
 //! # Why it matters
-//! With fewer zones than `minDomains` the emptiest counts as zero, and no zone takes more than `maxSkew` pods: after the loss of
-//! a zone its pods stay Pending, although the others have room.
+//! With fewer zones than `minDomains`, the scheduler treats the smallest pod count as zero, so no zone accepts more than
+//! `maxSkew` pods. The pods of a lost zone stay Pending although the other zones have room.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! `minDomains` of the zones that are left when one is lost, or none.
+//! Set `minDomains` to the number of zones that remain when one is lost, or remove it.
 //!
 //! # Source
 //! facts.md F-K8-09: Kubernetes, Pod Topology Spread Constraints.
@@ -38,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_invalid_min_domains),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_invalid_min_domains(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["topologySpreadConstraints"]) {
         for constraint in workload.spread() {
             findings.extend(rejected(workload, constraint).or_else(|| too_many(workload, constraint)));
@@ -58,14 +59,14 @@ fn rejected(workload: &Workload<'_>, constraint: &Node) -> Option<Diagnostic> {
     }
     let mut found = RULE
         .finding(Place::Span(node.span), format!("`minDomains` of `{}` is rejected", shown(workload.object)))
-        .label("only with `DoNotSchedule`");
+        .label("requires `DoNotSchedule`");
     if let Some(action) = action {
-        found = found.also(Place::Span(action.span), "a preference");
+        found = found.also(Place::Span(action.span), "a soft constraint");
     }
     Some(
         found
-            .because("a preference has no least number of domains; the API server takes none of the object (F-K8-09)")
-            .fix("leave `minDomains` out, or write `whenUnsatisfiable: DoNotSchedule`"),
+            .because("a soft constraint cannot have `minDomains`, so the API server rejects the whole object (F-K8-09)")
+            .fix("remove `minDomains`, or write `whenUnsatisfiable: DoNotSchedule`"),
     )
 }
 
@@ -83,16 +84,16 @@ fn too_many(workload: &Workload<'_>, constraint: &Node) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             Place::Span(node.span),
-            format!("after the loss of a zone pods of `{}` stay Pending", shown(workload.object)),
+            format!("pods of `{}` stay Pending after the loss of a zone", shown(workload.object)),
         )
         .label(format!("{domains} zones are needed"))
         .also(most.place, most.what)
         .also(at(constraint, &["maxSkew"]).map_or_else(|| workload.object.place(), |node| Place::Span(node.span)), {
-            format!("then a zone takes {skew} at the most")
+            format!("each zone then accepts at most {skew}")
         })
         .because(format!(
-            "with {left} of {ZONES} zones the emptiest counts as 0, and {left} × {skew} pods are all that start (F-K8-09)"
+            "with {left} of {ZONES} zones, the smallest pod count is treated as 0, so only {left} × {skew} pods start (F-K8-09)"
         ))
-        .fix(format!("write `minDomains: {left}`, or leave it out")),
+        .fix(format!("write `minDomains: {left}`, or remove it")),
     )
 }

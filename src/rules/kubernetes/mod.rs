@@ -1,4 +1,4 @@
-//! Rules: Kubernetes objects (facts.md §12.1).
+//! Rules for Kubernetes objects.
 
 mod ingress_nginx;
 mod needs;

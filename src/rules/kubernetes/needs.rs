@@ -1,4 +1,4 @@
-//! Which pods need to reach which others, as far as files say so: what a monitor scrapes, what an environment names.
+//! Finds the connections that pods need: the ports that monitors scrape and the Services that environment variables name.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,7 @@
-//! NetworkPolicies as the API defines them: a pod that any policy selects in a direction may do what one of them allows.
+//! Evaluates NetworkPolicies as the API defines them: a pod selected for a direction may do what any selecting NetworkPolicy
+//! allows.
 //!
-//! What the files do not decide, such as the labels of a namespace that is not among them, counts as allowed.
+//! Traffic counts as allowed if it depends on something outside the files, such as the labels of an unknown namespace.
 
 use std::collections::BTreeMap;
 

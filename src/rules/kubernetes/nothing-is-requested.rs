@@ -1,15 +1,16 @@
-//! Pods that requests depend on ask for no memory and no CPU, and are the first to go.
+//! The pods have no CPU or memory requests.
 //!
 //! # What it finds
-//! A Deployment or StatefulSet of which no container has requests or limits: a warning where it runs a database, and
-//! otherwise worth knowing. A LimitRange of the namespace that gives a default, and requests of the whole pod,
-//! count as requests; what an autoscaler looks at is K8011's. Examples and tests are not judged.
-//! What a patch of kustomize among the files may change is not judged.
-//! Where less than a quarter of five workloads or more ask for anything, a database is no worse off than the rest: an info.
+//! A Deployment or StatefulSet in which no container has requests or limits. A LimitRange default in the namespace and pod-level
+//! requests count as requests. K8011 covers workloads that an autoscaler scales on resource usage.
+//!
+//! The finding is a warning for a database and an info otherwise. If there are five or more workloads and fewer than a quarter
+//! have requests, the database is no worse off than the rest and gets an info too. The rule skips examples, tests and fields that
+//! a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! The scheduler counts such a pod as nothing and fills its node. When memory runs out there, the kernel and the kubelet end the pods
-//! without requests first.
+//! The scheduler reserves nothing for such a pod and fills its node. When the node runs out of memory, the kernel and the kubelet
+//! kill pods without requests first.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 512Mi}}`, with what it uses.
+//! Set `resources: {requests: {cpu: 250m, memory: 512Mi}, limits: {memory: 512Mi}}`, with values that match the real usage.
 //!
 //! # Source
 //! Kubernetes, Pod Quality of Service Classes, BestEffort; Node-pressure Eviction.
@@ -38,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_requests),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_requests(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = Traffic::of(estate);
     let all = workloads(estate);
     let asking = all.iter().filter(|workload| containers(workload.template).any(|one| asks(Some(one)))).count();
@@ -80,9 +81,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             found
                 .because(
-                    "a pod without requests counts as nothing when nodes are filled, and goes first when one is full",
+                    "the scheduler reserves nothing for a pod without requests, and a full node evicts it first",
                 )
-                .fix("write `resources.requests` with what it uses, and the same memory as its limit"),
+                .fix("write `resources.requests` to match the real usage, and set the memory limit to the memory request"),
         );
     }
 }

@@ -1,12 +1,13 @@
-//! A whole number was written as a float on its way through a template.
+//! A template turned an integer into a float.
 //!
 //! # What it finds
-//! In a ConfigMap, an argument or a variable of a container: a value of the form `2.147483648e+09` that stands for a whole number. This is
-//! how Helm writes numbers of seven digits and more. Only lines of a name and this value are looked at; YAML and JSON, whose readers may
-//! take it, are not.
+//! A ConfigMap, container argument or environment variable holds an integer in the form `2.147483648e+09`. Helm writes numbers
+//! with seven or more digits this way. The rule checks only lines that consist of a name and this value. It skips YAML and JSON,
+//! whose parsers may accept the form.
 //!
 //! # Why it matters
-//! Most programs take no exponent where they expect a whole number: they do not start, or stop at their next restart, long after the change.
+//! Most programs reject an exponent in an integer. They fail to start, sometimes only at their next restart, long after the
+//! change.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Quotes around the number in the values, or `{{ int64 .Values.… }}` in the template.
+//! Quote the number in the values, or use `{{ int64 .Values.… }}` in the template.
 //!
 //! # Source
 //! helm/helm issue 6431; Go, strconv: the shortest form of a float64 has an exponent from 21 digits on, in templates from seven.
@@ -34,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_integers_written_as_floats),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_integers_written_as_floats(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in objects(estate) {
         let data =
             object.node.get("data").filter(|_| object.kind() == "ConfigMap").and_then(Node::map).unwrap_or_default();
@@ -79,8 +80,8 @@ fn fault(estate: &Estate, object: Object<'_>, node: &Node, text: &str) -> Option
     });
     Some(
         RULE.finding(Place::Span(span), format!("a number in `{}` has become a float", shown(object)))
-            .label(format!("{number} was meant"))
-            .because("most programs take no exponent where they read a whole number, and do not start")
+            .label(format!("should be {number}"))
+            .because("most programs reject an exponent in an integer and fail to start")
             .fix(format!("quote the number in the values, or write `{{{{ int64 … }}}}` in the template: it must come out as {number}")),
     )
 }

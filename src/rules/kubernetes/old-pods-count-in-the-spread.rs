@@ -1,14 +1,13 @@
 //! Pods are spread unevenly over the zones after each rollout.
 //!
 //! # What it finds
-//! A topology spread constraint of a Deployment over zones that must be met (`DoNotSchedule`) and has no
-//! `matchLabelKeys: [pod-template-hash]`, where a rollout starts new pods before the old ones have gone. It is only worth knowing:
-//! nothing breaks before a zone does.
-//! What a patch of kustomize among the files may change is not judged.
+//! A Deployment has a hard (`DoNotSchedule`) zone spread constraint without `matchLabelKeys: [pod-template-hash]`, and its
+//! rollout starts new pods before the old ones stop. The finding is an info, because nothing breaks until a zone fails. The rule
+//! skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! While a rollout runs, the old pods count as well. The new ones are put where the old ones are few, and when those have gone,
-//! one zone may hold most of what is left.
+//! During a rollout, the scheduler also counts the old pods and places new pods in zones with few old ones. After the old pods
+//! stop, most of the new pods may be in one zone.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! `matchLabelKeys: [pod-template-hash]`, which Kubernetes knows since 1.27: each revision is spread by itself.
+//! Add `matchLabelKeys: [pod-template-hash]` (Kubernetes 1.27 or later) to spread each revision separately.
 //!
 //! # Source
 //! Kubernetes, Pod Topology Spread Constraints, matchLabelKeys; kubernetes/kubernetes issue 98215.
@@ -36,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_spreads_that_count_old_pods),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_spreads_that_count_old_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["topologySpreadConstraints", "strategy"]) {
         let object = workload.object;
         let recreated = text_at(object.node, &["spec", "strategy", "type"]) == Some("Recreate");
@@ -62,9 +61,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("counts the pods of the old revision, too")
             .because(
-                "new pods go where the old ones are few; when those have gone, one zone may hold most of the new ones",
+                "the scheduler places new pods in zones with few old pods, so most new pods may end up in one zone",
             )
-            .fix("write `matchLabelKeys: [pod-template-hash]` beside it"),
+            .fix("write `matchLabelKeys: [pod-template-hash]` in this constraint"),
         );
     }
 }

@@ -1,25 +1,31 @@
 //! A request depends on a single instance, or on a single zone.
 //!
 //! # What it finds
-//! Everything on the way of a request: public services, what they call in turn, and the data stores behind them; data
-//! stores that no service needs count, too, for their clients are elsewhere. Of these, in the primary region: a service with
-//! one pod, or spread over no zones; a PostgreSQL cluster, a pool or a router with one instance, or with all its hosts in
-//! one zone; a Redis without replicas, unless it is a cache or carries messages only. And the region itself, when it has a
-//! single zone. What runs elsewhere (managed services, `external`) is not judged, nor a service that no request reaches.
-//! In files: a Deployment or StatefulSet of which one pod always runs, by its replicas or by the least of its autoscaler, and that
-//! alone takes what an Ingress, a route of the Gateway API or a VirtualService sends to a Service, or what comes to a Service
-//! of type LoadBalancer; where the Service is not in these files, the workload of its name counts. And a pool of database
-//! connections, known by its image, that is a workload of its own with one pod. A route that several Services share is not
-//! judged, nor zones, which these files do not tell; nor is what keeps data on a volume, of which a second pod
-//! would be none of the same, and examples and tests. In files it is a warning where something else of the same system, a tunnel aside, always has two pods, so that this one is what
-//! an outage begins with; otherwise it is only worth knowing, as nobody has promised there that it is always up.
-//! What a patch of kustomize among the files may change is not judged.
-//! Of a workload without any probe or resources it is only worth knowing: those come first (K8103, K8104).
-//! Pages for administration, known by their images (Kibana, pgAdmin), are not judged.
+//! The rule checks everything on the request path: public services, the services that they call, and their data stores. It
+//! includes data stores that no service needs, because their clients are elsewhere. It skips managed services, `external` and
+//! services that no request reaches. In the primary region it reports:
+//!
+//! - a service with one pod, or with no zone spread;
+//! - a PostgreSQL cluster, pool or router with one instance, or with all hosts in one zone;
+//! - a Redis without replicas, unless it is only a cache or a message channel;
+//! - the region itself, if it has one zone.
+//!
+//! In files: a Deployment or StatefulSet has a minimum of one pod (by `replicas` or its autoscaler) and is the only backend of an
+//! Ingress, Gateway API route, VirtualService or LoadBalancer Service. If a route's Service is not in the files, the rule uses
+//! the workload with the same name and namespace. It also reports a standalone database connection pool with one pod, recognised
+//! by its image.
+//!
+//! The files do not show zones, so the rule does not check them there. Routes split across several Services are exempt. So are
+//! workloads that store data on a volume, because a second pod would not have the same data. Admin consoles, recognised by their
+//! images (Kibana, pgAdmin), are exempt. The rule skips examples, tests and fields that a kustomize patch in the files may
+//! change.
+//!
+//! In files the finding is a warning if another workload of the same system, other than a tunnel, always has two pods: the single
+//! pod is then the weak point. Otherwise it is an info, because nothing shows that the system must be highly available. For a
+//! workload with neither probes nor resources, the finding is an info: add those first (K8103, K8104).
 //!
 //! # Why it matters
-//! Whatever is there once is down whenever its node, its zone or its own process is; every rollout and every node drain is
-//! an outage.
+//! A single instance is down whenever its node, zone or process is down. Every rollout and node drain causes an outage.
 //!
 //! # Example
 //! ```yaml
@@ -29,7 +35,7 @@
 //! ```
 //!
 //! # Fix
-//! Two instances in two zones at least; three zones where a majority has to be left.
+//! Run at least two instances in two zones. Use three zones if a quorum must survive.
 //!
 //! # Source
 //! facts.md R-K8-24 (walk over the single points of failure).
@@ -61,10 +67,10 @@ pub static RULE: Rule = Rule {
         "postgres.*.router.hosts",
         "redis.*.replicasPerShard",
     ],
-    check: Check::Both(check, files),
+    check: Check::Both(find_single_points_of_failure, find_single_points_of_failure_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_points_of_failure(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let region = blueprint.primary();
     let (services, stores) = reached(blueprint);
     if services.is_empty() && stores.is_empty() {
@@ -77,10 +83,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("everything in {} is in one zone", region.name),
             )
             .label(format!("only `{zone}`"))
-            .because(
-                "whatever the number of pods and members, the loss of that zone is the loss of the region (R-K8-24)",
-            )
-            .fix("name the zones that its nodes are in; three, where a majority has to be left"),
+            .because("losing that zone takes down the region, regardless of the number of pods and members (R-K8-24)")
+            .fix("list the zones of the region's nodes; use three if a quorum must survive"),
         );
     }
     for service in services {
@@ -140,9 +144,9 @@ fn of_service(service: &Service, region: &Region, findings: &mut Vec<Diagnostic>
         let place = at.key("replicas").key("min");
         let finding = single(
             place.clone(),
-            format!("requests depend on the one pod of `{}`", service.name),
-            "with its node, or while a drain or a crash replaces it, nobody answers",
-            "write `min: 3`, or 2 at least",
+            format!("requests depend on the only pod of `{}`", service.name),
+            "the service is down while the pod is replaced after a node loss, a drain or a crash",
+            "write `min: 3`, or at least 2",
         );
         let fits = service.spec.replicas.max.is_none_or(|max| max >= 3);
         findings.push(if fits { finding.edit(place, 3) } else { finding });
@@ -151,8 +155,8 @@ fn of_service(service: &Service, region: &Region, findings: &mut Vec<Diagnostic>
             single(
                 at.key("spread").key("zone"),
                 format!("the pods of `{}` may all be in one zone", service.name),
-                "nothing spreads them, and the scheduler likes nodes that have the image",
-                "write `zone: hard`, or leave it out",
+                "nothing spreads them, and the scheduler prefers nodes that already have the image",
+                "write `zone: hard`, or remove the field",
             )
             .edit(at.key("spread").key("zone"), "hard"),
         );
@@ -164,24 +168,19 @@ fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnosti
     if spec.manager != Manager::Patroni {
         return;
     }
-    let three = "have three, in three zones";
+    let three = "run three members in three zones";
     let members = cluster.member_count(region);
     if members == 1 {
         let place = if cluster.on_kubernetes() { at.key("members") } else { at.key("hosts") };
-        findings.push(single(
-            place,
-            format!("PostgreSQL `{name}` has one member"),
-            "nothing can take over from it",
-            three,
-        ));
+        findings.push(single(place, format!("PostgreSQL `{name}` has one member"), "no standby can take over", three));
     }
     let pooled = spec.pool.kind != PoolKind::None;
     if cluster.on_kubernetes() {
         if pooled && spec.pool.image.is_some() && spec.pool.replicas == 1 {
             let place = at.key("pool").key("replicas");
-            let why = "with its node nobody reaches a primary that is well";
+            let why = "if the pool's node fails, clients cannot reach the healthy primary";
             findings.push(
-                single(place.clone(), format!("PostgreSQL `{name}` has one pool"), why, "have three, one a zone")
+                single(place.clone(), format!("PostgreSQL `{name}` has one pool"), why, "run three, one per zone")
                     .edit(place, 3),
             );
         }
@@ -189,7 +188,7 @@ fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnosti
     }
     let zones: BTreeSet<String> = cluster.members(region).into_iter().map(|member| member.zone).collect();
     if members > 1 && zones.len() == 1 && region.spec.zones.len() > 1 {
-        let why = "the loss of that zone is the loss of the cluster";
+        let why = "losing that zone takes down the cluster";
         findings.push(single(
             at.key("hosts"),
             format!("all members of PostgreSQL `{name}` are in one zone"),
@@ -200,9 +199,9 @@ fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnosti
     if members > 1 && cluster.routers(region).len() == 1 {
         findings.push(single(
             at.key("router").key("hosts"),
-            format!("one host leads all clients to PostgreSQL `{name}`"),
-            "with it nobody reaches a primary that is well",
-            "name two in two zones, or leave `hosts` out: every member's host is one then",
+            format!("one host routes all clients to PostgreSQL `{name}`"),
+            "if that host fails, clients cannot reach the healthy primary",
+            "list two hosts in two zones, or remove `hosts` to run a router on every member's host",
         ));
     }
 }
@@ -217,8 +216,8 @@ fn of_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
         findings.push(
             single(
                 place.clone(),
-                format!("each shard of Redis `{}` is there once", redis.name),
-                "with a node its share of the keys is gone until that very node is back",
+                format!("the shards of Redis `{}` have no replicas", redis.name),
+                "if a node fails, its keys are unavailable until the same node returns",
                 "write `replicasPerShard: 1`",
             )
             .edit(place, 1),
@@ -229,13 +228,13 @@ fn of_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
 /// Images of pools of database connections, by the last part of their name.
 const POOLS: [&str; 6] = ["pgbouncer", "pgcat", "odyssey", "pgpool", "pgpool2", "supavisor"];
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_single_points_of_failure_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(estate);
     let mut said: BTreeSet<(&str, &str, &str)> = BTreeSet::new();
     let mut say = |workload: &Workload<'_>, who: &str, sender: Option<(Place, String)>| {
         let Some(least) = workload.least() else { return };
         let mut found = RULE
-            .finding(least.place, format!("{who} depend on the one pod of `{}`", shown(workload.object)))
+            .finding(least.place, format!("{who} depend on the only pod of `{}`", shown(workload.object)))
             .label(least.what);
         if let Some((place, says)) = sender {
             found = found.also(place, says);
@@ -249,8 +248,10 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         found.level = if !workload.is_bare() && all.iter().any(doubled) { Level::Warning } else { Level::Info };
         findings.push(
             found
-                .because("with its node, or while a drain or a crash replaces it, nobody answers (R-K8-24)")
-                .fix("have two pods at least, in two zones"),
+                .because(
+                    "the service is down while the pod is replaced after a node loss, a drain or a crash (R-K8-24)",
+                )
+                .fix("run at least two pods, in two zones"),
         );
     };
     for (place, says, reached) in Traffic::of(estate).ways(all) {
@@ -271,7 +272,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let object = workload.object;
         let one = workload.least().is_some_and(|least| least.count == 1);
         if one && said.insert((object.namespace(), object.kind(), object.name())) {
-            say(workload, "all queries of its clients", None);
+            say(workload, "all client queries", None);
         }
     }
 }

@@ -1,7 +1,7 @@
-//! What kustomize may still change in a workload: the keys that patches among the files write.
+//! Finds the keys of a workload that kustomize patches in the files may change.
 //!
-//! A rule that judges a key leaves out a workload for which a patch writes it: what is applied then stands in none of the
-//! files. What a patch writes is taken from its keys alone, wherever they stand in it.
+//! A rule skips a workload if a patch sets a key that the rule checks, because no file shows the applied result. Only the names
+//! of a patch's keys count, at any depth.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,15 +1,16 @@
-//! The nodes of a region do not hold the pods that the blueprint asks for.
+//! The pods do not fit on the region's nodes.
 //!
 //! # What it finds
-//! `nodes` of a region are declared, and either the requests of all pods at the autoscalers' maximum are more than they have,
-//! or after the loss of one zone the least pods of all services are more than the rest has. Counted are services, PostgreSQL
-//! members and pools, and Redis nodes on Kubernetes; routers, etcd, exporters, proxies of a mesh and what the system itself
-//! runs come on top, so that the real need is larger. Members and nodes of data stores are bound to their zone: a lost zone
-//! takes its share of them along. Without `nodes` nothing is said.
+//! A region declares `nodes`, and the requests of all pods at the autoscalers' maximum exceed their capacity. Or the minimum pods
+//! of all services exceed the capacity that remains after the loss of one zone. The rule skips regions without `nodes`.
+//!
+//! It counts services, PostgreSQL members and pools, and Redis nodes on Kubernetes. It does not count routers, etcd, exporters,
+//! mesh proxies or system pods, so the real demand is higher. Data store members are bound to their zone and do not move when it
+//! fails.
 //!
 //! # Why it matters
-//! A pod that fits nowhere stays Pending. The maximum of an autoscaler that cannot be reached promises capacity that is not
-//! there, and a zone whose pods find no room elsewhere is not survived.
+//! A pod that fits on no node stays Pending. The autoscaler then cannot reach its maximum, or the pods of a lost zone cannot
+//! start elsewhere.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! More or larger nodes, a smaller `replicas.max`, or smaller requests where they are higher than what is used.
+//! Add nodes or use larger ones, lower `replicas.max`, or lower requests that exceed the real usage.
 //!
 //! # Source
 //! facts.md R-K8-14 (arithmetic).
@@ -42,7 +43,7 @@ pub static RULE: Rule = Rule {
         "postgres.*.pool",
         "redis.*.resources",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_insufficient_node_capacity),
 };
 
 /// CPU in thousandths of a core and memory in bytes.
@@ -59,7 +60,7 @@ impl Need {
     }
 }
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for region in &blueprint.regions {
         let Some(nodes) = region.spec.nodes else { continue };
         let (mut least, mut most) = (Need::default(), Need::default());
@@ -85,16 +86,16 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             };
             if most.saturating_add(stores) > all {
                 findings.push(
-                    finding(format!("the pods of {} may ask for more {what} than its nodes have", region.name))
+                    finding(format!("the pods of {} may request more {what} than its nodes have", region.name))
                         .because(format!(
-                            "services at their maximum ask for {} {unit} and data stores for {}: {} of {} (R-K8-14)",
+                            "services at their maximum request {} {unit} and data stores request {}: {} of {} (R-K8-14)",
                             shown(most),
                             shown(stores),
                             shown(most.saturating_add(stores)),
                             shown(all)
                         ))
                         .fix(format!(
-                            "have nodes for {} {unit} and what the system itself runs, or lower `replicas.max`",
+                            "provide nodes for {} {unit} plus the system pods, or lower `replicas.max`",
                             shown(most.saturating_add(stores))
                         )),
                 );
@@ -104,18 +105,18 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             let (left, bound) = (all / zones * (zones - 1), stores / zones * (zones - 1));
             if zones > 1 && least.saturating_add(bound) > left {
                 findings.push(
-                    finding(format!("after the loss of one zone of {} its pods do not fit", region.name))
+                    finding(format!("the pods of {} do not fit after the loss of one zone", region.name))
                         .also(Place::Value(path!["regions", region.name, "zones"]), format!("{} of {zones} are left", zones - 1))
                         .because(format!(
-                            "the least pods of all services ask for {} {unit} and the data stores that are left for {}; \
-                             {}/{zones} of {} are {} (R-K8-14)",
+                            "services at their minimum request {} {unit} and the remaining data stores request {}; {}/{zones} \
+                             of {} is {} (R-K8-14)",
                             shown(least),
                             shown(bound),
                             zones - 1,
                             shown(all),
                             shown(left)
                         ))
-                        .fix("have nodes for all of it in the zones that are left"),
+                        .fix("add nodes until the remaining zones can hold all these pods"),
                 );
             }
         }

@@ -1,15 +1,16 @@
-//! Nothing keeps the pods of a service from standing on one node.
+//! The pods of a service may share one node.
 //!
 //! # What it finds
-//! `spread.node: none` where more pods always run than there are zones, or where the spread over zones is not hard: two of
-//! them may be put onto one node. With one pod a zone the zones keep them apart. In files: a Deployment or StatefulSet of which two
-//! pods or more always run and that spreads them over something else than nodes or zones, such as regions. Where a pod has no
-//! constraints at all, the scheduler spreads over nodes by itself; the first constraint that is written takes the place of these. One
-//! that selects none of its pods is K8006's.
-//! What a patch of kustomize among the files may change is not judged.
+//! `spread.node` is `none`, and either the minimum pod count exceeds the number of zones or the zone spread is not hard. Two pods
+//! may then run on one node. With one pod per zone, the zone spread already separates them.
+//!
+//! In files: a Deployment or StatefulSet always runs two or more pods and spreads them only over something other than nodes or
+//! zones, such as regions. The scheduler spreads over nodes by default, but any explicit constraint replaces that default. K8006
+//! covers constraints that select none of the workload's pods. The rule skips fields that a kustomize patch in the files may
+//! change.
 //!
 //! # Why it matters
-//! The scheduler likes nodes that have the image already. The loss of one node then takes several pods, or all of them.
+//! The scheduler prefers nodes that already have the image. One node failure can then take down several pods, or all of them.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `node: soft`: it costs nothing, and where there are fewer nodes than pods it waits for nothing.
+//! Set `node: soft`. It costs nothing and does not block scheduling when there are fewer nodes than pods.
 //!
 //! # Source
 //! facts.md F-K8-09: Kubernetes, Pod Topology Spread Constraints, with its built-in default constraints (stable since 1.24).
@@ -38,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.spread", "services.*.replicas.min", "regions.*.zones"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_missing_node_spreads, find_missing_node_spreads_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
     let zones = primary.spec.zones.len();
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
@@ -54,17 +55,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("spread").key("node")),
-                format!("nothing keeps the pods of `{}` from standing on one node", service.name),
+                format!("the pods of `{}` may share one node", service.name),
             )
             .label("not spread")
             .also(Place::Value(at.key("replicas").key("min")), format!("{min} pods"))
             .also(Place::Value(path!["regions", primary.name, "zones"]), format!("in {zones} zones"))
             .because(if spread.zone == SpreadMode::Hard {
-                format!(
-                    "{min} pods over {zones} zones put two into one of them, and both may stand on one node (F-K8-09)"
-                )
+                format!("with {min} pods in {zones} zones, two share a zone and may run on the same node (F-K8-09)")
             } else {
-                "neither zones nor nodes keep them apart: one node may hold all of them (F-K8-09)".to_owned()
+                "no zone or node constraint keeps the pods apart, so all may run on one node (F-K8-09)".to_owned()
             })
             .fix("write `node: soft`")
             .edit(at.key("spread").key("node"), "soft"),
@@ -72,7 +71,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_node_spreads_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["affinity", "topologySpreadConstraints"]) {
         let Some(least) = workload.least().filter(|least| least.count >= 2) else { continue };
         if !workload.spread().any(|constraint| workload.is_own(constraint)) || keeps_apart(workload) {
@@ -81,13 +80,12 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 workload.object.place(),
-                format!("nothing keeps the pods of `{}` from standing on one node", shown(workload.object)),
+                format!("the pods of `{}` may share one node", shown(workload.object)),
             )
             .label("not spread over nodes")
             .also(least.place, least.what)
             .because(
-                "a constraint of its own takes the place of those that spread pods over nodes by default: one node may hold \
-                 all of them (F-K8-09)",
+                "an explicit constraint replaces the default spread over nodes, so all pods may run on one node (F-K8-09)",
             )
             .fix(
                 "write a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, or preferred \

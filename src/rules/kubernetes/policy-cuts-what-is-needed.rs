@@ -1,16 +1,21 @@
-//! A NetworkPolicy selects no pod, or policies together cut off what is needed.
+//! A NetworkPolicy selects no pod or blocks required traffic.
 //!
 //! # What it finds
-//! In NetworkPolicy objects of Kubernetes, evaluated as the API defines them (a pod may do what any of the policies that select it
-//! allows): a `podSelector` that fits no pod template of the namespace; pods that may call others by name but not ask for names
-//! over UDP port 53, also where port 53 is opened to pods of their own namespace only; a port that a ServiceMonitor or PodMonitor
-//! names, and that nobody who could be Prometheus may reach; a Service of these files that a variable of a container names,
-//! and whose pods it may not reach. What the files do not decide is taken for allowed: labels of namespaces that are not among
-//! them, address ranges, policies of another API or that Kyverno generates, a mesh in ambient mode.
+//! The rule evaluates Kubernetes NetworkPolicies as the API defines them: a pod may do what any NetworkPolicy that selects it
+//! allows. It reports:
+//!
+//! - a `podSelector` that matches no pod template in the namespace;
+//! - pods that may call others by name but cannot reach DNS on UDP port 53, also if that port is open only within their
+//!   namespace;
+//! - a port that a ServiceMonitor or PodMonitor names, but that no pod that could be Prometheus may reach;
+//! - a Service in the files that a container's environment variable names, but whose pods the container may not reach.
+//!
+//! Traffic counts as allowed if the files cannot decide it. This applies to labels of namespaces outside the files, address
+//! ranges, network rules of other APIs, NetworkPolicies that Kyverno generates, and a mesh in ambient mode.
 //!
 //! # Why it matters
-//! A policy for nobody protects nothing. A missing rule drops packets in silence: names resolve for five seconds and fail, metrics
-//! end, a call waits for its timeout, and no log says why.
+//! A NetworkPolicy that selects no pod protects nothing. Blocked packets are dropped silently: DNS lookups fail after five
+//! seconds, metrics stop and calls time out. No log shows the cause.
 //!
 //! # Example
 //! ```yaml
@@ -23,8 +28,8 @@
 //! ```
 //!
 //! # Fix
-//! Select what the template says; open UDP and TCP 53 to whoever answers for names there (`k8s-app: kube-dns` in `kube-system`, or an
-//! address of the node: F-K8-17), the metrics port to the namespace of Prometheus, and each call in both directions.
+//! Select the template's labels. Open UDP and TCP 53 to the DNS server: `k8s-app: kube-dns` in `kube-system`, or an address of
+//! the node (F-K8-17). Open the metrics port to the namespace of Prometheus. Allow each call as both egress and ingress.
 //!
 //! # Source
 //! facts.md R-K8-39: Kubernetes, Network Policies.
@@ -43,7 +48,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_network_policy_faults),
 };
 
 /// The ports on which the pods of a DNS server listen; behind the Service it is 53 everywhere.
@@ -51,7 +56,7 @@ const DNS: [i64; 4] = [53, 1053, 5353, 8053];
 /// What the images of those are called that scrape.
 const SCRAPERS: [&str; 6] = ["prom", "agent", "alloy", "otel", "opentelemetry", "telegraf"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_network_policy_faults(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     guards_nobody(estate, findings);
     if others(estate) || are_generated(estate) {
@@ -82,16 +87,16 @@ pub(super) fn guards_nobody(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Span(entry.key_span),
-                format!("the policy `{}` selects no pod", policy.name().escape_debug()),
+                format!("the NetworkPolicy `{}` selects no pod", policy.name().escape_debug()),
             )
             .label("no template has these labels")
             .because(format!(
-                "no pod template of namespace `{}` has these labels: the policy restricts nobody (R-K8-39)",
+                "no pod template in namespace `{}` has these labels, so the NetworkPolicy has no effect (R-K8-39)",
                 namespace.escape_debug()
             ))
             .fix("select the labels that the template has");
         if let Some((pods, has)) = cluster.nearest(namespace, selector) {
-            finding = finding.also(pods.object.place(), format!("the nearest one: it {has}"));
+            finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
         }
         findings.push(finding);
     }
@@ -119,13 +124,15 @@ fn names(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findin
     for (policy, names) in cut {
         let all: Vec<String> = names.iter().map(|name| format!("`{}`", name.escape_debug())).collect();
         findings.push(
-            RULE.finding(policy.place(), format!("no policy lets {} ask for names", all.join(", ")))
-                .label("closes the way out")
+            RULE.finding(policy.place(), format!("no NetworkPolicy lets {} query DNS", all.join(", ")))
+                .label("restricts egress")
                 .because(
-                    "a pod that a policy selects for egress may do only what some policy allows; UDP port 53 to what answers for \
-                     names is not among it (R-K8-39)",
+                    "a pod selected for egress may send only what a NetworkPolicy allows, and none allows UDP port 53 \
+                     to the DNS server (R-K8-39)",
                 )
-                .fix("open UDP and TCP 53 to namespaceSelector kubernetes.io/metadata.name: kube-system with podSelector k8s-app: kube-dns; where the node itself answers (EKS Auto Mode, GKE with Cloud DNS), to its address (F-K8-17)"),
+                .fix("open UDP and TCP 53 to namespaceSelector kubernetes.io/metadata.name: kube-system with podSelector \
+                 k8s-app: kube-dns; if the node itself serves DNS (EKS Auto Mode, GKE with Cloud DNS), open them to \
+                 its address (F-K8-17)"),
         );
     }
 }
@@ -175,14 +182,16 @@ fn metrics(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, find
             RULE.finding(
                 Place::Span(scrape.at.span),
                 format!(
-                    "no policy lets Prometheus scrape port {} of `{}`",
+                    "no NetworkPolicy lets Prometheus scrape port {} of `{}`",
                     scrape.number,
                     scrape.pods.object.name().escape_debug()
                 ),
             )
-            .label(format!("`{}` asks for it", scrape.monitor.name().escape_debug()))
-            .also(first.place(), "closes the way in")
-            .because("none of the policies that select these pods opens the port to somebody who could be Prometheus (R-K8-39)")
+            .label(format!("`{}` scrapes this port", scrape.monitor.name().escape_debug()))
+            .also(first.place(), "restricts ingress")
+            .because(
+                "no NetworkPolicy that selects these pods opens the port to a peer that could be Prometheus (R-K8-39)",
+            )
             .fix(format!("open TCP {} to the namespace that Prometheus runs in", scrape.number)),
         );
     }
@@ -232,19 +241,19 @@ fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<
             RULE.finding(
                 policy.place(),
                 format!(
-                    "no policy lets `{}` call `{}`",
+                    "no NetworkPolicy lets `{}` call `{}`",
                     caller.object.name().escape_debug(),
                     call.service.name().escape_debug()
                 ),
             )
-            .label(format!("closes the way {way} `{}`", whose.object.name().escape_debug()))
+            .label(format!("restricts traffic {way} `{}`", whose.object.name().escape_debug()))
             .also(Place::Span(call.at.span), "the call")
             .because(format!(
-                "the policies that select `{}` do not open TCP {number}, the port of the pods of `{}`, between the two (R-K8-39)",
+                "the NetworkPolicies that select `{}` do not allow this call on TCP {number}, the pod port of `{}` (R-K8-39)",
                 whose.object.name().escape_debug(),
                 call.service.name().escape_debug()
             ))
-            .fix(format!("open TCP {number} between them, for egress of the caller and for ingress of the one that is called")),
+            .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods")),
         );
     }
 }

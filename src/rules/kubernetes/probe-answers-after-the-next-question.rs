@@ -1,18 +1,20 @@
-//! A probe waits for its answer as long as the next question is away, or longer.
+//! A probe's timeout is too long for its period, or too short for a pause.
 //!
 //! # What it finds
-//! `timeout` of a readiness or liveness probe at or above its `period`. Startup probes are left out: there only the sum
-//! counts (K8017). In files: a liveness probe without `timeoutSeconds`, which is 1 s, that a process must answer: a pause of the garbage
-//! collector or a busy node counts as a failure there, and a few in a row end the pod. It is a warning for a data store, and where a
-//! pause of less than 10 s is enough; otherwise it is only worth knowing, and only of what requests reach from outside; from 30 s on nothing
-//! is said. Whether a port is open the kernel answers. A readiness probe
-//! that fails takes the pod out for a moment, which is what it is for. Examples and tests are not judged. A blueprint has 2 s where nothing
-//! is written.
-//! What a patch of kustomize among the files may change is not judged.
+//! The `timeout` of a readiness or liveness probe is at least as long as its `period`. The default timeout in a blueprint is 2 s.
+//! Startup probes are exempt, because only their total time matters (K8017).
+//!
+//! In files: a liveness probe that the process must answer has no `timeoutSeconds`, so it waits 1 s. A garbage collection pause
+//! or a busy node then counts as a failure, and a few failures in a row kill the container. The finding is a warning for a data
+//! store, or if a pause under 10 s is enough. Otherwise it is an info, and only for workloads with external traffic. If the pause
+//! must last 30 s or more, the rule reports nothing.
+//!
+//! In files, TCP probes are exempt because the kernel answers them. So are readiness probes: a failure only stops traffic
+//! briefly, as intended. The rule skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Kubernetes asks one question at a time, so the real period becomes the timeout, and every figure that rests on the
-//! period (how soon a hanging pod is taken out, how soon it is restarted) is wrong exactly when pods are slow.
+//! Kubernetes waits for one probe to end before it sends the next, so the timeout becomes the real period. Every time derived
+//! from the period is then wrong just when pods are slow: how soon a hung pod stops receiving traffic, and how soon it restarts.
 //!
 //! # Example
 //! ```yaml
@@ -23,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! A longer `period`, or a `timeout` of 1 s to 3 s below it.
+//! Raise `period`, or set a `timeout` of 1 s to 3 s that is shorter than the period.
 //!
 //! # Source
 //! facts.md F-K8-04: Kubernetes, Configure Liveness, Readiness and Startup Probes.
@@ -48,10 +50,10 @@ pub static RULE: Rule = Rule {
         "services.*.probes.liveness.timeout",
         "services.*.probes.liveness.period",
     ],
-    check: Check::Both(check, files),
+    check: Check::Both(find_bad_probe_timeouts, find_bad_probe_timeouts_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_bad_probe_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let probes = &service.spec.probes;
         let asked = [("readiness", &probes.readiness, READINESS), ("liveness", &probes.liveness, LIVENESS)];
@@ -62,15 +64,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Value(at.key("timeout")),
-                    format!("the {name} probe of `{}` waits as long as to its next question", service.name),
+                    format!("the {name} probe of `{}` has a timeout at least as long as its period", service.name),
                 )
                 .label(format!("waits {}", probe.timeout))
-                .also(Place::Value(at.key("period")), format!("asks every {}", probe.period))
+                .also(Place::Value(at.key("period")), format!("probes every {}", probe.period))
                 .because(format!(
-                    "{} ≥ {}: one question waits for the other, and {failures} failures take longer than {failures} × {} (F-K8-04)",
+                    "{} ≥ {}: each probe delays the next, so {failures} failures take longer than {failures} × {} (F-K8-04)",
                     probe.timeout, probe.period, probe.period
                 ))
-                .fix(format!("ask less often than every {}, or wait less", probe.timeout)),
+                .fix(format!("set a period longer than {}, or shorten the timeout", probe.timeout)),
             );
         }
     }
@@ -81,7 +83,7 @@ const PAUSE: i64 = 10;
 /// What answers nothing for so many seconds is no pause.
 const HANG: i64 = 30;
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_bad_probe_timeouts_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = Traffic::of(estate);
     for workload in settled(estate, &["livenessProbe", "readinessProbe", "startupProbe"]) {
         if estate.places().is_sample(workload.object.node.span.file) {
@@ -110,8 +112,8 @@ fn liveness(whose: &str, container: &Node) -> Option<Diagnostic> {
         .finding(probe.place(), format!("a pause restarts `{whose}`: its liveness probe waits 1 s for an answer"))
         .label("no `timeoutSeconds`")
         .because(format!(
-            "the default is 1 s, which a busy node or a pause of the garbage collector exceeds; after {failures} in a row, \
-             {soonest} s at the soonest, the container is killed (F-K8-04)"
+            "a busy node or a garbage collection pause exceeds the default of 1 s; the container is killed \
+             after {failures} failures in a row, which can take only {soonest} s (F-K8-04)"
         ))
         .fix("write `timeoutSeconds: 5`");
     if soonest >= PAUSE && !runs_alone(container) {

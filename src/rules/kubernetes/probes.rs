@@ -1,4 +1,4 @@
-//! Probes and the end of containers as they are written in manifests.
+//! Reads probes and shutdown hooks from manifests.
 
 use super::objects::{at, int_at, list_at};
 use super::workloads::{containers, number};

@@ -1,13 +1,13 @@
-//! The readiness probe asks what all pods share, so that all of them are taken out at once.
+//! The readiness probe checks a dependency that all pods share.
 //!
 //! # What it finds
-//! `probes.readiness.asks` names a data store, a service or something external that the service has no `fallback` for. What
-//! a path really asks is not known; only what is declared counts.
+//! `probes.readiness.asks` names a data store, service or external service for which the service has no `fallback`. hagen cannot
+//! see what a path really checks, so it uses only this declaration.
 //!
 //! # Why it matters
-//! When the shared part is away, every pod is unready in the same seconds. The balancer has no target left: it sends to all
-//! of them (an ALB fails open), or DNS gives the region up for a blip of the database. Requests that would not have needed
-//! the dependency fail, too, and readiness itself adds its recovery time to the outage.
+//! When the dependency fails, all pods become unready within seconds. The load balancer has no healthy target: it sends to all of
+//! them (an ALB fails open), or DNS abandons the region over a brief database outage. Requests that do not need the dependency
+//! fail too, and the probe's recovery time extends the outage.
 //!
 //! # Example
 //! ```yaml
@@ -18,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! Answer from the process, let requests that need the dependency fail by themselves, and report the dependency by a metric.
-//! Where nothing works without it and failing closed is meant, waive this with that reason.
+//! Make the probe check only the process. Let requests that need the dependency fail individually, and report its state as a
+//! metric. If nothing works without it and you intend to fail closed, waive the finding with that reason.
 //!
 //! # Source
 //! facts.md X-K8-11, F-LB-04, F-DN-07.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["services.*.probes.readiness.asks", "services.*.needs.*.fallback"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_shared_readiness_dependencies),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let Some(readiness) = &service.spec.probes.readiness else { continue };
         let at = path!["services", service.name, "probes", "readiness", "asks"];
@@ -49,15 +49,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Value(at.index(index)),
-                    format!("an outage of `{reference}` takes all pods of `{}` out at once", service.name),
+                    format!("an outage of `{reference}` makes all pods of `{}` unready at once", service.name),
                 )
-                .label("every pod asks the same")
+                .label("every pod checks this dependency")
                 .because(format!(
-                    "after {} failures, {} apart, no pod is ready any more, until `{reference}` answers again and readiness \
-                     has seen it: the outage of one is that of the other (X-K8-11)",
+                    "after {} failures, {} apart, no pod is ready; the service is down until `{reference}` recovers and \
+                     the probe succeeds again (X-K8-11)",
                     readiness.failures.unwrap_or(READINESS.failures), readiness.period
                 ))
-                .fix("answer from the process alone, and let the requests that need it fail or degrade"),
+                .fix("check only the process, and let requests that need the dependency fail or degrade"),
             );
         }
     }

@@ -1,17 +1,16 @@
-//! A new pod gets requests before it can answer them.
+//! A new pod receives requests before it is ready.
 //!
 //! # What it finds
-//! A Deployment or StatefulSet that requests reach from outside, by an Ingress, a route or a Service of type LoadBalancer, and of
-//! which no container has a `readinessProbe`, nor a `startupProbe`, which holds requests back as well. Examples and tests are not
-//! judged, nor what keeps no pods.
-//! The same holds behind a Service inside of the cluster. It is a warning with several pods, and worth knowing with one,
-//! which is away at each restart in any case, and of a large StatefulSet of workers inside, whose pods are mostly called by name.
-//! What a patch of kustomize among the files may change is not judged.
+//! No container of a Deployment or StatefulSet has a `readinessProbe` or a `startupProbe`, which also holds requests back. The
+//! workload is behind an internal Service or receives external traffic through an Ingress, a route or a LoadBalancer Service.
+//!
+//! The finding is a warning with several pods. It is an info with one pod, which is down during each restart anyway. It is also
+//! an info for a large internal StatefulSet of workers, whose pods are mostly called by name. Workloads with zero pods are
+//! exempt. The rule skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Without a probe a pod counts as ready as soon as its process exists. Each rollout, each new pod of an autoscaler and each
-//! restart sends requests to a port that nobody listens on yet; and a rollout of something that never starts goes on until no
-//! good pod is left.
+//! Without a probe, a pod counts as ready as soon as its process exists. Every rollout, scale-up and restart sends requests to a
+//! port that is not open yet. The rollout of a version that never starts continues until no working pod is left.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `readinessProbe: {httpGet: {path: /ready, port: 8080}}`, or `tcpSocket` where it has no such path.
+//! Add `readinessProbe: {httpGet: {path: /ready, port: 8080}}`. Use `tcpSocket` if the service has no such path.
 //!
 //! # Source
 //! Kubernetes, Configure Liveness, Readiness and Startup Probes.
@@ -40,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_readiness_probes),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_readiness_probes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = Traffic::of(estate);
     for workload in settled(estate, &["readinessProbe", "startupProbe"]).filter(|workload| workload.is_counted()) {
         let probed = containers(workload.template)
@@ -61,7 +60,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             traffic
                 .services(workload)
                 .next()
-                .map(|service| (service.place(), format!("Service `{}` leads to it", shown(service))))
+                .map(|service| (service.place(), format!("Service `{}` routes to it", shown(service))))
         };
         let Some((sender, says)) = outside.or_else(inside) else { continue };
         let Some(container) = containers(workload.template).next() else { continue };
@@ -74,9 +73,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("no `readinessProbe`")
             .also(sender, says)
-            .because("without a probe a pod is ready as soon as its process exists, in each rollout and after each restart")
+            .because(
+                "without a probe a pod is ready as soon as its process exists, in each rollout and after each restart",
+            )
             .fix(format!(
-                "write `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or `httpGet` with a path that says whether it can answer",
+                "write `readinessProbe: {{tcpSocket: {{port: {}}}}}`, or `httpGet` with a readiness path",
                 port.unwrap_or("PORT").escape_debug()
             ));
         found.level = if matters { Level::Warning } else { Level::Info };

@@ -1,15 +1,16 @@
-//! Required anti-affinity over zones caps how many pods can ever run.
+//! Required anti-affinity limits the workload to one pod per zone.
 //!
 //! # What it finds
-//! A workload whose pods must not share a zone with one another (`requiredDuringSchedulingIgnoredDuringExecution` over the
-//! zone label, a selector that matches its own pods), and that may have more pods, by its replicas or by its autoscaler, than
-//! a region commonly has zones, three; how many there are is not in these files. A template without labels, which the API
-//! server does not take (K8001), counts where the selector names the workload: as soon as it has labels, they are kept apart.
-//! What a patch of kustomize among the files may change is not judged.
+//! A workload allows only one pod per zone (`requiredDuringSchedulingIgnoredDuringExecution` on the zone label, with a selector
+//! that matches its own pods). Its `replicas` or its autoscaler allow more pods than there are zones. The files do not show the
+//! number of zones, so the rule assumes the usual three.
+//!
+//! The API server rejects a template without labels (K8001). The rule still reports it if the selector names the workload,
+//! because the limit applies once you add the labels. The rule skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Each zone takes one pod. Every pod beyond that stays Pending: the autoscaler asks for more and nothing comes, exactly under
-//! load; and after the loss of a zone its pod has nowhere to go.
+//! Each zone accepts one pod, and all further pods stay Pending. The autoscaler cannot add capacity under load, and the pod of a
+//! lost zone cannot be replaced.
 //!
 //! # Example
 //! ```yaml
@@ -24,8 +25,8 @@
 //! ```
 //!
 //! # Fix
-//! Spread instead: `topologySpreadConstraints` with `maxSkew: 1`, `whenUnsatisfiable: DoNotSchedule` and
-//! `nodeTaintsPolicy: Honor` over the zone; anti-affinity over `kubernetes.io/hostname` where two pods must not share a node.
+//! Spread the pods over zones with `topologySpreadConstraints`: `maxSkew: 1`, `whenUnsatisfiable: DoNotSchedule` and
+//! `nodeTaintsPolicy: Honor`. If two pods must not share a node, use anti-affinity on `kubernetes.io/hostname`.
 //!
 //! # Source
 //! facts.md F-K8-10, X-K8-7; Kubernetes, Assigning Pods to Nodes.
@@ -41,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_replicas_capped_by_affinity),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_replicas_capped_by_affinity(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["affinity"]) {
         let Some(key) = workload.zone_term().and_then(|term| at(term, &["topologyKey"])) else { continue };
         let Some(most) = workload.most().filter(|most| most.count > ZONES) else { continue };
@@ -57,12 +58,12 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .label("one pod in each zone")
             .also(most.place, most.what)
             .because(format!(
-                "{count} pods at the most, one per zone by required anti-affinity: with {ZONES} zones {beyond} can never be \
-                 scheduled (X-K8-7), and after the loss of a zone its pod has nowhere to go"
+                "required anti-affinity allows one pod per zone; with {ZONES} zones, {beyond} of {count} pods can \
+                 never be scheduled, and the pod of a lost zone cannot be replaced (X-K8-7)"
             ))
             .fix(
-                "spread instead: topologySpreadConstraints over the zone with maxSkew 1, DoNotSchedule and nodeTaintsPolicy \
-                 Honor; anti-affinity over kubernetes.io/hostname",
+                "spread over zones with topologySpreadConstraints (maxSkew 1, DoNotSchedule, nodeTaintsPolicy \
+                 Honor); use anti-affinity only on kubernetes.io/hostname",
             ),
         );
     }

@@ -1,17 +1,18 @@
-//! A slow pod is restarted before it is taken out of the balancer.
+//! A slow pod is restarted before it is removed from the load balancer.
 //!
 //! # What it finds
-//! Liveness may give a pod up, after `(failures − 1) × period` at the soonest, when readiness has not yet done so, after
-//! `failures × period + timeout` at the latest. A probe that is not written counts with what is rendered for it. In files both
-//! must be written, and what they leave out counts with Kubernetes' defaults: every 10 s, 1 s for the answer, 3 failures; there it is
-//! said only where liveness gives up first whatever the moment, at the latest before readiness does at the soonest. A
-//! liveness probe with a `terminationGracePeriodSeconds` of its own is meant as a fence, to end a process that must not live
-//! on, and is not judged; nor are examples and tests.
-//! What a patch of kustomize among the files may change is not judged.
+//! The liveness probe can fail before the readiness probe does. Liveness fails after `(failures − 1) × period` at the earliest,
+//! and readiness after `failures × period + timeout` at the latest. For an omitted probe, the rule uses the values that hagen
+//! renders.
+//!
+//! In files, both probes must be present. Omitted fields have the Kubernetes defaults: a period of 10 s, a timeout of 1 s and 3
+//! failures. The rule reports only if liveness always fails first: its latest time is before the earliest time of readiness. A
+//! liveness probe with its own `terminationGracePeriodSeconds` is exempt, because it fences a process that must stop. The rule
+//! skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! A pod that answers too slowly needs less to do; readiness gives it that. A restart throws its work and its caches away
-//! and hands its load to the others, which are the next to be slow.
+//! A slow pod needs less load, and a failed readiness probe gives it that. A restart discards its work and caches and moves its
+//! load to the other pods, which then slow down too.
 //!
 //! # Example
 //! ```yaml
@@ -23,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! More `failures` for liveness, or a faster readiness probe: `period: 5s`.
+//! Raise `failures` for liveness, or probe readiness more often: `period: 5s`.
 //!
 //! # Source
 //! facts.md X-K8-2, X-K8-3 (arithmetic on F-K8-04).
@@ -40,10 +41,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.probes.readiness", "services.*.probes.liveness"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_early_restarts, find_early_restarts_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let (ready, live) = (Times::readiness(service), Times::liveness(service));
         if live.soonest() > ready.latest() {
@@ -54,15 +55,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         // Where only readiness is written, it is readiness that is slower than what is rendered beside it.
         let (here, other) = if written { ("liveness", "readiness") } else { ("readiness", "liveness") };
         let words = [
-            format!("killed after {} s at the soonest", live.soonest()),
-            format!("taken out after {} s at the latest", ready.latest()),
+            format!("killed after {} s at the earliest", live.soonest()),
+            format!("removed after {} s at the latest", ready.latest()),
         ];
         let (label, also) = if written { (&words[0], &words[1]) } else { (&words[1], &words[0]) };
         let failures = ready.latest() / live.period + 2;
         let finding = RULE
             .finding(
                 Place::Value(at.key(here).key(if written { "failures" } else { "period" })),
-                format!("`{}` may be restarted before it is taken out of the balancer", service.name),
+                format!("`{}` may be restarted before it is removed from the load balancer", service.name),
             )
             .label(label)
             .also(Place::Value(at.key(other)), also)
@@ -76,12 +77,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ready.timeout,
                 ready.latest()
             ))
-            .fix(format!("write `failures: {failures}` for liveness, or let readiness ask more often"));
+            .fix(format!("write `failures: {failures}` for liveness, or probe readiness more often"));
         findings.push(if written { finding.edit(at.key(here).key("failures"), failures) } else { finding });
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_early_restarts_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, template) in running(estate, &["livenessProbe", "readinessProbe", "startupProbe"]) {
         if estate.places().is_sample(object.node.span.file) {
             continue;
@@ -106,10 +107,10 @@ fn pair(whose: &str, ready: Probe<'_>, live: Probe<'_>) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             live.place_of("failureThreshold"),
-            format!("`{whose}` is restarted before it is taken out of the balancer"),
+            format!("`{whose}` is restarted before it is removed from the load balancer"),
         )
         .label(format!("killed after {killed} s at the latest"))
-        .also(ready.place(), format!("taken out after {out} s at the soonest"))
+        .also(ready.place(), format!("removed after {out} s at the earliest"))
         .because(format!(
             "liveness gives up after {} × {} s + {} s = {killed} s, readiness after ({} − 1) × {} s = {out} s (X-K8-2, X-K8-3)",
             live.failures()?,
@@ -118,6 +119,6 @@ fn pair(whose: &str, ready: Probe<'_>, live: Probe<'_>) -> Option<Diagnostic> {
             ready.failures()?,
             ready.period()?
         ))
-        .fix(format!("write `failureThreshold: {needed}` for liveness, or let readiness ask more often")),
+        .fix(format!("write `failureThreshold: {needed}` for liveness, or probe readiness more often")),
     )
 }

@@ -1,15 +1,16 @@
-//! A rollout starts its new pods first, and required anti-affinity leaves no zone for them.
+//! Required anti-affinity leaves no zone for a rollout's new pods.
 //!
 //! # What it finds
-//! A Deployment whose pods must not share a zone with one another (as in K8003), with at least as many pods as a region commonly
-//! has zones, three, and a `maxSurge` above zero after rounding. It is an error where `maxUnavailable` rounds down to zero: then
-//! no old pod goes before a new one is ready. What is not written counts with its default of 25 % each. A term with
-//! `pod-template-hash` among its `matchLabelKeys` keeps only pods of one revision apart and is not judged.
-//! What a patch of kustomize among the files may change is not judged.
+//! A Deployment allows only one pod per zone (as in K8003), has at least three pods (the usual number of zones), and has a
+//! `maxSurge` above zero after rounding. The finding is an error if `maxUnavailable` rounds down to zero, because then no old pod
+//! stops before a new one is ready. Both fields default to 25 %.
+//!
+//! A term with `pod-template-hash` in `matchLabelKeys` is exempt, because it separates only pods of the same revision. The rule
+//! skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! The new pod stays Pending. The rollout goes on with what `maxUnavailable` takes away, at less capacity than was meant, or
-//! it stands until `progressDeadlineSeconds` has passed: the fix for an outage does not roll out.
+//! The new pod stays Pending. The rollout continues at reduced capacity as far as `maxUnavailable` allows, or it stalls until
+//! `progressDeadlineSeconds` expires. You then cannot roll out the fix for an outage.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! `maxSurge: 0` and `maxUnavailable: 1`; or spread over zones instead of anti-affinity.
+//! Set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a zone spread.
 //!
 //! # Source
 //! facts.md X-K8-8, F-K8-07: Kubernetes, Deployments, rolling update.
@@ -40,10 +41,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_blocked_rollouts),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_blocked_rollouts(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = settled(estate, &["affinity", "strategy"]);
     findings.extend(all.filter(|workload| workload.object.kind() == "Deployment").filter_map(fault));
 }
@@ -70,27 +71,27 @@ fn fault(workload: &Workload<'_>) -> Option<Diagnostic> {
     let title = if deadlock {
         format!("a rollout of `{}` can never begin", shown(workload.object))
     } else {
-        format!("a rollout of `{}` starts pods that no zone takes", shown(workload.object))
+        format!("a rollout of `{}` creates pods that fit in no zone", shown(workload.object))
     };
     let left = (least.count.min(ZONES) - gone).max(0);
     let ends = if deadlock {
-        "it stays Pending, and no old pod goes before it is ready".to_owned()
+        "it stays Pending, and no old pod stops before it is ready".to_owned()
     } else {
-        format!("it stays Pending, and the rollout goes on at {left} of {} pods", least.count)
+        format!("it stays Pending, and the rollout continues with {left} of {} pods", least.count)
     };
     let mut found = RULE
         .finding(place("maxSurge").unwrap_or(Place::Span(key.span)), title)
         .label(if place("maxSurge").is_some() {
-            format!("{surge} more than there are")
+            format!("a surge of {surge}")
         } else {
-            format!("no room for the {surge} more that a rollout starts by default")
+            format!("no room for the default surge of {surge}")
         })
         .also(least.place, least.what);
     if place("maxSurge").is_some() {
         found = found.also(Place::Span(key.span), "one pod in each zone");
     }
     if let Some(place) = place("maxUnavailable") {
-        found = found.also(place, format!("{gone} may be missing"));
+        found = found.also(place, format!("{gone} may be unavailable"));
     }
     if deadlock {
         found.level = Level::Error;
@@ -100,6 +101,6 @@ fn fault(workload: &Workload<'_>) -> Option<Diagnostic> {
             .because(format!(
                 "each of {ZONES} zones holds a pod, and a new one needs a zone of its own: {ends} (X-K8-8)"
             ))
-            .fix("write `maxSurge: 0` and `maxUnavailable: 1`, or spread over zones instead of anti-affinity"),
+            .fix("write `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a zone spread"),
     )
 }

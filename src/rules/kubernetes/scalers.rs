@@ -1,4 +1,4 @@
-//! Autoscalers as rules look at them: what they scale, between which numbers, by which use of resources.
+//! Reads autoscalers: their targets, replica ranges and resource metrics.
 
 use super::objects::{Object, at, list_at, objects, text_at};
 use super::workloads::{number, whole_number};

@@ -1,15 +1,17 @@
-//! An autoscaler or a disruption budget names something that is not there.
+//! An autoscaler or disruption budget refers to a missing workload.
 //!
 //! # What it finds
-//! A HorizontalPodAutoscaler, or a ScaledObject of KEDA, whose `scaleTargetRef` names a Deployment, StatefulSet or ReplicaSet that is not in its namespace, or
-//! one of a wrong API group; a PodDisruptionBudget whose selector fits no pod template of its namespace, or that has none. It is only
-//! said where the workloads of that namespace are among the files, and nothing there starts pods that the files do not show;
-//! never in `kube-system` and the like, where the cluster runs pods of its own. Where charts are among the files, which may make more
-//! workloads, a name must be off by a slip.
+//! The `scaleTargetRef` of a HorizontalPodAutoscaler or KEDA ScaledObject has the wrong API group, or names a Deployment,
+//! StatefulSet or ReplicaSet that is not in its namespace. Or a PodDisruptionBudget has no selector, or one that matches no pod
+//! template in its namespace.
+//!
+//! The rule reports this only if the files contain the namespace's workloads, and nothing there starts other pods. It skips
+//! `kube-system` and similar namespaces, where the cluster runs its own pods. If the files contain charts, which may create more
+//! workloads, it reports only names that look like typos.
 //!
 //! # Why it matters
-//! Neither is refused. The autoscaler never scales, which shows under load; the budget protects nothing, which shows when a
-//! drain takes all pods at once.
+//! The API server accepts both objects. The autoscaler never scales, which you notice under load. The budget protects nothing,
+//! which you notice when a drain evicts all pods at once.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! The name and the labels of the workload.
+//! Use the workload's name and labels.
 //!
 //! # Source
 //! facts.md R-K8-38: Kubernetes, Horizontal Pod Autoscaling; Specifying a Disruption Budget.
@@ -40,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_targets),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_targets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     let all = cluster.all().map(|pods| pods.object);
     let there: BTreeSet<_> = all.map(|object| (object.namespace(), object.kind(), object.name())).collect();
@@ -80,8 +82,8 @@ fn autoscaler(
     if group != "apps" {
         let node = reference.get("apiVersion").unwrap_or(reference);
         findings.push(
-            RULE.finding(Place::Span(node.span), title(&format!("a {kind} is of the group apps")))
-                .label("of another API")
+            RULE.finding(Place::Span(node.span), title(&format!("a {kind} belongs to the API group apps")))
+                .label("wrong API group")
                 .because("the autoscaler looks for this kind in this group and finds none (R-K8-38)")
                 .fix("write `apiVersion: apps/v1`"),
         );
@@ -99,13 +101,13 @@ fn autoscaler(
     }
     findings.push(
         RULE.finding(Place::Span(place), title(&format!("there is no {kind} `{shown}`")))
-            .label("not there")
+            .label("not found")
             .because(format!(
                 "namespace `{}` has no such {kind} among these files: the autoscaler reports it and does nothing (R-K8-38)",
                 namespace.escape_debug()
             ))
             .fix(near.map_or_else(
-                || format!("name the {kind} that is to be scaled"),
+                || format!("name the {kind} to scale"),
                 |near| format!("did you mean `{}`?", near.escape_debug()),
             )),
     );
@@ -120,8 +122,8 @@ fn budget(estate: &View<'_>, budget: Object<'_>, cluster: &Cluster<'_>, findings
             findings.push(
                 RULE.finding(budget.place(), format!("`{name}` protects nothing: it has no selector"))
                     .label("no spec.selector")
-                    .because("a budget without a selector is for no pod (R-K8-38)")
-                    .fix("write `spec.selector.matchLabels`, those of the workload"),
+                    .because("a budget without a selector covers no pod (R-K8-38)")
+                    .fix("write `spec.selector.matchLabels` with the workload's labels"),
             );
         }
         return;
@@ -132,15 +134,15 @@ fn budget(estate: &View<'_>, budget: Object<'_>, cluster: &Cluster<'_>, findings
         return;
     }
     let mut finding = RULE
-        .finding(Place::Span(entry.key_span), format!("`{name}` protects nothing: its selector fits no pod"))
+        .finding(Place::Span(entry.key_span), format!("`{name}` protects nothing: its selector matches no pod"))
         .label("no template has these labels")
         .because(format!(
-            "no pod template of namespace `{}` has these labels: every drain may take all pods at once (R-K8-38)",
+            "no pod template in namespace `{}` has these labels, so a drain may evict all pods at once (R-K8-38)",
             namespace.escape_debug()
         ))
         .fix("select the labels that the template has");
     if let Some((pods, has)) = cluster.nearest(namespace, selector) {
-        finding = finding.also(pods.object.place(), format!("the nearest one: it {has}"));
+        finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
     }
     findings.push(finding);
 }

@@ -1,14 +1,15 @@
-//! A workload has no selector, or one that does not pick the pods of its own template.
+//! A workload's selector is missing or does not match its template.
 //!
 //! # What it finds
-//! A Deployment, StatefulSet, DaemonSet or ReplicaSet without `spec.selector`, with an empty one, or with one that the labels
-//! of `spec.template` do not fit. A patch is not judged: an object whose containers have no image, or whose selector stands in
-//! another file under the same kind and name. Nor is an object of an API version that is gone: that is its fault (K8109), and
-//! those versions took the selector from the template. What a Kustomization gives labels and selectors to is left out, too.
-//! What a patch of kustomize among the files may change is not judged.
+//! The `spec.selector` of a Deployment, StatefulSet, DaemonSet or ReplicaSet is missing, is empty, or does not match the labels
+//! of `spec.template`.
+//!
+//! Patches are exempt: objects whose containers have no image, or whose selector is in another file under the same kind and name.
+//! So are objects with a removed API version (K8109), because those versions took the selector from the template, and objects
+//! that get labels and selectors from a Kustomization. The rule skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! The API server rejects the object. Where it is applied together with others, the others are there and the pods are not.
+//! The API server rejects the object. Other objects in the same apply are created, but the pods are not.
 //!
 //! # Example
 //! ```yaml
@@ -20,8 +21,8 @@
 //! ```
 //!
 //! # Fix
-//! The same labels in both: `selector.matchLabels` and `template.metadata.labels`. The selector of an existing workload cannot
-//! be changed; the labels of the template can.
+//! Use the same labels in `selector.matchLabels` and `template.metadata.labels`. In an existing workload you can change the
+//! template's labels, but not the selector.
 //!
 //! # Source
 //! facts.md F-K8-07: Kubernetes, Deployments, selector.
@@ -43,10 +44,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_bad_workload_selectors),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_bad_workload_selectors(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let labelled = Kustomize::of(estate).selecting();
     let selects = |object: &Object<'_>| {
         let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
@@ -73,7 +74,7 @@ fn fault(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
         return Some(
             RULE.finding(object.place(), format!("{kind} `{name}` has no selector"))
                 .label("`spec.selector` is missing")
-                .because("the API server rejects a workload without selector (F-K8-07)")
+                .because("the API server rejects a workload without a selector (F-K8-07)")
                 .fix(format!("write `selector: {{matchLabels: {{{}}}}}`{also}", written.escape_debug())),
         );
     };
@@ -83,7 +84,7 @@ fn fault(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
     if !constrains("matchLabels") && !constrains("matchExpressions") {
         return Some(
             RULE.finding(Place::Span(selector.span), format!("the selector of {kind} `{name}` is empty"))
-                .label("would pick every pod of the namespace")
+                .label("would match every pod in the namespace")
                 .because("the API server rejects a workload with an empty selector (F-K8-07)")
                 .fix("write the labels of the template below `matchLabels`"),
         );
@@ -93,11 +94,11 @@ fn fault(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
     }
     let found = RULE
         .finding(Place::Span(missed(selector, &labels).span), format!("{kind} `{name}` does not select its own pods"))
-        .because("the API server rejects a selector that the template's labels do not fit (F-K8-07)")
+        .because("the API server rejects a selector that does not match the template's labels (F-K8-07)")
         .fix("write the same labels in `selector.matchLabels` and `template.metadata.labels`");
     Some(match at(template, &["metadata", "labels"]).filter(|node| !node.is_null()) {
         Some(node) => {
-            found.label("the labels of the template do not fit").also(Place::Span(node.span), "the labels of its pods")
+            found.label("does not match the template's labels").also(Place::Span(node.span), "the labels of its pods")
         }
         None => found.label("the template has no labels"),
     })

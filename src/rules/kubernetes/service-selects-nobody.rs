@@ -1,14 +1,16 @@
 //! A Service selects no pods.
 //!
 //! # What it finds
-//! A Service whose selector fits the labels of no pod template in its namespace. It is only said where the workloads of that
-//! namespace are among the files, and nothing there starts pods that the files do not show (a chart, a custom resource of an
-//! operator, a patch without its base); never in `kube-system` and the like, where the cluster runs pods of its own. And one of them must
-//! come near: by a part of the selector, by a slip, or by the name of the Service. Labels that are written on running pods are left out: those of Kubernetes, and the
-//! roles of Patroni and of operators.
+//! A Service's selector matches no pod template in its namespace, but one workload is a near match: by part of the selector, by a
+//! typo, or by the Service's name. The rule ignores labels that are set on running pods: Kubernetes' own, and the roles set by
+//! Patroni and operators.
+//!
+//! It reports this only if the files contain the namespace's workloads, and nothing there starts other pods (a chart, an
+//! operator's custom resource, a patch without its base). It skips `kube-system` and similar namespaces, where the cluster runs
+//! its own pods.
 //!
 //! # Why it matters
-//! It has no endpoints, and nothing reports it: whoever calls it waits for a timeout or gets 503, while every pod is healthy.
+//! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! Select what the template says.
+//! Use the template's labels in the selector.
 //!
 //! # Source
 //! facts.md R-K8-37: Kubernetes, Service, "Services with selectors".
@@ -36,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_services_without_pods),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     for service in of_kind(estate, "Service") {
         // Knative has a Service, too.
@@ -63,7 +65,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             ))
             .fix("select the labels that the template has");
         if let Some((pods, has)) = cluster.nearest(service.namespace(), selector) {
-            finding = finding.also(pods.object.place(), format!("the nearest one: it {has}"));
+            finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
         }
         findings.push(finding);
     }

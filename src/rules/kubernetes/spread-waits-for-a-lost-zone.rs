@@ -1,15 +1,16 @@
-//! A hard spread over zones waits for a lost zone instead of starting its pods in the others.
+//! A hard zone spread keeps a lost zone's pods from starting elsewhere.
 //!
 //! # What it finds
-//! A topology spread constraint of a Deployment over zones with `whenUnsatisfiable: DoNotSchedule` and without
-//! `nodeTaintsPolicy: Honor`, where more pods may run than the zones that are left take by `maxSkew`: two of three, the number
-//! that a region commonly has; how many the cluster has is not in these files. Pods of a StatefulSet on a lost node are not
-//! replaced at all and are left out.
-//! What a patch of kustomize among the files may change is not judged.
+//! A Deployment has a zone spread constraint with `whenUnsatisfiable: DoNotSchedule` and without `nodeTaintsPolicy: Honor`. It
+//! may run more pods than `maxSkew` allows in the two remaining zones. The files do not show the number of zones, so the rule
+//! assumes the usual three.
+//!
+//! StatefulSets are exempt, because their pods on a lost node are not replaced at all. The rule skips fields that a kustomize
+//! patch in the files may change.
 //!
 //! # Why it matters
-//! As long as the nodes of the lost zone are known to the cluster, the zone counts as one with no pods, and no other may have
-//! more than `maxSkew` above that: the lost pods stay Pending until somebody deletes the nodes.
+//! While its nodes are still registered, the lost zone counts as a zone with zero pods. No other zone may then have more than
+//! `maxSkew` pods. The replacements stay Pending until someone deletes the nodes.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `nodeTaintsPolicy: Honor`: nodes that are not reachable have a taint, and their zone no longer counts.
+//! Set `nodeTaintsPolicy: Honor`. Unreachable nodes have a taint, so their zone no longer counts.
 //!
 //! # Source
 //! facts.md F-K8-15: measured, 4 of 6 pods without and 6 of 6 with it, Kubernetes 1.36.
@@ -36,10 +37,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_spreads_that_count_lost_zones),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_spreads_that_count_lost_zones(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let left = ZONES - 1;
     for workload in
         settled(estate, &["topologySpreadConstraints"]).filter(|workload| workload.object.kind() == "Deployment")
@@ -63,8 +64,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .label("waits for the zone to come back")
                 .also(most.place, most.what)
                 .because(format!(
-                    "the lost zone counts with 0 pods while its nodes are known, and maxSkew {skew} gives the {left} others of \
-                     {ZONES} no more than {skew} each (F-K8-15)"
+                    "the lost zone counts as 0 pods while its nodes are registered, so maxSkew {skew} limits the other \
+                     {left} of {ZONES} zones to {skew} each (F-K8-15)"
                 ))
                 .fix("write `nodeTaintsPolicy: Honor`"),
             );

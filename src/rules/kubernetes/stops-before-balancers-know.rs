@@ -1,19 +1,21 @@
-//! A pod stops taking requests before the balancers have stopped sending them.
+//! A pod stops while load balancers still send it requests.
 //!
 //! # What it finds
-//! `shutdown.drain` below 5 s of a service that is public or that others call. A service that nobody sends to may stop at
-//! once. In files: a workload of which two pods or more always run and that requests reach from outside, by an Ingress, a route or a
-//! Service of type LoadBalancer, without `preStop` in any container, or with one that only sleeps for less than 5 s. Where an Ingress or a
-//! route names a Service that is not in these files, the workload of that name in the same namespace is taken for what it leads to.
-//! What has one pod is away while it is replaced in any case; examples and tests are not judged.
-//! What a patch of kustomize among the files may change is not judged.
-//! Of a workload without any probe or resources it is only worth knowing: those come first (K8103, K8104).
-//! Pages for administration, known by their images (Kibana, pgAdmin), are not judged.
+//! `shutdown.drain` is below 5 s for a service that is public or that other services call. A service that receives no requests
+//! may stop at once.
+//!
+//! In files: a workload always runs two or more pods and receives external traffic through an Ingress, a route or a LoadBalancer
+//! Service. No container has a `preStop` hook, or the hook only sleeps for less than 5 s. If a route's Service is not in the
+//! files, the rule uses the workload with the same name and namespace. For a workload with neither probes nor resources, the
+//! finding is an info: add those first (K8103, K8104).
+//!
+//! A single pod is exempt, because it is down during its replacement anyway. Admin consoles, recognised by their images (Kibana,
+//! pgAdmin), are exempt. The rule skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! Kubernetes tells a pod to stop and takes it off the lists of endpoints at the same time. Until every proxy, kernel table
-//! and load balancer has heard of it, requests still arrive; a process that has closed its port by then refuses them. Each
-//! rollout, each scale-down and each node drain costs errors.
+//! Kubernetes signals a pod to stop and removes it from the endpoints at the same time. Requests still arrive until every proxy,
+//! kernel table and load balancer is updated. A process that has closed its port refuses them. Every rollout, scale-down and node
+//! drain then causes errors.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +26,7 @@
 //! ```
 //!
 //! # Fix
-//! 5 s to 15 s; leave `drain` out for 10 s.
+//! Set `drain` to between 5 s and 15 s, or remove it to get the default of 10 s.
 //!
 //! # Source
 //! facts.md F-K8-11, X-K8-9: Kubernetes, Pod Lifecycle, termination.
@@ -44,13 +46,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.shutdown.drain", "services.*.exposure", "services.*.needs"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_short_drains, find_short_drains_in_files),
 };
 
 /// What it takes until the last of them knows, at least.
 const LEAST: Duration = Duration::from_secs(5);
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let drain = service.spec.shutdown.drain;
         if drain >= LEAST {
@@ -60,25 +62,27 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let callers = blueprint.callers.get(&format!("services.{}", service.name));
         let caller = callers.and_then(|callers| blueprint.services.get(*callers.first()?));
         let (place, who) = match caller {
-            _ if service.is_public() => (Place::Value(at.key("exposure")), "balancers send to it".to_owned()),
+            _ if service.is_public() => {
+                (Place::Value(at.key("exposure")), "load balancers send requests to it".to_owned())
+            }
             Some(caller) => (
                 Place::Key(path!["services", caller.name, "needs", format!("services.{}", service.name)]),
-                format!("`{}` sends to it", caller.name),
+                format!("`{}` calls it", caller.name),
             ),
             None => continue,
         };
         findings.push(
             RULE.finding(
                 Place::Value(at.key("shutdown").key("drain")),
-                format!("`{}` stops before everybody has stopped sending to it", service.name),
+                format!("`{}` stops while it still receives requests", service.name),
             )
             .label(format!("{drain} after it is told to stop"))
             .also(place, who)
             .because(format!(
-                "endpoints are taken away while the pod is told to stop, not before: for some seconds requests still come, \
-                 and {drain} is less than {LEAST} (X-K8-9)"
+                "Kubernetes stops the pod and removes its endpoints at the same time, so requests still arrive for \
+                 some seconds; {drain} is less than {LEAST} (X-K8-9)"
             ))
-            .fix("leave `drain` out for 10s, or write 5s to 15s"),
+            .fix("remove `drain` to get the default of 10s, or write 5s to 15s"),
         );
     }
 }
@@ -86,7 +90,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 /// Seconds that a pod is to wait, where its grace leaves them.
 const WAIT: i64 = 10;
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_short_drains_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let (traffic, least) = (Traffic::of(estate), LEAST.secs());
     for workload in settled(estate, &["lifecycle", "terminationGracePeriodSeconds"]) {
         let several = workload.is_counted() && workload.least().is_some_and(|least| least.count >= 2);
@@ -110,18 +114,22 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         // The wait counts for the grace, and the requests that have come need some of it, too.
         let longer = if grace < 2 * WAIT {
-            format!(", and `terminationGracePeriodSeconds: {}`, since the sleep counts for it", grace + WAIT)
+            format!(
+                ", and `terminationGracePeriodSeconds: {}`, because the grace period includes the sleep",
+                grace + WAIT
+            )
         } else {
             String::new()
         };
         findings.push(
             RULE.finding_as(if workload.is_bare() { Level::Info } else { RULE.level }, place,
-                format!("`{}` stops before everybody has stopped sending to it", shown(workload.object)),
+                format!("`{}` stops while it still receives requests", shown(workload.object)),
             )
             .label(label)
             .also(sender, says)
             .because(
-                "endpoints are taken away while the pod is told to stop, not before: for some seconds requests still come (X-K8-9)",
+                "Kubernetes stops the pod and removes its endpoints at the same time, so requests still arrive for \
+                 some seconds (X-K8-9)",
             )
             .fix(format!(
                 "write `lifecycle: {{preStop: {{sleep: {{seconds: {WAIT}}}}}}}`{longer}; an image with a shell may run `sleep {WAIT}` \

@@ -1,4 +1,4 @@
-//! What sends requests to pods: Services, and the routes of an Ingress, of the Gateway API and of Istio that lead to them.
+//! Finds the sources of a pod's traffic: Services, and the Ingress, Gateway API and Istio routes that point to them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -170,13 +170,13 @@ fn by_rarest_label<'a>(
 
 /// What a Service with an external load balancer does.
 fn taken(service: Object<'_>) -> String {
-    format!("Service `{}` takes requests from outside", shown(service))
+    format!("Service `{}` receives external traffic", shown(service))
 }
 
 impl Route<'_> {
     /// What it is: `Ingress `shop` leads to it`.
     pub fn says(&self) -> String {
-        format!("{} `{}` leads to it", self.object.kind(), shown(self.object))
+        format!("{} `{}` routes to it", self.object.kind(), shown(self.object))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The API versions of Kubernetes itself: what they hold, and which of them no server knows any more.
+//! The built-in API versions of Kubernetes: their kinds, and which versions were removed.
 
 /// A version of an API that a release of Kubernetes removed.
 pub(super) struct Gone {
@@ -29,10 +29,10 @@ const HOOKS: &[&str] = &["MutatingWebhookConfiguration", "ValidatingWebhookConfi
 const FLOWS: &[&str] = &["FlowSchema", "PriorityLevelConfiguration"];
 const ROLES: &[&str] = &["ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"];
 const STORAGE: &[&str] = &["CSIDriver", "CSINode", "StorageClass", "VolumeAttachment"];
-const SELECTOR: &str = ", which asks for `spec.selector`";
+const SELECTOR: &str = ", which requires `spec.selector`";
 const BACKENDS: &str =
     ", whose paths have a `pathType` and whose backends are written as `service: {name: …, port: {number: …}}`";
-const ADMISSION: &str = "leave it out: Pod Security admission does this by labels of the namespace";
+const ADMISSION: &str = "remove it, and use Pod Security admission with namespace labels";
 
 /// All of them, as the migration guide lists them.
 static GONE: [Gone; 28] = [
@@ -46,7 +46,7 @@ static GONE: [Gone; 28] = [
         &["HorizontalPodAutoscaler"],
         25,
         "autoscaling/v2",
-        ", whose metrics have their aim below `target`",
+        ", whose metrics have their target value under `target`",
     ),
     gone("autoscaling/v2beta2", &["HorizontalPodAutoscaler"], 26, "autoscaling/v2", ""),
     gone("batch/v1beta1", &["CronJob"], 25, "batch/v1", ""),

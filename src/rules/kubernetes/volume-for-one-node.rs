@@ -1,17 +1,20 @@
-//! Pods share a volume that only one node may hold.
+//! Several pods share a volume that only one node can mount.
 //!
 //! # What it finds
-//! A Deployment or StatefulSet that mounts a PersistentVolumeClaim with `ReadWriteOnce` or `ReadWriteOncePod` alone and that may have
-//! several pods, by its replicas or its autoscaler: an error. And a Deployment of one pod whose rollout starts the new pod before the
-//! old one has gone: a warning. Claims that are not among the files, or whose volumes are directories of one node, are not judged, nor
-//! are examples and tests.
-//! What a patch of kustomize among the files may change is not judged.
-//! Pods that are bound to one node can share its volume. It is only worth knowing where the class, or a PersistentVolume that fits,
-//! is NFS or a directory of a node, or where the claim names no class and other claims name such a one. Neither holds for a data store.
+//! A Deployment or StatefulSet mounts a PersistentVolumeClaim with only `ReadWriteOnce` or `ReadWriteOncePod`. The finding is an
+//! error if `replicas` or the autoscaler allow several pods. It is a warning for a one-pod Deployment whose rollout starts the
+//! new pod before the old one stops.
+//!
+//! Two exceptions apply to workloads other than data stores. Pods pinned to one node may share its volume. And the finding is an
+//! info if the class or a matching PersistentVolume is NFS or a node directory, or if the claim has no class and other claims use
+//! such a class.
+//!
+//! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
+//! fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
-//! A pod on another node waits for the volume for as long as the first one holds it. A rollout then never ends, since the old pod
-//! stays until the new one is ready; and two databases on one node write to the same files, or refuse to start.
+//! A pod on another node waits as long as the first pod holds the volume. A rollout then never ends, because the old pod stays
+//! until the new one is ready. Two databases on the same node write to the same files or refuse to start.
 //!
 //! # Example
 //! ```yaml
@@ -24,8 +27,8 @@
 //! ```
 //!
 //! # Fix
-//! One pod and `strategy: {type: Recreate}`; for several pods a StatefulSet, whose `volumeClaimTemplates` give each one its own, or
-//! a class of volumes with `ReadWriteMany`.
+//! Run one pod with `strategy: {type: Recreate}`. For several pods, use a StatefulSet whose `volumeClaimTemplates` give each pod
+//! its own volume, or a storage class with `ReadWriteMany`.
 //!
 //! # Source
 //! Kubernetes, Persistent Volumes, access modes; Deployments, strategy.
@@ -43,10 +46,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_shared_single_node_volumes),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["volumes", "replicas", "strategy"]).filter(|workload| workload.is_counted()) {
         if estate.places().is_sample(workload.object.node.span.file) {
             continue;
@@ -64,14 +67,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 RULE.finding_as(
                     if doubt { Level::Info } else { RULE.level },
                     Place::Span(single.named.span),
-                    format!("{} pods of `{}` share a volume for one node", most.count, shown(workload.object)),
+                    format!("{} pods of `{}` share a single-node volume", most.count, shown(workload.object)),
                 )
                 .label("each of them mounts it")
-                .also(Place::Span(single.mode.span), "one node may hold it")
+                .also(Place::Span(single.mode.span), "only one node can mount it")
                 .also(most.place, most.what)
-                .because("a pod on another node never starts: it waits until the first one lets go of the volume")
+                .because("a pod on another node never starts: it waits until the first pod releases the volume")
                 .fix(if store {
-                    "run one pod: copies of a data store on the same files destroy them"
+                    "run one pod: several instances of a data store corrupt shared files"
                 } else {
                     "make it a StatefulSet with `volumeClaimTemplates`, or claim the volume as ReadWriteMany"
                 }),
@@ -87,21 +90,23 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 /// A rollout whose new pod needs what the old one holds.
 fn waits(workload: &Workload<'_>, single: &Single<'_>, store: bool) -> Diagnostic {
     let strategy = at(workload.object.node, &["spec", "strategy"]).filter(|node| !node.is_null());
-    RULE
-        .finding(
-            strategy.map_or_else(|| workload.object.place(), |node| Place::Span(node.span)),
-            format!("a rollout of `{}` may never end: its new pod waits for the volume of the old one", shown(workload.object)),
-        )
-        .label(if strategy.is_some() { "the new pod first" } else { "no `strategy`: the new pod first" })
-        .also(Place::Span(single.named.span), "both mount it")
-        .also(Place::Span(single.mode.span), "one node may hold it")
-        .because(if store {
-            "on another node the new pod waits for the volume, on the same one it finds the files in use; the old one stays until \
-             the new one is ready (F-K8-07)"
-        } else {
-            "on another node the new pod waits for the volume, and the old one stays until the new one is ready (F-K8-07)"
-        })
-        .fix("write `strategy: {type: Recreate}`")
+    RULE.finding(
+        strategy.map_or_else(|| workload.object.place(), |node| Place::Span(node.span)),
+        format!(
+            "a rollout of `{}` may never end: its new pod waits for the volume of the old one",
+            shown(workload.object)
+        ),
+    )
+    .label(if strategy.is_some() { "the new pod starts first" } else { "no `strategy`: the new pod starts first" })
+    .also(Place::Span(single.named.span), "both mount it")
+    .also(Place::Span(single.mode.span), "only one node can mount it")
+    .because(if store {
+        "the new pod waits for the volume on another node, or finds the files in use on the same node; the \
+             old pod stays until the new one is ready (F-K8-07)"
+    } else {
+        "on another node the new pod waits for the volume, and the old one stays until the new one is ready (F-K8-07)"
+    })
+    .fix("write `strategy: {type: Recreate}`")
 }
 
 /// Whether a rollout of the one pod of a Deployment starts another one beside it.

@@ -1,12 +1,12 @@
-//! Volumes are made in a zone before anybody knows where their pods may run.
+//! A zonal volume is created before its pod is scheduled.
 //!
 //! # What it finds
-//! A StorageClass for disks that exist in one zone (EBS, Persistent Disk, Azure Disk, Cinder) with `volumeBindingMode: Immediate`, which is
-//! the default. One that `allowedTopologies` ties to zones by hand is not judged, nor are examples and tests.
+//! A StorageClass for zonal disks (EBS, Persistent Disk, Azure Disk, Cinder) has `volumeBindingMode: Immediate`, the default. The
+//! rule skips examples, tests and classes that `allowedTopologies` restricts to specific zones.
 //!
 //! # Why it matters
-//! The disk is made as soon as it is claimed, in any zone. When the pod may not run there, because another one of its kind does, its
-//! node is full or it is bound elsewhere, it stays Pending for ever.
+//! The disk is created in an arbitrary zone as soon as it is claimed. The pod may be unable to run there: another replica is
+//! already there, the node is full, or the pod is pinned elsewhere. It then stays Pending forever.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `volumeBindingMode: WaitForFirstConsumer`. It cannot be changed in a class that exists: make a new one.
+//! Set `volumeBindingMode: WaitForFirstConsumer`. The field is immutable, so create a new class if this one already exists.
 //!
 //! # Source
 //! Kubernetes, Storage Classes, volume binding mode; kubernetes/kubernetes issue 49906.
@@ -32,7 +32,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_immediate_volume_binding),
 };
 
 /// What makes disks of one zone.
@@ -47,7 +47,7 @@ const ZONAL: [&str; 8] = [
     "pd.csi.storage.gke.io",
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_immediate_volume_binding(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for class in of_kind(estate, "StorageClass") {
         let zonal = text_at(class.node, &["provisioner"]).is_some_and(|name| ZONAL.contains(&name));
         let tied = list_at(class.node, &["allowedTopologies"]).next().is_some();
@@ -64,15 +64,15 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 mode.map_or_else(|| class.place(), |node| Place::Span(node.span)),
-                format!("volumes of `{}` may be made in a zone where their pods cannot run", shown(class)),
+                format!("volumes of `{}` may be created in a zone where their pods cannot run", shown(class)),
             )
             .label(if mode.is_some() {
-                "in any zone, as soon as it is claimed"
+                "creates the disk at once, in any zone"
             } else {
-                "no `volumeBindingMode`: `Immediate`"
+                "`volumeBindingMode` defaults to `Immediate`"
             })
-            .because("a disk exists in one zone, and a pod that may not run there stays Pending")
-            .fix("write `volumeBindingMode: WaitForFirstConsumer`, in a class of a new name where this one exists"),
+            .because("a disk exists in one zone, and a pod that cannot run there stays Pending")
+            .fix("write `volumeBindingMode: WaitForFirstConsumer`; if the class already exists, create one with a new name"),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Volumes of pods as rules look at them: where a data store keeps its data, which claims only one node may hold.
+//! Reads pod volumes: where a data store keeps its data, and which claims only one node can mount.
 
 use super::objects::{Object, at, command_option, list_at, of_kind, text_at};
 use super::workloads::{Workload, containers, may_share};

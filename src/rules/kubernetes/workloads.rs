@@ -1,6 +1,6 @@
-//! Workloads as rules look at them: how many pods they have, what scales them, which selectors pick their own pods.
+//! Reads workloads: their pod counts, their autoscalers and the selectors that match their pods.
 //!
-//! What a manifest leaves open stays open here: a figure that cannot be read is `None`, and no rule judges by it.
+//! A value that cannot be read from the manifest is `None`, and no rule uses it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -231,7 +231,7 @@ impl<'a> Workload<'a> {
         let count = number(self.object.node, &path, 1).filter(|_| self.is_counted())?;
         let written = at(self.object.node, &path).filter(|node| !node.is_null());
         let place = written.map_or_else(|| self.object.place(), |node| Place::Span(node.span));
-        let what = if written.is_some() { "so many are asked for" } else { "one, where nothing is written" };
+        let what = if written.is_some() { "the replica count" } else { "one replica by default" };
         Some(Replicas { count, place, what })
     }
 
@@ -241,7 +241,7 @@ impl<'a> Workload<'a> {
         match self.scaler {
             Some(scaler) if asked.count > 0 => {
                 let (count, place) = scaler.least()?;
-                Some(Replicas { count, place, what: "the autoscaler keeps so many" })
+                Some(Replicas { count, place, what: "the autoscaler's minimum" })
             }
             _ => Some(asked),
         }
@@ -253,7 +253,7 @@ impl<'a> Workload<'a> {
         match self.scaler {
             Some(scaler) if asked.count > 0 => {
                 let (count, place) = scaler.most()?;
-                Some(Replicas { count, place, what: "the autoscaler may start so many" })
+                Some(Replicas { count, place, what: "the autoscaler's maximum" })
             }
             _ => Some(asked),
         }

@@ -1,12 +1,13 @@
-//! After the loss of a zone the pods that are left do not carry the load.
+//! The loss of a zone leaves too few pods for the load.
 //!
 //! # What it finds
-//! `load` of a service is declared, and `⌊min × (Z − 1) / Z⌋ × perPod < base`, with Z zones in the primary region: the zone
-//! that holds the most pods takes `⌈min / Z⌉` of them along. Without `load`, or with a single zone (K8024), nothing is said.
-//! Secondary regions are TG015's.
+//! A service declares `load`, and `⌊min × (Z − 1) / Z⌋ × perPod < base`, where Z is the number of zones in the primary region.
+//! Losing the fullest zone removes `⌈min / Z⌉` pods. The rule does not apply without `load` or with a single zone (K8024). TG015
+//! covers secondary regions.
 //!
 //! # Why it matters
-//! New pods need what everybody asks for at that moment: nodes in the remaining zones. What must not fail has to run before.
+//! New pods need nodes in the remaining zones, and everyone requests those at the same moment. Essential capacity must already be
+//! running.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `replicas.min` of `⌈n × Z / (Z − 1)⌉` or more, with n the pods that carry the load.
+//! Set `replicas.min` to at least `⌈n × Z / (Z − 1)⌉`, where n is the number of pods that the load needs.
 //!
 //! # Source
 //! facts.md X-K8-6 (arithmetic).
@@ -31,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.load", "services.*.replicas.min", "regions.*.zones"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_too_few_pods_after_zone_loss),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_too_few_pods_after_zone_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let zones = blueprint.primary().spec.zones.len() as u64;
     if zones < 2 {
         return;
@@ -55,10 +56,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("the loss of one zone leaves too few pods of `{}` for its load", service.name),
             )
             .label(format!("{left} of {min} are left with {zones} zones"))
-            .also(Place::Value(at.key("load")), format!("{} need {needed} pods of {}", load.base, load.per_pod))
+            .also(Place::Value(at.key("load")), format!("{} needs {needed} pods at {} each", load.base, load.per_pod))
             .also(Place::Value(path!["regions", blueprint.primary().name, "zones"]), format!("{zones} zones"))
             .because(format!(
-                "{min} × {}/{zones}, rounded down, are {left} pods; {left} × {} is less than {} (X-K8-6)",
+                "{min} × {}/{zones}, rounded down, is {left} pods; {left} × {} is less than {} (X-K8-6)",
                 zones - 1,
                 load.per_pod,
                 load.base

@@ -1,12 +1,13 @@
-//! PostgreSQL on hosts leaves zones of its region out, although it has enough members for them.
+//! PostgreSQL has enough hosts for all zones but leaves a zone unused.
 //!
 //! # What it finds
-//! The hosts of a PostgreSQL cluster in a region are at least as many as its zones, and stand in fewer of them. Routers,
-//! services and Redis are laid out over all zones; on Kubernetes the spread sees to it. etcd is PG005's, Redis RD005's.
+//! A PostgreSQL cluster has at least as many hosts in a region as the region has zones, but some zone has no host. Routers,
+//! services and Redis are laid out over all zones; on Kubernetes, spread constraints do this. PG005 covers etcd, and RD005 covers
+//! Redis.
 //!
 //! # Why it matters
-//! Everything else is computed from the zones of the region: what a lost zone takes along, and what is left. Two of three
-//! members in one zone are lost together, and with them the standby that a commit waits for.
+//! hagen uses the region's zones to compute what a zone failure removes and what remains. If two of three members share a zone,
+//! they fail together, and no standby is left to confirm commits.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! One host in each zone before a second one in any.
+//! Place one host in each zone before you add a second to any zone.
 //!
 //! # Source
 //! facts.md R-K8-35 (arithmetic), X-PT-1.
@@ -36,10 +37,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.hosts.*.zone", "regions.*.zones"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unused_zones),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unused_zones(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
         for region in &blueprint.regions {
             let members = cluster.members(region);
@@ -63,7 +64,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 .label(format!("{} of {} members are in {zone}", names.len(), members.len()))
                 .also(Place::Value(path!["regions", region.name, "zones"]), format!("{} zones", zones.len()))
                 .because(format!(
-                    "{} members stand in {} of {} zones: the loss of {zone} takes {} of them at once",
+                    "{} members are in {} of {} zones: the loss of {zone} takes down {} of them at once",
                     members.len(),
                     held.len(),
                     zones.len(),

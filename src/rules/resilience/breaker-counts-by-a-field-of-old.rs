@@ -1,11 +1,11 @@
-//! A circuit breaker counts by `consecutiveErrors`, which Istio gave up.
+//! A circuit breaker uses the deprecated field `consecutiveErrors`.
 //!
 //! # What it finds
-//! `consecutiveErrors` in a DestinationRule, or in a VirtualService where it is misplaced as well (RT001). Read in hand-written
-//! files.
+//! `consecutiveErrors` in a DestinationRule, or in a VirtualService, where it is also misplaced (RT001). The rule checks
+//! hand-written files.
 //!
 //! # Why it matters
-//! The field is deprecated: newer releases leave it out of account and count by their own default of 5, or refuse the object.
+//! Newer Istio releases ignore the field and use their default of 5, or reject the object.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `consecutive5xxErrors`, or `consecutiveGatewayErrors` where only 502, 503 and 504 are to count.
+//! Use `consecutive5xxErrors`, or `consecutiveGatewayErrors` to count only 502, 503 and 504.
 //!
 //! # Source
 //! facts.md F-IS-02: Istio, destination_rule.proto.
@@ -31,20 +31,20 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_deprecated_breaker_fields),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_deprecated_breaker_fields(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let objects = of_istio(estate, "DestinationRule").chain(of_istio(estate, "VirtualService"));
     for object in objects {
         for entry in entries(object.node, "consecutiveErrors") {
             findings.push(
                 RULE.finding(
                     Place::Span(entry.key_span),
-                    format!("the circuit breaker of `{}` counts by a field that is given up", object.name()),
+                    format!("the circuit breaker of `{}` uses a deprecated field", object.name()),
                 )
                 .label("deprecated")
-                .because("consecutiveErrors is deprecated; without its successor 5 answers in a row count (F-IS-02)")
+                .because("consecutiveErrors is deprecated; without its replacement, the default of 5 consecutive errors applies (F-IS-02)")
                 .fix("write `consecutive5xxErrors`"),
             );
         }

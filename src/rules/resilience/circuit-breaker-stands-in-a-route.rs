@@ -1,12 +1,11 @@
-//! A circuit breaker stands where Istio has no field for one.
+//! A circuit breaker is configured in the wrong place.
 //!
 //! # What it finds
-//! `outlierDetection` in a VirtualService, at any depth, or in a DestinationRule beside `trafficPolicy` instead of in it. Read
-//! in hand-written files.
+//! `outlierDetection` appears anywhere in a VirtualService, or in a DestinationRule next to `trafficPolicy` instead of inside it.
+//! The rule checks hand-written files.
 //!
 //! # Why it matters
-//! It is an unknown field there: the API server drops it or refuses the object. Nothing is ever left out, although the file
-//! says so.
+//! The field is unknown there, so the API server drops it or rejects the object. Failing pods are never ejected.
 //!
 //! # Example
 //! ```yaml
@@ -33,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_misplaced_breakers),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_misplaced_breakers(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let virtual_services = of_istio(estate, "VirtualService")
         .flat_map(|object| entries(object.node, "outlierDetection").into_iter().map(move |entry| (object, entry)));
     let beside = of_istio(estate, "DestinationRule").filter_map(|object| {
@@ -45,15 +44,21 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, entry) in virtual_services.chain(beside) {
         let own = object.kind() == "DestinationRule";
         findings.push(
-            RULE.finding(Place::Span(entry.key_span), format!("the circuit breaker of `{}` does not exist", object.name()))
-                .label("no field of Istio's here")
-                .also(object.place(), format!("a {}", object.kind()))
-                .because("outlierDetection is a field of a DestinationRule's trafficPolicy; anywhere else it is unknown, and nothing is ever left out (F-IS-01)")
-                .fix(if own {
-                    "move it into spec.trafficPolicy"
-                } else {
-                    "move it into the trafficPolicy of a DestinationRule for the host"
-                }),
+            RULE.finding(
+                Place::Span(entry.key_span),
+                format!("the circuit breaker of `{}` has no effect", object.name()),
+            )
+            .label("Istio has no such field here")
+            .also(object.place(), format!("a {}", object.kind()))
+            .because(
+                "outlierDetection works only in a DestinationRule's trafficPolicy; anywhere else it is unknown, and \
+                 no pod is ejected (F-IS-01)",
+            )
+            .fix(if own {
+                "move it into spec.trafficPolicy"
+            } else {
+                "move it into the trafficPolicy of a DestinationRule for the host"
+            }),
         );
     }
 }

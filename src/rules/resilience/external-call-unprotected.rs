@@ -1,13 +1,13 @@
-//! A service calls something of others without a limit on what its failure costs.
+//! A call to an external service lacks a timeout, circuit breaker or fallback.
 //!
 //! # What it finds
-//! A need of `external.*` without `timeout` or without `breaker`; and, where the external is `critical` (the default), one that has
-//! no `fallback` and whose provider promises no `availability`: then nothing takes its place and nothing says how often it fails.
-//! What is itself a fallback of the same service needs no other one.
+//! An `external.*` entry in `needs` has no `timeout` or no `breaker`. Or the external service is `critical` (the default) and has
+//! neither a `fallback` nor a promised `availability`: nothing replaces it, and its failure rate is unknown. A dependency that is
+//! itself a fallback of the same service needs no further fallback.
 //!
 //! # Why it matters
-//! Others' outages are not in your hands. Without a timeout they take your threads, without a breaker every request waits for
-//! the timeout, and without a fallback or a figure no availability of your own can be kept or computed.
+//! You do not control a provider's outages. Without a timeout, they block your threads. Without a circuit breaker, every request
+//! waits for the timeout. Without a fallback or an availability figure, you can neither meet nor compute your own availability.
 //!
 //! # Example
 //! ```yaml
@@ -19,8 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! `{timeout: 10s, breaker: {failures: 5, open: 60s}}`, and a `fallback`, the provider's `availability`, or `critical: false`
-//! where the service does without it.
+//! Set `{timeout: 10s, breaker: {failures: 5, open: 60s}}`. Also add a `fallback` or the provider's `availability`, or set
+//! `critical: false` if the service works without it.
 //!
 //! # Source
 //! facts.md R-RT-17; X-AV-5 (a critical dependency must be better than the service).
@@ -44,10 +44,10 @@ pub static RULE: Rule = Rule {
         "external.*.critical",
         "external.*.availability",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unprotected_external_calls),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_external_calls(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
         let fallbacks: BTreeSet<&str> =
             service.needs.iter().filter_map(|need| Some(need.spec.fallback.as_ref()?.as_str())).collect();
@@ -62,7 +62,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Key(path!["services", service.name, "needs", need.reference]),
                     format!("`{}` depends on `{}` with {list}", service.name, need.reference),
                 )
-                .label("others' outages are not in your hands");
+                .label("you do not control its outages");
             if unbacked {
                 finding =
                     finding.also(Place::Key(path!["external", need.name]), "critical: the system is down without it");
@@ -70,8 +70,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 finding
                     .because(
-                        "a timeout frees what waits, a breaker spares what is down, and a critical dependency needs a substitute or \
-                         a figure to count with (R-RT-17, X-AV-5)",
+                        "a timeout frees waiting callers, a breaker stops calls to a failed service, and a critical \
+                         dependency needs a fallback or a known availability (R-RT-17, X-AV-5)",
                     )
                     .fix(fix(&missing)),
             );
@@ -99,9 +99,12 @@ fn missing(need: &Need, external: &External, is_fallback: bool) -> Vec<&'static 
 
 fn fix(missing: &[&str]) -> String {
     let each = missing.iter().map(|what| match *what {
-        NO_TIMEOUT => "write `timeout: 10s`, or what its callers can wait",
+        NO_TIMEOUT => "write `timeout: 10s`, or as long as its callers can wait",
         NO_BREAKER => "write `breaker: {failures: 5, open: 60s}`",
-        _ => "write a `fallback`, the `availability` that its provider promises, or `critical: false` where the system does without it",
+        _ => {
+            "write a `fallback`, the `availability` that its provider promises, or `critical: false` if the \
+         system works without it"
+        }
     });
     each.collect::<Vec<_>>().join("; ")
 }

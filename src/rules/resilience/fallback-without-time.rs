@@ -1,12 +1,13 @@
-//! A fallback is declared, and nothing says when the first call is given up.
+//! A call or its fallback has no timeout.
 //!
 //! # What it finds
-//! A need with a `fallback` and no `timeout`, or whose fallback has none: a fallback that is not a need of the service itself has
-//! no place for one. Whether both fit into what callers wait is BP132.
+//! An entry in `needs` has a `fallback`, and either the entry or the fallback has no `timeout`. A fallback can have a timeout
+//! only if it is also listed in the service's `needs`. Validation checks that both timeouts fit within the callers' timeouts
+//! (BP132).
 //!
 //! # Why it matters
-//! A dependency that hangs is worse than one that refuses: without a timeout the fallback is reached when the client library
-//! gives up by its own default, long after the caller has gone.
+//! A dependency that hangs is worse than one that refuses connections. Without a timeout, the fallback starts only after the
+//! client library's default timeout, long after the caller has given up.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! A `timeout` for each of the two, together no longer than the caller waits.
+//! Set a `timeout` on both. Keep their sum within the caller's timeout.
 //!
 //! # Source
 //! facts.md X-IS-3: outer timeouts hold inner ones.
@@ -32,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.needs.*.fallback", "services.*.needs.*.timeout"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_fallbacks_without_timeouts),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_fallbacks_without_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
         let needs = path!["services", service.name, "needs"];
         for need in &service.needs {
@@ -47,7 +48,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Value(at.key("fallback")),
                     format!("`{}` may never reach its fallback for `{}`", service.name, need.reference),
                 )
-                .label("instead of what is never given up")
+                .label("not used while the first call hangs")
                 .also(Place::Key(at), "no `timeout`")
                 .fix("write `timeout`: how long it may take before the fallback is called")
             } else if second.is_none_or(|second| second.spec.timeout.is_none()) {
@@ -55,19 +56,19 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 let fix = if second.is_some() {
                     "write its `timeout`"
                 } else {
-                    "make it a need of the service as well, with a `timeout`"
+                    "add the fallback to the service's `needs`, with a `timeout`"
                 };
                 RULE.finding(
                     Place::Value(at.key("fallback")),
                     format!("the fallback of `{}` for `{}` has no timeout", service.name, need.reference),
                 )
-                .label("may take for ever")
+                .label("may hang forever")
                 .also(Place::Key(written), "no `timeout` for it here")
                 .fix(fix)
             } else {
                 continue;
             };
-            findings.push(finding.because("what hangs is given up only by a timeout; without one the caller has gone before the fallback answers (X-IS-3)"));
+            findings.push(finding.because("only a timeout ends a hung call; without one, the caller gives up before the fallback responds (X-IS-3)"));
         }
     }
 }

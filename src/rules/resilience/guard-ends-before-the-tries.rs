@@ -1,12 +1,12 @@
-//! The guard around a call ends before its tries can.
+//! A call's overall timeout is too short for its retries.
 //!
 //! # What it finds
-//! A need for a data store or an external service with `timeout` < (1 + `retries`) × `perTry`: `timeout` is the guard that the
-//! service holds around all tries. Only where all are written. Calls of other services are RT004.
+//! An entry in `needs` for a data store or external service has `timeout` < (1 + `retries`) × `perTry`. `timeout` is the limit
+//! for all tries together. The rule applies only if all three fields are set. RT004 covers calls to other services.
 //!
 //! # Why it matters
-//! The guard cuts off tries that the budget of retries counts on: the caller gets the error of the guard instead of an answer
-//! that a shorter try would have left time for, and the last try is load without use.
+//! The timeout cuts off the last retries. The caller gets a timeout error although shorter tries would have left time for a
+//! response, and the last try only adds load.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A shorter `perTry`, fewer `retries`, or a longer `timeout`, if the caller waits for so long.
+//! Shorten `perTry` or lower `retries`. Or raise `timeout`, if the caller waits that long.
 //!
 //! # Source
 //! facts.md R-RT-07, X-IS-2, X-IS-4.
@@ -33,12 +33,12 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["services.*.needs.*.perTry", "services.*.needs.*.timeout", "services.*.needs.*.retries"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_timeouts_too_short_for_retries),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_timeouts_too_short_for_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cut in cut(blueprint).filter(|cut| cut.need().target != NeedTarget::Service) {
-        let title = format!("the guard of {} ends before its tries", cut.says());
-        findings.push(cut.finding(&RULE, title, "the guard holds all tries (R-RT-07, X-IS-2)"));
+        let title = format!("the timeout for {} is too short for its retries", cut.says());
+        findings.push(cut.finding(&RULE, title, "the timeout must cover all tries (R-RT-07, X-IS-2)"));
     }
 }

@@ -1,14 +1,16 @@
-//! A service waits longer for something than anybody waits for the service.
+//! A dependency's timeout is longer than the timeouts of the service's callers.
 //!
 //! # What it finds
-//! A need whose `timeout` is longer than the longest that any caller waits: the route of a public service, and the `timeout` of
-//! every service that needs it. It stays silent where nobody is known to wait, or where one of the callers writes no timeout. A
-//! need and its fallback together are BP132; whether several needs are called one after the other is not known, nor whether a
-//! service also works for nobody, as on a queue: waive it there with that reason.
+//! The `timeout` of an entry in `needs` is longer than any caller waits. The callers are the route of a public service and every
+//! service that needs this one. The rule reports nothing if no caller is known or if a caller sets no timeout. Validation checks
+//! the sum of a call and its fallback (BP132).
+//!
+//! hagen cannot tell whether a service calls several dependencies in sequence, or whether it also works without a caller, for
+//! example on a queue. For such background work, waive the finding with that reason.
 //!
 //! # Why it matters
-//! When the caller has given up, the rest of the work is for nobody: connections, threads and locks stay taken, and the caller's
-//! next try adds to them.
+//! Work that continues after the caller has given up is wasted. It holds connections, threads and locks, and the caller's retry
+//! takes more of them.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! A shorter timeout inside, or a longer one outside: client > edge > service > database.
+//! Shorten the inner timeout or lengthen the outer one: client > edge > service > database.
 //!
 //! # Source
 //! facts.md X-IS-3.
@@ -39,13 +41,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["services.*.needs.*.timeout", "services.*.route.timeout"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_long_inner_timeouts),
 };
 
 /// The longest that anybody waits for a service; `None` where one of them does not say.
 type Longest<'a> = BTreeMap<&'a str, Option<(Duration, Path, &'a str)>>;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_long_inner_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let longest = longest(blueprint);
     for service in &blueprint.services {
         let Some(Some((waits, place, who))) = longest.get(service.name.as_str()) else { continue };
@@ -57,12 +59,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Value(at),
-                    format!("`{}` works on for `{}` when nobody waits any more", service.name, need.reference),
+                    format!("`{}` still waits for `{}` after its callers have given up", service.name, need.reference),
                 )
                 .label(format!("{timeout} > {waits}"))
-                .also(Place::Value(place.clone()), format!("{by} waits {waits}, and nobody waits longer"))
+                .also(Place::Value(place.clone()), format!("{by} waits {waits}, and no caller waits longer"))
                 .because(format!(
-                    "{timeout} - {waits} = {late} of work for nobody: outer timeouts hold inner ones (X-IS-3)"
+                    "{timeout} - {waits} = {late} of wasted work; an outer timeout must cover the inner ones (X-IS-3)"
                 ))
                 .fix(format!("write `timeout: {waits}` or less, or let the caller wait longer")),
             );

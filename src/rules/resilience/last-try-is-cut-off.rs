@@ -1,14 +1,16 @@
-//! The timeout of a route ends before its last try can.
+//! A route's timeout cuts off its last retry.
 //!
 //! # What it finds
-//! A need for another service with `timeout` < (1 + `retries`) × `perTry`. In files an HTTP route of a VirtualService with
-//! `timeout` < (1 + `retries.attempts`) × `retries.perTryTimeout`. Only where all three are written: without them nothing
-//! follows. One try that is longer than the whole is refused in a blueprint (BP159); without sidecars nobody keeps to `perTry`
-//! (BP273). In files it is only worth knowing: a whole that is shorter than its parts may be meant as the limit.
+//! An entry in `needs` for another service has `timeout` < (1 + `retries`) × `perTry`. In files: an HTTP route of a
+//! VirtualService has `timeout` < (1 + `retries.attempts`) × `retries.perTryTimeout`. The rule applies only if all three fields
+//! are set.
+//!
+//! In a blueprint, validation rejects a single try that is longer than the timeout (BP159), and a mesh without sidecars does not
+//! enforce `perTry` (BP273). In files the finding is an info, because the shorter timeout may be an intended limit.
 //!
 //! # Why it matters
-//! `attempts` counts retries, so there is one try more than it says. The last ones are begun and cut off: load on a service in
-//! trouble, from which nobody gets an answer.
+//! `attempts` counts retries, so the number of tries is one higher. The last tries start and are cut off. They add load to a
+//! struggling service and return no response.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! A longer `timeout`, fewer `attempts`, or a shorter `perTryTimeout`.
+//! Raise `timeout`, lower `attempts` or shorten `perTryTimeout`.
 //!
 //! # Source
 //! facts.md X-IS-2, F-IS-03: Istio, virtual_service.proto.
@@ -36,20 +38,20 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.needs.*.perTry", "services.*.needs.*.timeout", "services.*.needs.*.retries"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_cut_off_retries, find_cut_off_retries_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_cut_off_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let by_waypoint =
         |name: &str| blueprint.spec.edge.is_ambient() && blueprint.service(name).is_some_and(Service::on_kubernetes);
     let between = |need: &Need| need.target == NeedTarget::Service && !by_waypoint(&need.name);
     for cut in cut(blueprint).filter(|cut| between(cut.need())) {
         let title = format!("the last try of {} is cut off", cut.says());
-        findings.push(cut.finding(&RULE, title, "what is begun at the end is never answered (X-IS-2)"));
+        findings.push(cut.finding(&RULE, title, "the timeout expires before the last try can finish (X-IS-2)"));
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_cut_off_retries_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in routes(estate) {
         let time = |path: &[&str]| Some((at(route, path)?, text_at(route, path).and_then(duration)?));
         let Some((whole, timeout)) = time(&["timeout"]) else { continue };
@@ -64,11 +66,11 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let fit = (timeout.millis() / per_try.millis().max(1)).saturating_sub(1);
         let mut found = RULE
             .finding(Place::Span(whole.span), format!("the last try of a route of `{}` is cut off", object.name()))
-            .label("all tries together have this time")
+            .label("the limit for all tries together")
             .also(Place::Span(written.span), format!("{tries} tries"))
-            .also(Place::Span(each.span), "for each")
+            .also(Place::Span(each.span), "the limit for each try")
             .because(format!(
-                "(1 + {retries}) × {per_try} = {} > {timeout}: what is begun at the end is never answered (X-IS-2)",
+                "(1 + {retries}) × {per_try} = {} > {timeout}: the timeout expires before the last try can finish (X-IS-2)",
                 Duration::from_millis(needed)
             ))
             .fix(format!(

@@ -1,4 +1,4 @@
-//! Istio's objects as rules look at them: routes of VirtualServices, policies of DestinationRules, durations.
+//! Reads Istio objects: VirtualService routes, the `trafficPolicy` blocks of DestinationRules, and durations.
 
 use crate::blueprint::units::Duration;
 use crate::document::node::Entry;

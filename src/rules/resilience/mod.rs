@@ -1,4 +1,4 @@
-//! Rules: Retries, timeouts, breakers (facts.md §12.7).
+//! Rules for retries, timeouts and circuit breakers.
 
 pub(super) mod mesh;
 mod tries;

@@ -1,14 +1,14 @@
-//! A circuit breaker may leave out no pod, because its share of so few is none.
+//! A circuit breaker cannot eject any pod, because its percentage rounds down to zero.
 //!
 //! # What it finds
-//! `outlierDetection` in a DestinationRule with ⌊pods × `maxEjectionPercent`⌋ < 1; 10 % where the field is absent. The pods are
-//! those of the Deployment or StatefulSet behind the host's Service, `minReplicas` where an autoscaler decides. Where the Service
-//! or what runs behind it is not among the files it stays silent, and so it does for a single pod. Read in hand-written files;
-//! hagen writes a share of at least one pod.
+//! `outlierDetection` in a DestinationRule has ⌊pods × `maxEjectionPercent`⌋ < 1. The default is 10 %. The pod count comes from
+//! the Deployment or StatefulSet behind the host's Service, or from its autoscaler's `minReplicas`. The rule skips single pods,
+//! and Services or workloads that are not in the files. It checks hand-written files; hagen renders a percentage that covers at
+//! least one pod.
 //!
 //! # Why it matters
-//! Every pod that fails keeps its share of the requests: the breaker is written, and cannot open. Some releases of Envoy always
-//! allow one; that is not something to rest on.
+//! The circuit breaker cannot open, so every failing pod keeps its share of the requests. Some Envoy releases always allow one
+//! ejection, but do not rely on that.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `maxEjectionPercent` of at least 100 / pods, rounded up: 34 for three, 50 for two.
+//! Set `maxEjectionPercent` to at least 100 / pods, rounded up: 34 for three pods, 50 for two.
 //!
 //! # Source
 //! facts.md X-IS-5, F-IS-02: Istio, destination_rule.proto.
@@ -32,13 +32,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_breakers_that_cannot_eject),
 };
 
 /// The share where none is written (F-IS-02).
 const PERCENT: i64 = 10;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_breakers_that_cannot_eject(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in of_istio(estate, "DestinationRule") {
         let Some((pods, place)) = pods(estate, object) else { continue };
         for policy in policies(object) {
@@ -52,11 +52,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(written.unwrap_or(breaker.key_span)),
-                    format!("the circuit breaker of `{}` may leave out no pod", object.name()),
+                    format!("the circuit breaker of `{}` cannot eject any pod", object.name()),
                 )
-                .label(if written.is_some() { "of all pods" } else { "10 % of all pods, as nothing else is written" })
+                .label(if written.is_some() { "a percentage of all pods" } else { "10 % of all pods by default" })
                 .also(place.clone(), format!("{pods} pods"))
-                .because(format!("⌊{pods} × {percent} %⌋ = 0 (X-IS-5)"))
+                .because(format!("⌊{pods} × {percent} %⌋ = 0 pods can be ejected (X-IS-5)"))
                 .fix(format!("write `maxEjectionPercent: {enough}` or more")),
             );
         }

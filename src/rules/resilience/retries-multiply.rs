@@ -1,15 +1,16 @@
-//! Retries at several layers multiply: one request becomes more than four at what fails.
+//! Retries multiply one request into more than four calls.
 //!
 //! # What it finds
-//! A chain of calls in which the product of `1 + retries` exceeds 4. Between services of a mesh the factor is 1: there hagen
-//! renders retries in the mesh only, and only of what never reached the service, and tells the callers of none. Where services
-//! call each other in a circle, the calls of the circle are counted once each. Retries that an ingress, a library, a client or a
-//! mesh without sidecars makes by itself are not known. In files: an HTTP route of a VirtualService with 1 + `retries.attempts` > 4,
-//! where `retryOn` has more than what never reached the service (`connect-failure`, `refused-stream`, `reset-before-request`).
+//! A call chain in which the product of `1 + retries` exceeds 4. Between services in a mesh the factor is 1: hagen renders those
+//! retries only in the mesh, not in the callers, and only for requests that never reached the service. Each call in a cycle
+//! counts once. hagen cannot see retries that an ingress, library, client or mesh without sidecars makes by itself.
+//!
+//! In files: an HTTP route of a VirtualService has 1 + `retries.attempts` > 4, and `retryOn` covers more than requests that never
+//! reached the service (`connect-failure`, `refused-stream`, `reset-before-request`).
 //!
 //! # Why it matters
-//! Something slow or down gets several times its load at the moment it can bear least, from layers that do not know of each
-//! other, and does not come back before they give up.
+//! Each layer retries independently. A slow or failing dependency gets several times its normal load when it can least handle it,
+//! and does not recover until the callers give up.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! Retry at one layer, the one nearest to what fails, and write `retries: 0` at the others.
+//! Retry only at the layer closest to the failing dependency. Set `retries: 0` at the others.
 //!
 //! # Source
 //! facts.md X-IS-1, F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
@@ -41,7 +42,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.needs.*.retries", "edge.mesh"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_multiplied_retries, find_multiplied_retries_in_files),
 };
 
 /// So many calls may one request become.
@@ -62,7 +63,7 @@ struct Reached<'a> {
     by: Option<Call<'a>>,
 }
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_multiplied_retries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let services = &blueprint.services;
     let places: BTreeMap<&str, usize> = services.iter().enumerate().map(|(at, s)| (s.name.as_str(), at)).collect();
     let called = |at: usize| -> Vec<(usize, Call<'_>)> {
@@ -137,12 +138,11 @@ fn finding(services: &[Service], reached: &[Reached<'_>], last: Call<'_>) -> Dia
     }
     finding
         .because(format!(
-            "{} = {times}, and {MOST} is the most that something in trouble should get (X-IS-1)",
+            "{} = {times}, but a failing dependency should get at most {MOST} calls per request (X-IS-1)",
             factors.join(" × ")
         ))
         .fix(if retried.len() > 1 {
-            "try again at one of these layers only, nearest to what fails, and write `retries: 0` at the others"
-                .to_owned()
+            "retry only at the layer closest to the failing dependency, and write `retries: 0` at the others".to_owned()
         } else {
             format!("write `retries: {}` or less", (MOST / reached[last.caller].times.max(1)).saturating_sub(1))
         })
@@ -151,7 +151,7 @@ fn finding(services: &[Service], reached: &[Reached<'_>], last: Call<'_>) -> Dia
 /// Retries of these cost nothing: the service saw nothing of the request.
 const BEFORE: [&str; 3] = ["connect-failure", "refused-stream", "reset-before-request"];
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_multiplied_retries_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in routes(estate) {
         let path = ["retries", "attempts"];
         let Some((attempts, written)) = int_at(route, &path).zip(at(route, &path)) else { continue };
@@ -168,7 +168,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("{times} tries"))
             .because(format!(
-                "1 + {attempts} = {times}, and {MOST} is the most that something in trouble should get (X-IS-1)"
+                "1 + {attempts} = {times}, but a failing dependency should get at most {MOST} calls per request (X-IS-1)"
             ))
             .fix(format!("write `attempts: {}` or less", MOST - 1)),
         );

@@ -1,11 +1,11 @@
-//! An HTTP route of a VirtualService leads nowhere.
+//! An HTTP route of a VirtualService has no destination.
 //!
 //! # What it finds
 //! An entry of `spec.http` in a VirtualService that has none of `route` (with at least one destination), `redirect`,
-//! `directResponse` and `delegate`. Read in hand-written files.
+//! `directResponse` and `delegate`. The rule checks hand-written files.
 //!
 //! # Why it matters
-//! Istio refuses the whole object: none of its timeouts, retries and routes exist, also those of other entries.
+//! Istio rejects the whole object. None of its timeouts, retries or routes take effect, including those of other entries.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Give every entry its destination; what is to hold for one route stands in the same entry.
+//! Give every entry a destination. Put a route's settings in the same entry as its destination.
 //!
 //! # Source
 //! facts.md F-IS-05: Istio, virtual_service.proto.
@@ -32,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_routes_without_destination),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_routes_without_destination(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in routes(estate) {
         let leads = |key: &str| route.get(key).is_some_and(is_something);
         if ["route", "redirect", "directResponse", "direct_response", "delegate"].into_iter().any(leads) {
@@ -44,10 +44,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(Place::Span(route.span), format!("a route of `{}` has no destination", object.name()))
                 .label("no route, redirect, directResponse or delegate")
-                .also(object.place(), "refused as a whole")
-                .because("Istio takes no HTTP route without a destination (F-IS-05)")
+                .also(object.place(), "the whole object is rejected")
+                .because("Istio rejects an HTTP route without a destination (F-IS-05)")
                 .fix(format!(
-                    "write `route: [{{destination: {{host: {}}}}}]` into this entry, or move what it says to the entry that has one",
+                    "write `route: [{{destination: {{host: {}}}}}]` into this entry, or move its settings to the entry that has one",
                     object.name()
                 )),
         );

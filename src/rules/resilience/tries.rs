@@ -1,4 +1,4 @@
-//! Calls of which the tries do not fit into the time that all of them have together.
+//! Finds calls whose tries do not fit within their overall timeout.
 
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, Service};

@@ -1,14 +1,13 @@
-//! Requests that the service may have carried out already are sent again.
+//! A route retries writes that may already have succeeded.
 //!
 //! # What it finds
-//! An HTTP route of a VirtualService whose `retries.retryOn` has `5xx`, `gateway-error`, `reset`, `retriable-4xx` or
-//! `retriable-status-codes`, and that takes requests of every method: it has no `match`, or one of its matches names no method
-//! or one that writes (POST, PATCH, CONNECT). Read in hand-written files; hagen renders retries only of what never reached
-//! the service.
+//! An HTTP route of a VirtualService has `5xx`, `gateway-error`, `reset`, `retriable-4xx` or `retriable-status-codes` in
+//! `retries.retryOn`, and accepts writes. It accepts writes if it has no `match`, or if a match names no method or names POST,
+//! PATCH or CONNECT. The rule checks hand-written files; hagen renders retries only for requests that never reached the service.
 //!
 //! # Why it matters
-//! An answer 5xx and a connection that was reset say nothing of whether the request was carried out. A payment, an order or a
-//! message sent again is there twice.
+//! A 5xx response or a connection reset does not show whether the service processed the request. A retry can duplicate a payment,
+//! an order or a message.
 //!
 //! # Example
 //! ```yaml
@@ -18,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `retryOn: reset-before-request,connect-failure,refused-stream`, or a route of its own for GET and HEAD. Where the service
-//! knows requests again by an idempotency key, waive this with that reason.
+//! Set `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD their own route. If the service
+//! detects duplicates by an idempotency key, waive the finding with that reason.
 //!
 //! # Source
 //! facts.md F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
@@ -36,7 +35,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_retried_writes),
 };
 
 /// Conditions under which a request may have been carried out.
@@ -45,7 +44,7 @@ const AFTER: [&str; 5] = ["5xx", "gateway-error", "reset", "retriable-4xx", "ret
 /// Methods that may be sent twice (RFC 9110: safe or idempotent).
 const HARMLESS: [&str; 6] = ["GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_retried_writes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, route) in routes(estate) {
         let path = ["retries", "retryOn"];
         let Some((written, on)) = at(route, &path).zip(text_at(route, &path)) else { continue };
@@ -55,9 +54,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(
             RULE.finding(Place::Span(written.span), format!("`{}` may get a write twice", object.name()))
-                .label(format!("also of what may have been carried out: {}", after.join(", ")))
-                .also(Place::Span(route.span), "requests of every method")
-                .because("neither an answer nor a reset says that nothing was done; what is sent again is done again (R-RT-06)")
+                .label(format!("retries requests that may have been processed: {}", after.join(", ")))
+                .also(Place::Span(route.span), "accepts writes")
+                .because("the service may have processed the request before the error or reset, and a retry repeats it (R-RT-06)")
                 .fix("write `retryOn: reset-before-request,connect-failure,refused-stream`, or give GET and HEAD a route of their own"),
         );
     }

@@ -1,13 +1,13 @@
-//! Traffic is to leave a zone that fails, and nothing tells that it fails.
+//! Zone failover is configured without outlier detection.
 //!
 //! # What it finds
-//! A DestinationRule with `loadBalancer.localityLbSetting`, not switched off and not for `distribute` alone, in a policy without
-//! `outlierDetection`; that of the whole host counts for its subsets. Read in hand-written files; hagen writes both for every
-//! service of two pods or more.
+//! A DestinationRule has `loadBalancer.localityLbSetting` in a `trafficPolicy` without `outlierDetection`. The host's
+//! `outlierDetection` also counts for its subsets. The rule skips settings that are disabled or use only `distribute`. It checks
+//! hand-written files; hagen renders both fields for every service with two or more pods.
 //!
 //! # Why it matters
-//! Envoy prefers its own zone, and takes another one only as pods are left out for their errors. Without `outlierDetection`
-//! none ever is: pods that are ready and answer nothing but errors keep all requests of their zone.
+//! Envoy prefers its own zone and uses another only when it ejects failing pods. Without `outlierDetection` it ejects none. Pods
+//! that are ready but return only errors keep all requests of their zone.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `outlierDetection` in the same `trafficPolicy`: `consecutive5xxErrors`, `interval`, `baseEjectionTime`, `maxEjectionPercent`.
+//! Add `outlierDetection` to the same `trafficPolicy`: `consecutive5xxErrors`, `interval`, `baseEjectionTime`,
+//! `maxEjectionPercent`.
 //!
 //! # Source
 //! facts.md R-RT-16: Istio, destination_rule.proto.
@@ -34,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_failover_without_ejection),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_failover_without_ejection(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in of_istio(estate, "DestinationRule") {
         for policy in policies(object) {
             let Some(setting) = failover(policy) else { continue };
@@ -53,10 +54,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     Place::Span(setting.key_span),
                     format!("requests to `{}` never leave a zone whose pods fail", object.name()),
                 )
-                .label("which zone is taken instead")
-                .also(Place::Span(policy.node.span), "no outlierDetection in this policy")
-                .because("another zone is taken only as pods of the own one are left out, and nothing leaves them out (R-RT-16)")
-                .fix("write `outlierDetection` into the same policy"),
+                .label("configures zone failover")
+                .also(Place::Span(policy.node.span), "no outlierDetection in this trafficPolicy")
+                .because("Envoy uses another zone only when it ejects local pods, and that requires outlierDetection (R-RT-16)")
+                .fix("write `outlierDetection` into the same trafficPolicy"),
             );
         }
     }

@@ -1,13 +1,13 @@
-//! Images come from a registry in one of the regions, and are needed when that region is lost.
+//! All regions pull images from a registry in one region.
 //!
 //! # What it finds
-//! With several regions, images whose registry's host names one of them, as a part of its own
-//! (`123456789012.dkr.ecr.us-east-1.amazonaws.com`, `us-east1-docker.pkg.dev`). The image is the same in all regions, so
-//! every other one pulls from there. A registry whose name tells no region is not judged.
+//! The blueprint has several regions, and a part of a registry's host name is one of them
+//! (`123456789012.dkr.ecr.us-east-1.amazonaws.com`, `us-east1-docker.pkg.dev`). All regions use the same image, so all pull from
+//! that region. The rule skips registries whose name shows no region.
 //!
 //! # Why it matters
-//! The region that takes over starts new pods on new nodes, which have no image yet. With the registry gone, none of them
-//! starts; those that run go on until their node is replaced.
+//! The failover region starts new pods on new nodes, which do not have the images yet. Without the registry, none of these pods
+//! start. Running pods continue until their node is replaced.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A registry that every region reaches by itself: one with a name of its own, in front of replicas in each region.
+//! Use a registry that each region can reach independently: one name in front of a replica in each region.
 //!
 //! # Source
 //! facts.md R-RB-11.
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.image", "postgres.*.image", "redis.*.image", "regions"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_single_region_registries),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_region_registries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.regions.len() < 2 {
         return;
     }
@@ -55,10 +55,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let Some(region) = blueprint.regions.iter().find(|region| names(&region.name)) else { continue };
         let which = if count == 1 { "an image is".to_owned() } else { format!("{count} images are") };
         findings.push(
-            RULE.finding(Place::Value(at), format!("{which} lost with {}", region.name))
-                .label(format!("`{host}` is there"))
-                .also(Place::Key(path!["regions", region.name]), "when it is lost, the others cannot pull")
-                .because("pods on new nodes have no image yet; without the registry none of them starts (R-RB-11)")
+            RULE.finding(Place::Value(at), format!("{which} unavailable if {} fails", region.name))
+                .label(format!("`{host}` is in that region"))
+                .also(Place::Key(path!["regions", region.name]), "if this region fails, the others cannot pull")
+                .because(
+                    "new nodes do not have the images yet, so their pods cannot start without the registry (R-RB-11)",
+                )
                 .fix("pull from a registry that each region reaches by itself, under one name"),
         );
     }

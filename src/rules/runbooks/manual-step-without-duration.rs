@@ -1,14 +1,15 @@
-//! A recovery waits for people, and nobody says for whom or for how long.
+//! A manual recovery step has no owner or no duration.
 //!
 //! # What it finds
-//! A region's loss that people answer, because a PostgreSQL standby is promoted by them or a DNS record is gated, with an
-//! RTO for it: `operations.decision.regionFailover` is missing, nobody stands in `operations.escalation`, or the first one
-//! there has no `respondWithin`. And an RTO that is declared for `data-corruption`, with backups to restore and without
-//! `operations.decision.restore`. A general RTO does not ask for that one.
+//! Region loss has an RTO and needs a manual step: promoting a PostgreSQL standby or opening a gated DNS record. The rule reports
+//! a missing `operations.decision.regionFailover`, an empty `operations.escalation`, or a first contact without `respondWithin`.
+//!
+//! It also reports a missing `operations.decision.restore` if there are backups and an RTO for `data-corruption`. A general RTO
+//! does not require that field.
 //!
 //! # Why it matters
-//! A manual step without a duration is unbounded, and with it the recovery. A step without an owner waits until somebody
-//! feels responsible.
+//! If a manual step has no duration, the recovery time is unbounded. A step without an owner waits until someone feels
+//! responsible.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! `operations: {decision: {regionFailover: 5m}, contacts: {on-call: {respondWithin: 5m}}, escalation: [on-call]}`, with
+//! Set `operations: {decision: {regionFailover: 5m}, contacts: {on-call: {respondWithin: 5m}}, escalation: [on-call]}`, with
 //! figures from drills.
 //!
 //! # Source
@@ -45,39 +46,39 @@ pub static RULE: Rule = Rule {
         "dns.records.*.failover",
         "objectives.scenarios",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unbounded_manual_steps),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unbounded_manual_steps(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
     let manual = promoted(blueprint).or_else(|| gated(blueprint));
     if let Some((at, what)) = &manual {
         let missing = |title: &str, place: Path, fix: &str| {
             RULE.finding(Place::Value(at.clone()), title)
                 .label(*what)
-                .also(Place::Key(place), "not written")
+                .also(Place::Key(place), "not set")
                 .because(
-                    "a manual step without owner or duration is unbounded, and so is the recovery (X-HU-1, X-HU-2)",
+                    "a manual step without an owner or a duration makes the recovery time unbounded (X-HU-1, X-HU-2)",
                 )
                 .fix(fix)
         };
         if operations.decision.region_failover.is_none() {
             findings.push(missing(
-                "nobody says how long people take to give up a region",
+                "the time to decide on a region failover is not set",
                 path!["operations", "decision", "regionFailover"],
-                "write `operations.decision.regionFailover`, as long as it took in a drill",
+                "write `operations.decision.regionFailover` with the time measured in a drill",
             ));
         }
         let first = operations.escalation.first();
         let respond = first.map(|name| operations.contacts.get(name).and_then(|contact| contact.respond_within));
         match (first, respond) {
             (None, _) => findings.push(missing(
-                "nobody is named who gives up a region",
+                "no contact is responsible for a region failover",
                 path!["operations", "escalation"],
                 "name contacts with `respondWithin`, and their order in `operations.escalation`",
             )),
             (Some(name), Some(None)) => findings.push(missing(
-                &format!("nobody says how soon `{name}` answers"),
+                &format!("the response time of `{name}` is not set"),
                 path!["operations", "contacts", name, "respondWithin"],
                 "write `respondWithin`",
             )),
@@ -96,7 +97,7 @@ fn promoted(blueprint: &Blueprint) -> Option<(Path, &'static str)> {
         cluster.is_rendered() && cross.is_some_and(|cross| cross.mode == CrossRegionMode::StreamingStandby)
     });
     let mut with = standby.filter(|c| promised::rto(blueprint, &(*c).into(), Some(Scenario::RegionLoss)).is_some());
-    Some((path!["postgres", with.next()?.name, "crossRegion", "mode"], "people promote it"))
+    Some((path!["postgres", with.next()?.name, "crossRegion", "mode"], "promoted manually"))
 }
 
 /// A record that people open, with an objective for it.
@@ -106,7 +107,7 @@ fn gated(blueprint: &Blueprint) -> Option<(Path, &'static str)> {
     let mut gated = dns.records.iter().filter(|(label, record)| {
         failover(&blueprint.spec, record, &record_host(label, dns.zone.as_str())) == DnsFailover::Gated
     });
-    Some((path!["dns", "records", gated.next()?.0, "gate"], "people open it"))
+    Some((path!["dns", "records", gated.next()?.0, "gate"], "opened manually"))
 }
 
 /// An objective for wrong data that nobody says the decision for.
@@ -122,10 +123,10 @@ fn restored(blueprint: &Blueprint) -> Option<Diagnostic> {
     });
     let (rto, at) = declared?;
     Some(
-        RULE.finding(Place::Value(at), "nobody says how long people take to decide on a restore")
-            .label(format!("{rto} are promised"))
-            .also(Place::Key(path!["operations", "decision", "restore"]), "not written")
-            .because("a restore gives up what was written since; who decides that, and how soon, is part of the time (X-HU-2)")
-            .fix("write `operations.decision.restore`, as long as it took in a drill"),
+        RULE.finding(Place::Value(at), "the time to decide on a restore is not set")
+            .label(format!("the RTO is {rto}"))
+            .also(Place::Key(path!["operations", "decision", "restore"]), "not set")
+            .because("a restore discards later writes, so someone must approve it; that decision is part of the recovery time (X-HU-2)")
+            .fix("write `operations.decision.restore` with the time measured in a drill"),
     )
 }

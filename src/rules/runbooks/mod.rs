@@ -1,4 +1,4 @@
-//! Rules: runbooks and managed platforms (facts.md §12.10).
+//! Rules for runbooks and managed platforms.
 
 use super::rule::family;
 

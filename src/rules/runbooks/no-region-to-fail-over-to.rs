@@ -1,13 +1,12 @@
-//! A recovery from the loss of a region is promised, and there is no other region.
+//! There is no second region to fail over to.
 //!
 //! # What it finds
-//! With a single region: a target that is declared for `region-loss`, in `objectives`, in a tier that something has, on a
-//! service or on a data store; or a strategy that needs a second region (`active-passive`, `pilot-light`). A general RTO
-//! promises nothing for the loss of a region, and `backup-and-restore` may rebuild it anywhere.
+//! A blueprint with one region declares a `region-loss` target: in `objectives`, in a tier that is in use, on a service or on a
+//! data store. Or its strategy needs a second region (`active-passive`, `pilot-light`). A general RTO does not cover region loss,
+//! and `backup-and-restore` may rebuild the region anywhere.
 //!
 //! # Why it matters
-//! "The backup region" that nobody has declared has no cluster, no network, no secrets and no quota. It is built in the
-//! outage.
+//! An undeclared backup region has no cluster, network, secrets or quota. You would have to build it during the outage.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Declare the second region, or take the target back: in an environment with one region, `region-loss: null`.
+//! Declare the second region, or remove the target. In an environment with one region, set `region-loss: null`.
 //!
 //! # Source
 //! facts.md R-RB-08.
@@ -34,21 +33,21 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["regions", "strategy", "objectives.scenarios", "objectives.tiers"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_missing_failover_region),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_failover_region(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let [region] = blueprint.regions.as_slice() else { return };
     let also = |finding: Diagnostic| {
         finding
             .also(Place::Key(path!["regions", region.name]), "the only region")
-            .because("a region that is not declared has no files, no cluster and no capacity: it would be built in the outage (R-RB-08)")
+            .because("an undeclared region has no files, cluster or capacity; you would have to build it during the outage (R-RB-08)")
     };
     for at in declared(blueprint) {
         findings.push(
-            also(RULE.finding(Place::Key(at), "a target for the loss of a region, and no other region"))
+            also(RULE.finding(Place::Key(at), "region loss has a target, but there is no other region"))
                 .label("promised")
-                .fix("declare a second region, or take the target back"),
+                .fix("declare a second region, or remove the target"),
         );
     }
     let strategy = match blueprint.spec.strategy {
@@ -58,7 +57,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     };
     findings.push(
         also(RULE.finding(Place::Value(path!["strategy"]), format!("`{strategy}` needs a second region")))
-            .fix("declare the region that takes over, or leave `strategy` out"),
+            .fix("declare the region that takes over, or remove `strategy`"),
     );
 }
 

@@ -1,12 +1,12 @@
-//! After a promotion every service has to be told another address by hand.
+//! A promotion requires a new database address in every service.
 //!
 //! # What it finds
-//! PostgreSQL has a standby in another region, and the address of the primary region in `crossRegion.endpoints` is an IP
-//! address. Services write to that one; a name can be led elsewhere, an address cannot.
+//! PostgreSQL has a standby in another region, and the primary region's entry in `crossRegion.endpoints` is an IP address.
+//! Services write to that endpoint. You can repoint a DNS name, but not an IP address.
 //!
 //! # Why it matters
-//! In the outage the blueprint has to be changed, rendered and applied in every region before a single write succeeds, by
-//! people who have done it once. A name is changed in one place, and clients follow when they connect again.
+//! During the outage, people with little practice must change, render and apply the blueprint in every region before any write
+//! succeeds. A DNS name changes in one place, and clients follow when they reconnect.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A name in a private zone with a TTL of 60 s or less, which leads to the region's primary.
+//! Use a name in a private DNS zone with a TTL of 60 s or less. Point it to the region's primary.
 //!
 //! # Source
 //! facts.md R-RB-13, X-HU-2.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.crossRegion.endpoints", "postgres.*.crossRegion.mode"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_ip_address_endpoints),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_ip_address_endpoints(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(cross) = &cluster.spec.cross_region else { continue };
         let primary = &cluster.primary_region;
@@ -50,12 +50,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(path!["postgres", cluster.name, "crossRegion", "endpoints", primary]),
-                format!("a promotion of `{}` has to tell every service another address", cluster.name),
+                format!("promoting `{}` requires a new address in every service", cluster.name),
             )
-            .label("an address leads nowhere else")
-            .also(Place::Key(path!["postgres", cluster.name, "crossRegion"]), "what is promoted")
-            .because("services write to this address; after the promotion it is that of the lost region (R-RB-13)")
-            .fix("write a name with a TTL of 60 s or less, and let it lead to the region that writes"),
+            .label("an IP address cannot be repointed")
+            .also(Place::Key(path!["postgres", cluster.name, "crossRegion"]), "the standby to promote")
+            .because("services write to this address; after the promotion it still points to the lost region (R-RB-13)")
+            .fix("write a DNS name with a TTL of 60 s or less, and point it to the region that accepts writes"),
         );
     }
 }

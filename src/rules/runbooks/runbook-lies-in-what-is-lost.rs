@@ -1,11 +1,10 @@
-//! Runbooks or the status page are served by the system whose outage they are for.
+//! The system hosts its own runbooks or status page.
 //!
 //! # What it finds
-//! The host of `monitoring.runbooks` or `operations.channels.status` is one that a service of this blueprint serves, or one
-//! of its DNS records.
+//! The host of `monitoring.runbooks` or `operations.channels.status` belongs to a service or DNS record of this blueprint.
 //!
 //! # Why it matters
-//! In the outage the page that tells what to do, or the one that tells users what happens, is down as well.
+//! During an outage, operators cannot read the runbooks, or users cannot read the status page.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +13,7 @@
 //! ```
 //!
 //! # Fix
-//! A host that something else serves, at another provider; a copy of the repository on every machine of the team.
+//! Host the pages on an independent system at another provider. Keep a copy of the repository on every team member's machine.
 //!
 //! # Source
 //! facts.md R-RB-02.
@@ -32,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["monitoring.runbooks", "operations.channels.status", "services.*.route.host", "dns.records"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_self_hosted_incident_pages),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_self_hosted_incident_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let runbooks = blueprint.spec.monitoring.as_ref().map(|monitoring| &monitoring.runbooks);
     let status = blueprint.spec.operations.channels.status.as_ref();
     let pages = [
@@ -48,10 +47,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let own = own.get_or_insert_with(|| hosts(blueprint));
         let Some(by) = own.get(&host) else { continue };
         findings.push(
-            RULE.finding(Place::Value(at), format!("{what} lost together with the system"))
+            RULE.finding(Place::Value(at), format!("{what} unavailable when the system is down"))
                 .label(format!("on `{host}`"))
                 .also(Place::Key(by.clone()), "serves this host")
-                .because("what is read in an outage must not be served by what is out (R-RB-02)")
+                .because("people need these pages during an outage of this system (R-RB-02)")
                 .fix("serve it from a host that does not depend on this system"),
         );
     }

@@ -1,11 +1,12 @@
-//! A region of Cloud Run that fails is not taken out.
+//! A failing Cloud Run region keeps receiving traffic.
 //!
 //! # What it finds
-//! A service with `platform: cloud-run` in several regions, without a readiness probe or without an instance that always
-//! runs in each (`warm: 0%`): service health judges a region by the share of instances whose readiness probe succeeds.
+//! A service with `platform: cloud-run` runs in several regions. It has no readiness probe, or a region has no permanent instance
+//! (`warm: 0%`). Cloud Run's service health rates a region by the share of instances that pass the readiness probe.
 //!
 //! # Why it matters
-//! Without both the load balancer has nothing to go by and keeps sending to the region that fails, until somebody edits it.
+//! The load balancer needs both a probe and an instance to detect a failure. Otherwise it sends traffic to the failing region
+//! until someone reconfigures it.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! `probes: {readiness: {http: /ready}}`, and `warm` above 0 %.
+//! Set `probes: {readiness: {http: /ready}}`, and `warm` above 0 %.
 //!
 //! # Source
 //! facts.md F-MS-06: Cloud Run, Configure service health.
@@ -30,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.platform", "services.*.probes.readiness", "regions.*.warm"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unprobed_cloud_run_regions),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unprobed_cloud_run_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.regions.len() < 2 {
         return;
     }
@@ -41,20 +42,22 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.spec.platform == ServicePlatform::CloudRun) {
         let at = path!["services", service.name];
         let finding = |title: String| {
-            RULE.finding(Place::Value(at.key("platform")), title)
-                .because("a region counts as healthy while 60 % of its instances pass the readiness probe; there must be both (F-MS-06)")
+            RULE.finding(Place::Value(at.key("platform")), title).because(
+                "a region counts as healthy while 60 % of its instances pass the readiness probe, so it needs a \
+                 probe and an instance (F-MS-06)",
+            )
         };
         if service.spec.probes.readiness.is_none() {
             findings.push(
-                finding(format!("no region of `{}` is taken out when it fails", service.name))
+                finding(format!("a failing region of `{}` keeps receiving traffic", service.name))
                     .rests_on(at.key("probes").key("readiness"))
                     .fix("write `probes: {readiness: {http: PATH}}`"),
             );
         } else if let Some(region) = cold {
             findings.push(
-                finding(format!("nothing tells whether `{}` would run in {}", service.name, region.name))
-                    .also(Place::Value(path!["regions", region.name, "warm"]), "no instance before the event")
-                    .fix("keep one there: a `warm` above 0%"),
+                finding(format!("the health of `{}` in {} is unknown", service.name, region.name))
+                    .also(Place::Value(path!["regions", region.name, "warm"]), "no instance before a failover")
+                    .fix("set `warm` above 0% to keep an instance there"),
             );
         }
     }

@@ -1,13 +1,13 @@
-//! The system is down for as long as something of others is, and promises a recovery time.
+//! An RTO depends on an external service that has no fallback.
 //!
 //! # What it finds
-//! An `external` that is `critical` (the default), which a service with an RTO needs without a `fallback`. How long it may
-//! be away is in nobody's hands here, so that the RTO has no bound. A promised `availability` does not bound a single
+//! A service with an RTO needs a `critical` (the default) `external` service and has no `fallback` for it. You do not control how
+//! long that service is down, so the recovery time is unbounded. A promised `availability` does not limit the length of a single
 //! outage.
 //!
 //! # Why it matters
-//! "Depends on the provider" is no recovery time. Either the service does without it in some way that can be tested, or the
-//! promise leaves it out.
+//! "Depends on the provider" is not a recovery time. Either the service must work without the provider in a way that you can
+//! test, or the RTO must exclude the provider's outages.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! A `fallback` for the need; or `critical: false`, once the service goes on without it: a queue, a cached answer, a
-//! message to the user. Where the promise excludes it, waive this with that reason.
+//! Add a `fallback`. Or set `critical: false` once the service works without the dependency, for example with a queue, a cached
+//! response or a message to the user. If the RTO excludes the provider, waive the finding with that reason.
 //!
 //! # Source
 //! facts.md R-TG-11, X-GEN.
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["external.*.critical", "services.*.needs.*.fallback", "objectives.rto"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unbounded_external_outages),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     // One finding for each, at the first service that needs it.
     let mut by: BTreeMap<&str, (&str, String, usize)> = BTreeMap::new();
     for service in &blueprint.services {
@@ -56,15 +56,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(path!["external", name, "critical"]),
-                format!("an outage of `{name}` has no bound, and `{service}`{more} promises {rto}"),
+                format!("an outage of `{name}` has no time limit, but the RTO of `{service}`{more} is {rto}"),
             )
             .label("critical: the system is down without it")
             .also(
                 Place::Key(path!["services", service, "needs", format!("external.{name}")]),
                 "needed without a fallback",
             )
-            .because(format!("the RTO of {rto} is that of `{name}`, which nobody here decides (R-TG-11)"))
-            .fix("give the need a `fallback`, or write `critical: false` once the service goes on without it"),
+            .because(format!("meeting the RTO of {rto} depends on `{name}`, which you do not control (R-TG-11)"))
+            .fix("add a `fallback`, or write `critical: false` once the service works without it"),
         );
     }
 }

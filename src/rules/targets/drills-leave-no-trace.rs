@@ -1,12 +1,12 @@
-//! Drills are declared, and nothing hears whether they were held.
+//! Drills are declared but not recorded.
 //!
 //! # What it finds
-//! `operations.drills` with `monitoring` and without a Pushgateway (`monitoring.exporters.pushgateway`) that the end of a
-//! drill could be pushed to. Without `monitoring` nothing is said: the evidence may be elsewhere.
+//! The blueprint has `operations.drills` and `monitoring`, but no Pushgateway (`monitoring.exporters.pushgateway`) to record a
+//! completed drill. Without `monitoring` the rule reports nothing, because you may record drills elsewhere.
 //!
 //! # Why it matters
-//! A rehearsal that is only planned proves nothing, and it is the first thing that a full calendar drops. With its date
-//! pushed, `DrillOverdue` asks for it.
+//! A drill that is only planned proves nothing, and busy teams drop it first. If you push the date of each drill, `DrillOverdue`
+//! fires when the next one is late.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! `monitoring: {exporters: {pushgateway: pushgateway.monitoring:9091}}`.
+//! Set `monitoring: {exporters: {pushgateway: pushgateway.monitoring:9091}}`.
 //!
 //! # Source
 //! facts.md R-TG-06, R-BK-14.
@@ -31,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["operations.drills", "monitoring.exporters.pushgateway"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unrecorded_drills),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unrecorded_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let drills = &blueprint.spec.operations.drills;
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     if drills.is_empty() || monitoring.exporters.pushgateway.is_some() {
@@ -42,15 +42,13 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
     let names: Vec<&str> = drills.keys().map(|name| name.as_str()).collect();
     findings.push(
-        RULE.finding(
-            Place::Value(path!["operations", "drills", names[0]]),
-            "nothing hears whether the drills were held",
-        )
-        .label(names.join(", "))
-        .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is named")
-        .because(
-            "without the date of the last one nobody is told when it is overdue, and no claim can rest on it (R-TG-06)",
-        )
-        .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
+        RULE.finding(Place::Value(path!["operations", "drills", names[0]]), "completed drills are not recorded")
+            .label(names.join(", "))
+            .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is set")
+            .because(
+                "without the date of the last drill, no alert reports an overdue drill, and nothing proves that one \
+             took place (R-TG-06)",
+            )
+            .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
     );
 }

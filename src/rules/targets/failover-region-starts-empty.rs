@@ -1,13 +1,13 @@
-//! The region that is to take over has too few pods before the event.
+//! The failover region runs too few pods.
 //!
 //! # What it finds
-//! With `strategy: active-active` or `active-passive`, a secondary region with `warm: 0%`: these strategies promise that it
-//! runs. And, where `load` of a service is declared, a secondary region whose least pods do not carry its `base`. With
-//! `pilot-light` and `backup-and-restore` the services are meant to be started in the event.
+//! The strategy is `active-active` or `active-passive`, which requires a running secondary region, but that region has
+//! `warm: 0%`. Or a service declares `load`, and its minimum pods in the secondary region cannot carry the `base` load. The rule
+//! skips `pilot-light` and `backup-and-restore`, which start the services during the incident.
 //!
 //! # Why it matters
-//! When a region is lost, everybody asks for capacity in the next one. Nodes, images and caches that have to come first are
-//! part of the recovery time, and none of them is certain that day.
+//! When a region fails, everyone requests capacity in the next one. Starting nodes, pulling images and warming caches add to the
+//! recovery time, and any of them may fail that day.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A `warm` that carries the load, or the strategy that is really meant: `pilot-light`.
+//! Raise `warm` until the region can carry the load, or use `pilot-light` if that is your real strategy.
 //!
 //! # Source
 //! facts.md R-TG-15, X-GEN.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["regions.*.warm", "strategy", "services.*.load", "services.*.replicas.min"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_undersized_failover_regions),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_undersized_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let strategy = match blueprint.spec.strategy {
         Strategy::ActiveActive => "active-active",
         Strategy::ActivePassive => "active-passive",
@@ -49,11 +49,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         if region.warm() == Percent::whole(0) {
             if on_kubernetes().next().is_some() {
                 findings.push(
-                    RULE.finding(Place::Value(at), format!("{} is to take over and runs nothing", region.name))
-                        .label("no pod before the event")
-                        .also(Place::Value(path!["strategy"]), format!("{strategy}: it runs"))
-                        .because("nodes, images and caches come first then, and everybody asks for them on that day (R-TG-15)")
-                        .fix("write `warm: 50%` or what carries the load, or `strategy: pilot-light`"),
+                    RULE.finding(Place::Value(at), format!("the failover region {} runs no pods", region.name))
+                        .label("no pods before a failover")
+                        .also(Place::Value(path!["strategy"]), format!("{strategy} requires a running region"))
+                        .because("a failover must first get nodes, pull images and warm caches, while everyone else requests capacity too (R-TG-15)")
+                        .fix("write `warm: 50%` or enough to carry the load, or `strategy: pilot-light`"),
                 );
             }
             continue;
@@ -74,16 +74,16 @@ fn too_few(service: &crate::blueprint::Service, region: &Region) -> Option<Diagn
     Some(
         RULE.finding(
             Place::Value(path!["services", service.name, "load"]),
-            format!("{} does not carry the load of `{}` when it is alone", region.name, service.name),
+            format!("{} cannot carry the load of `{}` alone", region.name, service.name),
         )
-        .label(format!("{} need {needed} pods of {}", load.base, load.per_pod))
+        .label(format!("{} needs {needed} pods at {} each", load.base, load.per_pod))
         .also(Place::Value(path!["regions", region.name, "warm"]), format!("{pods} always run here"))
         .also(
             Place::Value(path!["services", service.name, "replicas", "min"]),
             format!("{} in the primary region", service.spec.replicas.min),
         )
         .because(format!(
-            "{pods} × {} is less than {}; the rest has to be started in the event (R-TG-15)",
+            "{pods} × {} is less than {}; the other pods must start during the failover (R-TG-15)",
             load.per_pod, load.base
         ))
         .fix(format!("keep {needed} pods there: raise `warm` or `replicas.min`")),

@@ -1,4 +1,4 @@
-//! Rules: targets, claims, capacity (facts.md §12.9).
+//! Rules for targets, claims and capacity.
 
 use super::rule::family;
 

@@ -1,12 +1,11 @@
-//! A service promises to recover sooner than what it needs.
+//! A service has a shorter RTO than its dependency.
 //!
 //! # What it finds
-//! The RTO of a service is shorter than that of a service or data store that it needs without a `fallback`. A Redis that is
-//! a cache is left out: its keys are elsewhere. External services have no RTO: TG011 asks for them.
+//! A service's RTO is shorter than that of a service or data store that it needs without a `fallback`. The rule skips a Redis
+//! cache, because its data also exists elsewhere. External services have no RTO; TG011 covers them.
 //!
 //! # Why it matters
-//! The service cannot serve before its dependency does, so that only the longer of the two is true; whoever reads the
-//! shorter one plans with a number that cannot be.
+//! The service cannot recover before its dependency, so only the longer RTO holds. Plans based on the shorter one are wrong.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! The same tier for both, or a fallback with which the service goes on.
+//! Put both in the same tier, or add a fallback that keeps the service working.
 //!
 //! # Source
 //! facts.md R-TG-10.
@@ -35,12 +34,12 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["services.*.objectives.rto", "services.*.needs", "objectives.tiers"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_slower_dependencies),
 };
 
 type Timed = (crate::blueprint::units::Duration, Path);
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_slower_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
         let Some((own, whose)) = promised::rto(blueprint, &service.into(), None).map(Written::pair) else { continue };
         for need in service.needs.iter().filter(|need| need.spec.fallback.is_none()) {
@@ -49,13 +48,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Key(at),
-                    format!("`{}` promises to be back before `{}` that it needs", service.name, need.reference),
+                    format!("`{}` has a shorter RTO than its dependency `{}`", service.name, need.reference),
                 )
-                .label("needed to serve")
+                .label("a required dependency")
                 .also(Place::Value(whose.clone()), format!("its own RTO: {own}"))
-                .also(Place::Value(place), format!("that of `{}`: {later}", need.reference))
-                .because(format!("it serves again {later} after the outage at the latest, not {own} (R-TG-10)"))
-                .fix("give both the same RTO, or the need a `fallback`"),
+                .also(Place::Value(place), format!("the RTO of `{}`: {later}", need.reference))
+                .because(format!(
+                    "the service must wait for its dependency, so recovery can take {later}, not {own} (R-TG-10)"
+                ))
+                .fix("give both the same RTO, or add a `fallback`"),
             );
         }
     }

@@ -1,12 +1,12 @@
 //! There is no recovery time or recovery point objective.
 //!
 //! # What it finds
-//! A service or a data store that no RTO applies to: neither its own, nor its tier's, nor the system's. And, where no data
-//! store at all has an RPO, that one is missing; where only some have one, TG014 says which has none.
+//! A service or data store has no RTO, whether its own, its tier's or the system's. Or no data store has an RPO. If only some
+//! stores lack an RPO, TG014 reports them.
 //!
 //! # Why it matters
-//! Thresholds of alerts, tolerations and every verdict are computed from the objectives. Without a number there is nothing
-//! to hold a design against, and "as soon as possible" is what an outage will take.
+//! hagen computes alert thresholds, tolerations and every verdict from the objectives. Without them it cannot check the design,
+//! and an outage has no time limit.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,8 @@
 //! ```
 //!
 //! # Fix
-//! `objectives: {rto: 30m, rpo: 5m}`: what an outage may last, and how much of the last writes it may cost.
+//! Set `objectives: {rto: 30m, rpo: 5m}`: the longest acceptable outage, and the longest period of recent writes that you can
+//! lose.
 //!
 //! # Source
 //! facts.md R-TG-04.
@@ -30,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["objectives.rto", "objectives.rpo", "objectives.tiers", "services.*.objectives"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_missing_objectives),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_objectives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let mut without: Vec<String> = Vec::new();
     let mut ask = |section: &str, name: &str, targets: &Targets| {
         if targets.rto.is_none() {
@@ -51,8 +52,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("no recovery time objective applies to {first}{more}"),
             )
             .label("`rto` is missing")
-            .because("without it nothing can be held against how long an outage lasts (R-TG-04)")
-            .fix("write `rto: 30m`, or what an outage may last"),
+            .because("without an RTO, hagen cannot check whether recovery is fast enough (R-TG-04)")
+            .fix("write `rto: 30m`, or the longest outage that you accept"),
         );
     }
     let kept = blueprint.redis.iter().filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
@@ -62,8 +63,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(Place::Key(path!["objectives"]), "no data store has a recovery point objective")
                 .label("`rpo` is missing")
-                .because("without it nothing can be held against how many of the last writes are lost (R-TG-04)")
-                .fix("write `rpo: 5m`, or what may be lost"),
+                .because("without an RPO, hagen cannot check whether too many recent writes can be lost (R-TG-04)")
+                .fix("write `rpo: 5m`, or the largest data loss that you accept"),
         );
     }
 }

@@ -1,13 +1,13 @@
-//! An availability objective above what the providers of critical dependencies promise together.
+//! The availability objective is higher than the critical providers promise together.
 //!
 //! # What it finds
-//! A service needs external services that are `critical`, that promise an `availability` and that it has no `fallback` for,
-//! and the product of these promises is below its own objective. One whose promise is not written counts as always there,
-//! so that the real product may be lower; a need with a fallback is left out.
+//! A service needs `critical` external services without a `fallback`, and the product of their `availability` values is below its
+//! own objective. A provider without `availability` counts as 100 %, so the real product may be lower. The rule skips
+//! dependencies with a fallback.
 //!
 //! # Why it matters
-//! The product is the ceiling: even if nothing of one's own ever fails, the objective is not kept. (A promise is not an
-//! availability either: it pays credits.)
+//! The product is an upper limit: you miss the objective even if your own system never fails. A provider's promise is no
+//! guarantee either; a breach only earns you credits.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A fallback, work that can wait in a queue (`critical: false`), or an objective below the product.
+//! Add a fallback, queue the work (`critical: false`), or lower the objective below the product.
 //!
 //! # Source
 //! facts.md X-AV-2, X-AV-5: The Calculus of Service Availability.
@@ -38,13 +38,13 @@ pub static RULE: Rule = Rule {
         "services.*.needs.*.fallback",
         "objectives.availability",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unreachable_availability),
 };
 
 /// 100 %, in the parts that a percentage is counted in.
 const WHOLE: u128 = 100_000_000;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in &blueprint.services {
         let Some(objective) = service.targets.availability else { continue };
         let bought = bought(blueprint, service);
@@ -60,14 +60,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Key(path!["services", service.name, "needs", reference]),
-                format!("`{}` cannot keep {objective}: what it needs promises {shown}% together", service.name),
+                format!("`{}` cannot meet {objective}: its dependencies together promise {shown}%", service.name),
             )
-            .label("it is down without it")
+            .label("the service is down without it")
             .also(Place::Value(path!["external", weakest, "availability"]), format!("promises {share}"))
-            .because(format!("{product} < {objective} (X-AV-2)"))
-            .fix(
-                "give the need a `fallback`, let the work wait without it (`critical: false`), or lower the objective",
-            ),
+            .because(format!("critical dependencies limit the availability: {product} < {objective} (X-AV-2)"))
+            .fix("add a `fallback`, queue the work (`critical: false`), or lower the objective"),
         );
     }
 }

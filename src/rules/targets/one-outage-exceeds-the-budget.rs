@@ -1,13 +1,15 @@
-//! A single outage that keeps the recovery time objective breaks the availability objective.
+//! One outage within the RTO can exceed the error budget.
 //!
 //! # What it finds
-//! An RTO longer than the error budget of the availability that applies beside it: `(100 % − availability) × window`, with
-//! the window of `monitoring.slo` (30 days where none is written). Looked at are the general RTO and that of a region's
-//! loss: of the system, of each tier that a service has, of each service. Other scenarios are left out: the loss of a pod,
-//! a node or a zone costs a part of the requests only, and wrong data is no matter of availability.
+//! An RTO is longer than the error budget of the matching availability objective: `(100 % − availability) × window`. The window
+//! comes from `monitoring.slo` (default 30 days). The rule checks the general and the region-loss RTO of the system, of each tier
+//! that a service uses, and of each service.
+//!
+//! It skips other scenarios. The loss of a pod, node or zone affects only some requests, and data corruption is not an
+//! availability problem.
 //!
 //! # Why it matters
-//! Both figures are promised, and they contradict each other: an outage that is handled as planned breaks the promise.
+//! The two objectives contradict each other. An outage that you handle as planned still breaks the availability objective.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +19,8 @@
 //! ```
 //!
 //! # Fix
-//! A shorter RTO, a lower availability, or a longer window; where a region is lost once in years and that is meant, waive it.
+//! Shorten the RTO, lower the availability or lengthen the window. If you accept the breach for a region loss that happens once
+//! in years, waive the finding.
 //!
 //! # Source
 //! facts.md X-AV-6 (arithmetic).
@@ -43,13 +46,13 @@ pub static RULE: Rule = Rule {
         "services.*.objectives",
         "monitoring.slo.window",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_rtos_above_error_budget),
 };
 
 /// An availability and where it stands.
 type Availability = Option<(Percent, Path)>;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let objectives = &blueprint.spec.objectives;
     let monitoring = blueprint.spec.monitoring.as_ref();
     let window = monitoring.map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window);
@@ -92,9 +95,9 @@ fn exceeds(rto: Duration, place: Path, availability: Percent, whose: &Path, wind
     let shown = Duration::from_secs(budget.millis() / 1000);
     Some(
         RULE.finding(Place::Value(place), format!("one outage of {rto} breaks the availability of {availability}"))
-            .label(format!("{rto} are promised"))
-            .also(Place::Value(whose.clone()), format!("leaves {shown} in {window}"))
-            .because(format!("(100% − {availability}) × {window} = {shown} < {rto} (X-AV-6)"))
-            .fix(format!("promise {shown} or less, or an availability that holds {rto}")),
+            .label(format!("the RTO is {rto}"))
+            .also(Place::Value(whose.clone()), format!("allows {shown} of downtime in {window}"))
+            .because(format!("the error budget is (100% − {availability}) × {window} = {shown} < {rto} (X-AV-6)"))
+            .fix(format!("set the RTO to {shown} or less, or lower the availability to allow {rto}")),
     )
 }

@@ -1,11 +1,11 @@
 //! A data store has no recovery point objective, although others have one.
 //!
 //! # What it finds
-//! PostgreSQL, or a Redis with sessions or queued work, that no RPO applies to, beside a store that has one. What is only a
-//! cache or a channel of messages keeps nothing. Where no store has an RPO, TG004 says so once.
+//! A PostgreSQL cluster, or a Redis with sessions or queued work, has no RPO while another store has one. The rule skips caches
+//! and message channels, which keep no durable data. If no store has an RPO, TG004 reports that once.
 //!
 //! # Why it matters
-//! "The RPO is 5 minutes" is read as that of the system. What sits in the store that nobody counted is lost all the same.
+//! Readers take "the RPO is 5 minutes" to cover the whole system. But the store without an RPO loses data too.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! `objectives: {rpo: …}` on the store, or one for all of them.
+//! Set `objectives: {rpo: …}` on the store, or set one RPO for all stores.
 //!
 //! # Source
 //! facts.md R-TG-14, X-GEN.
@@ -29,10 +29,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.objectives.rpo", "redis.*.objectives.rpo", "redis.*.use", "objectives.rpo"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_stores_without_rpo),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let kept = blueprint.redis.iter().filter(|redis| !matches!(redis.spec.usage, Usage::Cache | Usage::Pubsub));
     let postgres = blueprint.postgres.iter().map(|item| ("postgres", &item.name, item.targets.rpo));
     let stores: Vec<_> = postgres.chain(kept.map(|item| ("redis", &item.name, item.targets.rpo))).collect();
@@ -42,10 +42,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (section, name, _) in stores.iter().filter(|(.., rpo)| rpo.is_none()) {
         findings.push(
             RULE.finding(Place::Key(path![section, name]), format!("no RPO applies to {section}.{name}"))
-                .label("what may be lost of it is not said")
-                .also(Place::Key(with.clone()), format!("for this one it is {rpo}"))
-                .because("the RPO of the system is that of the store that loses most (X-GEN), and this one has none")
-                .fix("write `objectives: {rpo: …}` here, or one for all"),
+                .label("no limit on its data loss")
+                .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo}"))
+                .because("the store that loses the most data determines the system's RPO, and this store has no limit (X-GEN)")
+                .fix("write `objectives: {rpo: …}` here, or set one RPO for all stores"),
         );
     }
 }
