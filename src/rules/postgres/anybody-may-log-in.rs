@@ -1,11 +1,12 @@
-//! Whoever reaches PostgreSQL from another host is let in without a password.
+//! PostgreSQL accepts remote logins without a password.
 //!
 //! # What it finds
-//! A line of pg_hba.conf, or of `pg_hba` in a patroni.yml, with the method `trust` for addresses that are not loopback.
-//! Lines for the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are left alone.
+//! A line of pg_hba.conf, or of `pg_hba` in a patroni.yml, with the method `trust` for addresses that are not loopback. Lines for
+//! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported.
 //!
 //! # Why it matters
-//! `trust` asks nothing: the client says who it is, `postgres` for one, and reads, changes or deletes everything.
+//! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete
+//! everything.
 //!
 //! # Example
 //! ```text
@@ -13,10 +14,10 @@
 //! ```
 //!
 //! # Fix
-//! `scram-sha-256`, and `hostssl` so that nothing crosses the network in clear text; between members `cert`.
+//! Use `scram-sha-256`, and use `hostssl` to encrypt the connection. Between members, use `cert`.
 //!
 //! # Source
-//! Policy; PostgreSQL documentation, auth-trust and auth-pg-hba-conf.
+//! Good practice; PostgreSQL documentation, auth-trust and auth-pg-hba-conf.
 
 use super::configured::{at, list};
 use crate::document::Node;
@@ -29,14 +30,14 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: true,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_remote_trust_logins),
 };
 
 /// Where a patroni.yml writes who may log in.
 const PATRONI: [&[&str]; 3] =
     [&["bootstrap", "pg_hba"], &["postgresql", "pg_hba"], &["bootstrap", "dcs", "postgresql", "pg_hba"]];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_remote_trust_logins(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for entry in estate.of(Kind::PgHba).flat_map(|tree| tree.map().unwrap_or_default()) {
         let Some(rest) = entry.value.scalar() else { continue };
         if lets_in(&format!("{} {}", entry.key, rest.text)) {
@@ -50,9 +51,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn found(line: &Node) -> Diagnostic {
-    RULE.finding(Place::Span(line.span), "whoever reaches PostgreSQL from elsewhere is let in")
+    RULE.finding(Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
         .label("`trust` asks for no password")
-        .because("the client says who it is, and nobody asks for more: it may be `postgres`")
+        .because("a client can log in as any user, including `postgres`")
         .fix("write `scram-sha-256` instead of `trust`")
 }
 

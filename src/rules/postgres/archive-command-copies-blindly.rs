@@ -1,15 +1,16 @@
-//! The archive command is a plain copy: it overwrites, and does not see to it that the copy is whole and on disk.
+//! The archive command is a plain copy that can overwrite or truncate WAL.
 //!
 //! # What it finds
-//! An `archive_command` in `parameters` that calls `cp`, `scp`, `rsync`, `mv`, `aws s3 cp` or the like, without an archiver
-//! and without anything that keeps it from overwriting (`test ! -f …`, `--ignore-existing`, `--no-clobber`), in a cluster
-//! without `backup`. With `backup` such a command is for PG042. A script is not looked into.
+//! A cluster without `backup` has an `archive_command` in `parameters` that calls `cp`, `scp`, `rsync`, `mv`, `aws s3 cp` or
+//! similar. The command uses no archiver and has no protection against overwriting (`test ! -f …`, `--ignore-existing`,
+//! `--no-clobber`). If the cluster has `backup`, PG042 reports the command. The rule does not read scripts.
 //!
-//! In files: such an `archive_command` in a patroni.yml or postgresql.conf. Beside a pgbackrest.conf it is for PG042.
+//! In files: such an `archive_command` in a patroni.yml or postgresql.conf. If there is a pgbackrest.conf, PG042 reports it.
 //!
 //! # Why it matters
-//! After a failover two servers can archive a segment of one name; the copy that overwrites destroys the one that a recovery
-//! needs. A copy that was cut off counts as archived, and PostgreSQL removes the original.
+//! After a failover, two servers can archive segments with the same name. One copy may then overwrite the segment that a recovery
+//! needs. A plain copy also does not verify that the file is complete and on disk. A truncated copy counts as archived, and
+//! PostgreSQL removes the original.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `backup`, from which hagen sets pgBackRest's own command; or another archiver (WAL-G, Barman).
+//! Declare `backup`, so that hagen sets the pgBackRest command. Or use another archiver (WAL-G, Barman).
 //!
 //! # Source
 //! facts.md F-PG-14, F-PG-15; PostgreSQL, continuous archiving: a command should refuse to overwrite.
@@ -35,10 +36,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.backup"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_plain_copy_archiving, find_plain_copy_archiving_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_plain_copy_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && cluster.spec.backup.is_none()) {
         let Some(command) = parameter(cluster, "archive_command") else { continue };
         let Archiver::Copy(program) = archiver(command) else { continue };
@@ -48,7 +49,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("`{program}` may overwrite WAL of `{}` that a recovery needs", cluster.name),
             )
             .because(
-                "two servers can archive a segment of one name around a failover, and a copy that was cut off counts as \
+                "two servers can archive segments with the same name during a failover, and a truncated copy counts as \
                  archived (F-PG-15)",
             )
             .fix("declare `backup` and leave `archive_command` out: pgBackRest checks what it archives"),
@@ -56,7 +57,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_plain_copy_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if estate.of(Kind::Pgbackrest).next().is_some() {
         return;
     }
@@ -65,7 +66,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(command.place(), format!("`{program}` may overwrite WAL that a recovery needs"))
                 .because(
-                    "two servers can archive a segment of one name around a failover, and a copy that was cut off counts as \
+                    "two servers can archive segments with the same name during a failover, and a truncated copy counts as \
                      archived (F-PG-15)",
                 )
                 .fix("use an archiver that checks what it writes: pgBackRest, WAL-G or Barman"),

@@ -1,16 +1,15 @@
-//! WAL is archived elsewhere than the backups look for it.
+//! WAL is not archived where the backups expect it.
 //!
 //! # What it finds
-//! `backup` beside an `archive_command` in `parameters` that names another stanza than the cluster's (its name), another
-//! archiver (WAL-G, Barman) or a plain copy. A script is not looked into, and one that does nothing is for PG014.
+//! A cluster has `backup`, and its `archive_command` in `parameters` uses a different stanza than the cluster's name, another
+//! archiver (WAL-G, Barman) or a plain copy. The rule does not read scripts. PG014 reports a command that does nothing.
 //!
-//! In files: a pgbackrest.conf, and beside it an `archive_command` with another stanza than its sections name, another
-//! archiver or a plain copy.
-//! A pgbackrest.conf is for the servers whose files lie nearest to it.
+//! In files: there is a pgbackrest.conf, and an `archive_command` uses a stanza that it does not define, another archiver or a
+//! plain copy. A pgbackrest.conf applies to the servers whose files are closest to it.
 //!
 //! # Why it matters
-//! pgBackRest restores a backup with the WAL of its own stanza and repository. Backups wait for segments that never come and
-//! fail; those that exist cannot be rolled forward.
+//! pgBackRest restores a backup with the WAL of its own stanza and repository. Backups wait for segments that never arrive, and
+//! then fail. Existing backups cannot be rolled forward.
 //!
 //! # Example
 //! ```yaml
@@ -41,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.backup"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_mismatched_archives, find_mismatched_archives_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_mismatched_archives(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && cluster.spec.backup.is_some()) {
         let Some(command) = parameter(cluster, "archive_command") else { continue };
         let own = stanza(&cluster.name);
@@ -56,16 +55,16 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(place(cluster, "archive_command")),
-                format!("WAL of `{}` goes to {what}, its backups to another place", cluster.name),
+                format!("WAL of `{}` goes to {what}, but its backups go elsewhere", cluster.name),
             )
             .also(Place::Key(path!["postgres", cluster.name, "backup"]), format!("pgBackRest, stanza `{own}`"))
-            .because("a backup is whole only with its WAL, which pgBackRest looks for in its own stanza (R-PG-42)")
-            .fix("leave `archive_command` out: hagen writes the one that fits"),
+            .because("a backup needs its WAL, and pgBackRest looks for it only in its own stanza (R-PG-42)")
+            .fix("leave `archive_command` out: hagen writes the matching command"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_mismatched_archives_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in servers(estate) {
         let Some(command) = server.setting("archive_command") else { continue };
         let sections = backups_of(estate, server).into_iter().flat_map(|file| file.map().unwrap_or_default());
@@ -83,9 +82,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             _ => continue,
         };
         findings.push(
-            RULE.finding(command.place(), format!("WAL goes to {what}, the backups to another place"))
+            RULE.finding(command.place(), format!("WAL goes to {what}, but the backups go elsewhere"))
                 .also(Place::Span(*at), format!("pgBackRest, stanza `{}`", own.escape_debug()))
-                .because("a backup is whole only with its WAL, which pgBackRest looks for in its own stanza (R-PG-42)")
+                .because("a backup needs its WAL, and pgBackRest looks for it only in its own stanza (R-PG-42)")
                 .fix(format!("write `pgbackrest --stanza={} archive-push %p`", own.escape_debug())),
         );
     }

@@ -1,12 +1,12 @@
-//! The limit for WAL that waits for its archiving is larger than the volume that it waits on.
+//! The WAL archive queue can grow larger than the volume.
 //!
 //! # What it finds
-//! `archive-push-queue-max` in a pgbackrest.conf of a ConfigMap, as large as the volume claim or larger on which `pg1-path` lies
-//! in the pods that mount it.
+//! `archive-push-queue-max` in the pgbackrest.conf of a ConfigMap is at least as large as the volume claim that holds `pg1-path`
+//! in the pods that mount the ConfigMap.
 //!
 //! # Why it matters
-//! The limit is there so that a repository that does not answer cannot stop the database: pgBackRest drops WAL before the disk is
-//! full. Above the size of the disk it never does, and PostgreSQL stops.
+//! The limit keeps an unreachable repository from stopping the database: pgBackRest drops WAL before the disk is full. A limit
+//! above the disk size is never reached, so PostgreSQL stops.
 //!
 //! # Example
 //! ```text
@@ -14,8 +14,8 @@
 //! ```
 //!
 //! # Fix
-//! Well below the free space of the volume, and an alert on archiving that fails: what is dropped is missing from every later
-//! recovery to a point in time.
+//! Set the limit well below the free space of the volume. Also alert on archiving failures, because dropped WAL is missing from
+//! every later point-in-time recovery.
 //!
 //! # Source
 //! pgBackRest, configuration (`archive-push-queue-max`), and issue 1545.
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_oversized_archive_queues),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_oversized_archive_queues(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Pgbackrest) {
         let Some((entry, most)) = option(tree, "archive-push-queue-max") else { continue };
         let Some(most) = most.parse::<Bytes>().ok() else { continue };
@@ -49,9 +49,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         findings.push(
             RULE.finding(Place::Span(entry.value.span), "the disk is full before the limit is reached")
-                .label(format!("{most} of WAL may wait"))
+                .label(format!("up to {most} of WAL can be queued"))
                 .also(place, format!("on a volume of {size}"))
-                .because("pgBackRest drops WAL at the limit so that the disk does not fill; above its size PostgreSQL stops first")
+                .because("pgBackRest drops WAL at the limit to protect the disk; with a limit above the disk size, PostgreSQL stops first")
                 .fix("write a limit well below the free space of the volume"),
         );
     }

@@ -1,17 +1,17 @@
-//! Written data may wait for its archiving as long as the objective allows it to be lost, or longer.
+//! The archive timeout is too long for the RPO.
 //!
 //! # What it finds
-//! A backup whose `archiveTimeout` (or the parameter `archive_timeout`, which wins) is 0, or not below the recovery point
-//! objective that rests on the archive: that for wrong data, and that for the loss of a region where no other region has a
-//! copy. The time of the upload comes on top, so that an equal one is too long as well. Where it refutes a declared
-//! objective it is an error.
+//! The `archiveTimeout` of a backup is 0, or is not below the recovery point objective that depends on the archive. The parameter
+//! `archive_timeout` takes precedence. The objective for data corruption depends on the archive. So does the objective for the
+//! loss of a region, if no other region has a copy. The upload takes extra time, so an equal timeout is also too long. The
+//! finding is an error if a declared objective cannot be met.
 //!
-//! In files: `archive_mode: on` in a patroni.yml or postgresql.conf, with `archive_timeout` as 0 or, which is the
-//! same, not written at all (in a file that includes no other). No objective is known there: a warning.
+//! In files: a patroni.yml or postgresql.conf has `archive_mode: on`, and `archive_timeout` is 0, or is unset in a file that
+//! includes no other. Files declare no objective, so the finding is a warning.
 //!
 //! # Why it matters
-//! Only whole segments of 16 MiB are archived. On a quiet database a segment stays open until `archive_timeout` closes it;
-//! with 0 that may be days. When everything but the archive is gone, that much is lost.
+//! Only whole segments of 16 MiB are archived. On a quiet database a segment stays open until `archive_timeout` closes it. With
+//! 0, that can take days. If only the archive survives, the data in the open segment is lost.
 //!
 //! # Example
 //! ```yaml
@@ -22,8 +22,8 @@
 //! ```
 //!
 //! # Fix
-//! `archiveTimeout: 60s`, which is cheap. No archive meets an objective of 0: write what a restore may cost under
-//! `objectives.scenarios`, `data-corruption` and `region-loss`.
+//! Write `archiveTimeout: 60s`, which costs little. No archive meets an objective of 0. Declare the acceptable loss under
+//! `objectives.scenarios`, for `data-corruption` and `region-loss`.
 //!
 //! # Source
 //! facts.md X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
@@ -44,10 +44,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.backup.archiveTimeout", "postgres.*.parameters", "postgres.*.crossRegion", "objectives.rpo"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_slow_archiving, find_slow_archiving_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(backup) = &cluster.spec.backup else { continue };
         let (at, timeout) = match parameter(cluster, "archive_timeout") {
@@ -60,8 +60,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let promise = strictest(blueprint, cluster, Objective::Rpo, &scenarios);
         if timeout == Duration::from_secs(0) {
             let mut finding = RULE
-                .finding(Place::Value(at), format!("WAL of `{}` may wait for its archiving without end", cluster.name))
-                .because("0 never closes a segment before it is full, and a quiet database does not fill it for days (X-PG-1)")
+                .finding(Place::Value(at), format!("WAL of `{}` may stay unarchived indefinitely", cluster.name))
+                .because(
+                    "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
+                )
                 .fix("write `archiveTimeout: 60s`");
             if let Some(promise) = promise {
                 let what = format!("{} for {}", promise.time, name(promise.scenario));
@@ -73,12 +75,13 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         let Some(promise) = promise.filter(|promise| promise.time <= timeout) else { continue };
         let (title, fix) = if promise.time == Duration::from_secs(0) {
-            let none =
-                format!("a restore of `{}` loses what was not archived yet, and nothing may be lost", cluster.name);
+            let none = format!("a restore of `{}` loses unarchived WAL, but the RPO is 0", cluster.name);
             let loss = name(promise.scenario);
             (
                 none,
-                format!("no archive loses nothing: write what may be lost there, `scenarios: {{{loss}: {{rpo: 5m}}}}`"),
+                format!(
+                    "an archive cannot meet an RPO of 0: declare the acceptable loss, `scenarios: {{{loss}: {{rpo: 5m}}}}`"
+                ),
             )
         } else {
             let more = format!("a restore of `{}` may lose more than {}", cluster.name, promise.time);
@@ -95,7 +98,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_slow_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let shown = |server: &Server<'_>| {
         let source = estate.sources.get(server.tree.span.file as usize);
         source.is_some_and(|source| is_sample(&source.name))
@@ -114,10 +117,10 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let place = timeout.map_or_else(|| mode.place(), super::configured::Setting::place);
         let finding = RULE
-            .finding(place, "WAL may wait for its archiving without end")
+            .finding(place, "WAL may stay unarchived indefinitely")
             .label(if timeout.is_some() { "never" } else { "no `archive_timeout`, which is 0 by default: never" })
             .because(
-                "0 never closes a segment before it is full, and a quiet database does not fill it for days (X-PG-1)",
+                "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
             )
             .fix("write `archive_timeout: 60s`");
         findings.push(finding);
@@ -128,9 +131,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn advice(timeout: Duration, rpo: Duration, scenario: &str) -> String {
     let half = Duration::from_secs((rpo.secs() / 2).clamp(1, 60));
     if half < timeout {
-        format!("write `archiveTimeout: {half}`, or an objective that holds")
+        format!("write `archiveTimeout: {half}`, or an achievable objective")
     } else {
-        format!("no archive is faster: write an objective above {timeout} for {scenario}")
+        format!("archiving cannot be faster: write an objective above {timeout} for {scenario}")
     }
 }
 
@@ -143,9 +146,9 @@ mod tests {
         let second = Duration::from_secs(1);
         assert_eq!(
             advice(second, second, "data-corruption"),
-            "no archive is faster: write an objective above 1s for data-corruption"
+            "archiving cannot be faster: write an objective above 1s for data-corruption"
         );
         let five = Duration::from_secs(300);
-        assert_eq!(advice(five, five, "data-corruption"), "write `archiveTimeout: 1m`, or an objective that holds");
+        assert_eq!(advice(five, five, "data-corruption"), "write `archiveTimeout: 1m`, or an achievable objective");
     }
 }

@@ -1,20 +1,20 @@
-//! A backup is declared, and a parameter keeps PostgreSQL from archiving.
+//! A backup is declared, but WAL archiving is disabled.
 //!
 //! # What it finds
-//! `backup` beside `archive_mode: off`, or beside an `archive_command` that does nothing (empty, `true`, `:`): parameters win
-//! over what hagen sets.
+//! A cluster has `backup` together with `archive_mode: off`, or with an `archive_command` that does nothing (empty, `true`, `:`).
+//! Parameters override the values that hagen sets.
 //!
-//! In files: a pgbackrest.conf, and beside it `archive_mode: off`, an `archive_command` that does nothing, or a
-//! patroni.yml that makes a cluster (`bootstrap.dcs`) and has no `archive_mode` at all, which is off by default. With or
-//! without a pgbackrest.conf: `archive_mode: on` with an empty `archive_command` or none, and no `archive_library`, unless the
-//! file includes others or another postgresql.conf below its directory sets one of them.
-//! A pgbackrest.conf is for the servers whose files lie nearest to it. A standby cluster need not archive.
-//! It is a warning in examples and tests, and where a postgresql.conf names no command: `ALTER SYSTEM` or an option may.
+//! In files: a pgbackrest.conf together with `archive_mode: off`, an `archive_command` that does nothing, or a patroni.yml that
+//! creates a cluster (`bootstrap.dcs`) and has no `archive_mode` at all, which is off by default. With or without a
+//! pgbackrest.conf: `archive_mode: on` with an empty `archive_command` or none, and no `archive_library`, unless the file
+//! includes others or another postgresql.conf below its directory sets one of them. A pgbackrest.conf applies to the servers
+//! whose files are closest to it. A standby cluster need not archive. The finding is a warning in examples and tests, and where a
+//! postgresql.conf names no command, because `ALTER SYSTEM` or an option may set one.
 //!
 //! # Why it matters
-//! pgBackRest needs every segment of WAL from the start of a backup on. Without an archive its backups fail; with a command
-//! that only says "done", they seem to work until somebody restores one. There is no recovery to a point in time either way.
-//! With no command at all PostgreSQL keeps every segment until the disk is full, and stops.
+//! pgBackRest needs every segment of WAL from the start of a backup on. Without an archive its backups fail. With a command that
+//! only reports success, they seem to work until somebody restores one. Point-in-time recovery is impossible in both cases. With
+//! no command at all PostgreSQL keeps every segment until the disk is full, and stops.
 //!
 //! # Example
 //! ```yaml
@@ -43,10 +43,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.backup"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_disabled_archiving, find_disabled_archiving_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_disabled_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let backed_up = |cluster: &&crate::blueprint::Postgres| cluster.is_rendered() && cluster.spec.backup.is_some();
     for cluster in blueprint.postgres.iter().filter(backed_up) {
         let off = parameter(cluster, "archive_mode").filter(|value| boolean(value) == Some(false));
@@ -57,12 +57,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ("archive_command", "an empty command archives nothing, and WAL piles up until the disk is full")
             }
             (None, Some(_)) => {
-                ("archive_command", "the command reports success and keeps nothing: no backup has its WAL")
+                ("archive_command", "the command reports success but stores nothing, so no backup has its WAL")
             }
             (None, None) => continue,
         };
         findings.push(
-            RULE.finding(Place::Value(place(cluster, name)), format!("WAL of `{}` reaches no archive", cluster.name))
+            RULE.finding(Place::Value(place(cluster, name)), format!("WAL of `{}` is not archived", cluster.name))
                 .also(Place::Key(path!["postgres", cluster.name, "backup"]), "these backups need it")
                 .because(format!("{why} (F-PG-01)"))
                 .fix(format!("leave `{name}` out: hagen sets it from `backup`")),
@@ -70,7 +70,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_disabled_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let waits: Vec<Setting<'_>> = servers(estate)
         .filter_map(|server| waits_for_a_command(server).filter(|_| !set_elsewhere(server, estate)))
         .collect();
@@ -79,7 +79,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let file = setting.entry.key_span.file;
         let doubt = !is_empty(*setting) && estate.of(Kind::Postgres).any(|tree| tree.span.file == file);
         findings.push(
-            RULE.finding_as(level(file, doubt), setting.place(), "WAL is kept for an archive that nothing takes it to")
+            RULE.finding_as(level(file, doubt), setting.place(), "archiving is on, but nothing archives the WAL")
                 .label("no `archive_command` and no `archive_library`")
                 .because(
                     "PostgreSQL keeps every segment until it is archived, and stops when the disk is full (F-PG-01)",
@@ -98,7 +98,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.finding_as(
                 level(server.tree.span.file, false),
                 place,
-                format!("WAL of `{}` reaches no archive", server.name().escape_debug()),
+                format!("WAL of `{}` is not archived", server.name().escape_debug()),
             )
             .also(key(backups, &[]), "these backups need it")
             .because(format!("{why} (F-PG-01)"))
@@ -120,7 +120,7 @@ fn unarchived(server: Server<'_>) -> Option<(Place, &'static str)> {
         return Some((mode.place(), none));
     }
     let command = server.setting("archive_command").filter(|command| archiver(command.text) == Archiver::Nothing)?;
-    Some((command.place(), "the command keeps nothing: no backup has its WAL"))
+    Some((command.place(), "the command stores nothing, so no backup has its WAL"))
 }
 
 /// Where a server is told to archive, and by what it is not told: its empty command, or the mode.

@@ -1,13 +1,13 @@
-//! A failover may lose more than the objective allows.
+//! An asynchronous failover may lose more data than the RPO allows.
 //!
 //! # What it finds
-//! `replication: asynchronous`, two or more members, and a recovery point objective above 0 for the loss of a primary, zone,
-//! node or pod that is shorter than `ttl + maximumLag / rate of WAL`. Where `data.walPerHour` is not declared only `ttl` is
-//! compared, the part that is certain. An objective of 0 is for PG006.
+//! A cluster has `replication: asynchronous` and two or more members. Its recovery point objective for the loss of a primary,
+//! zone, node or pod is above 0 but shorter than `ttl + maximumLag / rate of WAL`. Without `data.walPerHour`, the rule compares
+//! only `ttl`. PG006 covers an objective of 0.
 //!
 //! # Why it matters
-//! The standby that is promoted may lack `maximumLag` bytes, compared with what the primary published last, and the primary
-//! may have gone on writing until its key ran out.
+//! The promoted standby may be `maximumLag` bytes behind the last position that the primary published. The primary may also have
+//! continued to write until its leader key expired.
 //!
 //! # Example
 //! ```yaml
@@ -20,8 +20,8 @@
 //! ```
 //!
 //! # Fix
-//! A smaller `maximumLag` (not below some seconds of WAL, see PG012) or `ttl`; `replication: synchronous`; or an objective
-//! that holds.
+//! Reduce `ttl` or `maximumLag` (keep a few seconds of WAL, see PG012). Or write `replication: synchronous`, or declare an
+//! achievable objective.
 //!
 //! # Source
 //! facts.md X-PT-10: Patroni, docs/replication_modes.rst.
@@ -44,10 +44,10 @@ pub static RULE: Rule = Rule {
         "postgres.*.replication",
         "objectives.rpo",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_asynchronous_loss_above_rpo),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         if cluster.spec.replication != Replication::Asynchronous || cluster.member_count(blueprint.primary()) < 2 {
             continue;
@@ -87,7 +87,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .because(format!("{sum} > {} (X-PT-10)", promise.time))
             .fix(match fits {
                 Some(fits) => format!("write `maximumLag: {}`, or `replication: synchronous`", Bytes::new(fits << 20)),
-                None => "write `replication: synchronous`, or an objective that holds".to_owned(),
+                None => "write `replication: synchronous`, or an achievable objective".to_owned(),
             });
         if let (Some(wal), "maximumLag") = (rate, field) {
             finding = finding.also(Place::Value(at.key("data").key("walPerHour")), format!("{wal} an hour"));

@@ -1,17 +1,17 @@
-//! A query on a standby may hold up commits for longer than callers wait.
+//! A query on a standby may block commits until callers time out.
 //!
 //! # What it finds
-//! `synchronous_commit: remote_apply` in a synchronous mode, with a `max_standby_streaming_delay` (30 s where it is not
-//! written) above the shortest `timeout` of the services that need the cluster, or without any limit (-1).
+//! `synchronous_commit: remote_apply` in a synchronous mode, with a `max_standby_streaming_delay` (30 s by default) that exceeds
+//! the shortest `timeout` of the services that need the cluster, or is unlimited (-1).
 //!
-//! It says nothing where the delay has a limit and no service on Kubernetes says how long it waits.
+//! The rule reports nothing if the delay is limited and no service on Kubernetes declares a timeout.
 //!
 //! In files: `remote_apply` in a patroni.yml with `synchronous_mode`, or beside `synchronous_standby_names`, and
-//! `max_standby_streaming_delay: -1` in the same file. How long callers wait no file tells.
+//! `max_standby_streaming_delay: -1` in the same file. Files do not show the timeouts of callers.
 //!
 //! # Why it matters
-//! A long query on the standby keeps replay back for up to that delay, and with `remote_apply` every commit waits for replay:
-//! a report on a replica becomes timeouts of writers.
+//! A long query on the standby pauses replay for up to that delay. With `remote_apply`, every commit waits for replay. A report
+//! that runs on a replica then makes writers time out.
 //!
 //! # Example
 //! ```yaml
@@ -23,10 +23,10 @@
 //! ```
 //!
 //! # Fix
-//! Leave `remote_apply` out; or a `max_standby_streaming_delay` below the shortest timeout, which cancels such queries sooner.
+//! Remove `remote_apply`. Or set `max_standby_streaming_delay` below the shortest timeout, which cancels such queries sooner.
 //!
 //! # Source
-//! facts.md F-PG-04 (what `remote_apply` waits for) and PostgreSQL, runtime-config-replication; that the two add up is inferred.
+//! facts.md F-PG-04 (what `remote_apply` waits for) and PostgreSQL, runtime-config-replication; the combined effect is inferred.
 
 use super::configured::{is_synchronous, servers};
 use crate::blueprint::units::Duration;
@@ -41,12 +41,12 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.replication", "services.*.needs.*.timeout"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_commits_blocked_by_queries, find_commits_blocked_by_queries_in_files),
 };
 
 const DELAY: &str = "max_standby_streaming_delay";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         if parameter(cluster, "synchronous_commit") != Some("remote_apply")
             || !cluster.spec.replication.is_synchronous()
@@ -67,10 +67,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             _ => continue,
         };
         let at = place(cluster, if written.is_some() { DELAY } else { "synchronous_commit" });
-        let mut finding = RULE.finding(
-            Place::Value(at),
-            format!("a query on a standby may hold up commits of `{}` {says}", cluster.name),
-        );
+        let mut finding = RULE
+            .finding(Place::Value(at), format!("a query on a standby may block commits of `{}` {says}", cluster.name));
         if written.is_some() {
             finding = finding.also(Place::Value(place(cluster, "synchronous_commit")), "commits wait for replay");
         }
@@ -81,9 +79,9 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                     Place::Value(path!["services", service, "needs", need, "timeout"]),
                     format!("`{service}` waits for {timeout}"),
                 );
-                format!("replay may stand still for {delay}, a caller gives up after {timeout} (F-PG-04)")
+                format!("replay may pause for {delay}, but a caller times out after {timeout} (F-PG-04)")
             }
-            None => "replay may stand still for as long as the query runs (F-PG-04)".to_owned(),
+            None => "replay may pause for as long as the query runs (F-PG-04)".to_owned(),
         };
         let fix = match &shortest {
             Some((_, timeout)) => {
@@ -106,7 +104,7 @@ fn shortest<'a>(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<(&'a str
     services.filter_map(timeout).min_by_key(|(_, timeout)| *timeout)
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_commits_blocked_by_queries_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in servers(estate) {
         let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
         let waits = named || server.patroni && is_synchronous(server.tree);
@@ -114,9 +112,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let delay = server.setting(DELAY).filter(|delay| time(delay.text, 1) == Some(Err(Unlimited)));
         let (Some(commit), Some(delay)) = (commit, delay) else { continue };
         findings.push(
-            RULE.finding(delay.place(), "a query on a standby may hold up commits without any limit")
+            RULE.finding(delay.place(), "a query on a standby may block commits without any limit")
                 .also(commit.place(), "commits wait for replay")
-                .because("replay may stand still for as long as the query runs (F-PG-04)")
+                .because("replay may pause for as long as the query runs (F-PG-04)")
                 .fix(format!("write `synchronous_commit: on`, or limit `{DELAY}`")),
         );
     }

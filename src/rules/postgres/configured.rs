@@ -9,7 +9,7 @@ use crate::rules::settings::boolean;
 
 pub use crate::rules::kubernetes::objects::{at, list, list_at, text_at};
 
-/// What has an effect in the dynamic configuration of Patroni only (facts.md §1.4).
+/// Parameters that Patroni reads only from its dynamic configuration.
 pub const DYNAMIC: [&str; 10] = [
     "max_connections",
     "max_locks_per_transaction",

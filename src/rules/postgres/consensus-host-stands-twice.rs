@@ -1,13 +1,12 @@
-//! One server of the consensus store is named twice, and another one not at all.
+//! A server of the consensus store is listed twice.
 //!
 //! # What it finds
-//! An address that stands twice among the `hosts` of etcd, Consul or ZooKeeper in a patroni.yml, or as the address of two members
-//! in `initial-cluster` of etcd.
-//! Addresses whose digits are crossed out (`10.0.x.x`) are not compared.
+//! An address that appears twice among the `hosts` of etcd, Consul or ZooKeeper in a patroni.yml, or as the address of two
+//! members in `initial-cluster` of etcd. Addresses with masked digits (`10.0.x.x`) are not compared.
 //!
 //! # Why it matters
-//! Somebody copied a line and did not change it. Patroni then knows one server less than there are: when the others are lost,
-//! it gives up its primary although the store is well. etcd does not start with two members of one address.
+//! A copied line was not edited, so one server is missing from Patroni's list. If the listed servers fail, Patroni demotes its
+//! primary although the store is healthy. etcd does not start if two members have the same address.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! The address of the server that is missing.
+//! Replace the duplicate with the address of the missing server.
 //!
 //! # Source
 //! Patroni, docs/yaml_configuration.rst; etcd, clustering guide.
@@ -34,19 +33,19 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_duplicate_consensus_hosts),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_duplicate_consensus_hosts(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         for store in ["etcd3", "etcd", "zookeeper"] {
             let Some(hosts) = at(tree, &[store, "hosts"]) else { continue };
             if let Some((span, host)) = twice(items(hosts)) {
                 findings.push(
-                    RULE.finding(Place::Span(span), format!("`{}` stands twice", host.escape_debug()))
-                        .label("one server fewer than there seem to be")
-                        .because("Patroni gives up its primary when it reaches none of the servers that it knows")
-                        .fix("write the address of the server that is missing, or take one of the two out"),
+                    RULE.finding(Place::Span(span), format!("`{}` is listed twice", host.escape_debug()))
+                        .label("a duplicate, not an additional server")
+                        .because("Patroni demotes its primary when it cannot reach any listed server")
+                        .fix("write the address of the missing server, or remove the duplicate"),
                 );
             }
         }
@@ -62,10 +61,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let mut finding = RULE
                 .finding(
                     Place::Span(span),
-                    format!("`{}` and `{}` have one address", other.escape_debug(), name.escape_debug()),
+                    format!("`{}` and `{}` have the same address", other.escape_debug(), name.escape_debug()),
                 )
                 .label(address.escape_debug().to_string())
-                .because("etcd does not start with two members of one address")
+                .because("etcd does not start if two members have the same address")
                 .fix(format!("write the address of `{}`", name.escape_debug()));
             finding.level = Level::Error;
             findings.push(finding);

@@ -1,15 +1,15 @@
-//! Data, configuration or passwords lie below a directory that everybody may write to, and that is cleaned up.
+//! Data, configuration or passwords are in a world-writable temporary directory.
 //!
 //! # What it finds
-//! On hosts: a directory of data, configuration or sockets of a member, a router or etcd below `/tmp`, `/var/tmp` or
-//! `/dev/shm`. One finding for a cluster points at all of them. Patroni's file of passwords (pgpass) lies in that of the sockets, the other secrets in that of the
-//! configuration. Logs may lie there.
+//! On hosts: the data, configuration or socket directory of a member, a router or etcd is under `/tmp`, `/var/tmp` or `/dev/shm`.
+//! One finding per cluster lists them all. The socket directory holds Patroni's password file (pgpass), and the configuration
+//! directory holds the other secrets. Log directories are not reported.
 //!
-//! In patroni.yml: `data_dir` of `postgresql` below one of them; `pgpass` as well, which is an info.
+//! In patroni.yml: `data_dir` of `postgresql` is under one of these directories. For `pgpass`, the finding has the level info.
 //!
 //! # Why it matters
-//! Whoever has an account on the host can make the directory first, and then owns what is put into it. What is not used for
-//! some days is removed by systemd-tmpfiles, and a reboot empties it.
+//! Any user of the host can create the directory first and then controls its content. systemd-tmpfiles removes files that are
+//! unused for some days, and a reboot empties the directory.
 //!
 //! # Example
 //! ```yaml
@@ -20,10 +20,10 @@
 //! ```
 //!
 //! # Fix
-//! Leave them out: the defaults are `/var/lib/postgresql`, `/etc/patroni` and `/run/postgresql`.
+//! Remove these settings. The defaults are `/var/lib/postgresql`, `/etc/patroni` and `/run/postgresql`.
 //!
 //! # Source
-//! facts.md R-PG-23 (policy); systemd, tmpfiles.d(5).
+//! facts.md R-PG-23 (good practice); systemd, tmpfiles.d(5).
 
 use super::configured::at;
 use crate::blueprint::Postgres;
@@ -44,19 +44,19 @@ pub static RULE: Rule = Rule {
         "postgres.*.consensus.data",
         "postgres.*.consensus.hosts.*.data",
     ],
-    check: Check::Both(check, files),
+    check: Check::Both(find_world_writable_directories, find_world_writable_directories_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_world_writable_directories(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
         let shared = places(cluster).into_iter().filter(|(_, _, directory)| is_shared(directory.as_str()));
         let mut shared = shared.map(|(at, what, _)| (Place::Value(at), what));
         let Some((at, what)) = shared.next() else { continue };
         let finding = RULE
-            .finding(at, format!("directories of `{}` lie where every account may write", cluster.name))
+            .finding(at, format!("directories of `{}` are in a world-writable location", cluster.name))
             .label(what)
-            .because("whoever makes such a directory first owns what is put into it, and what lies there is cleaned up")
-            .fix("leave them out, or name directories of their own below /var/lib, /etc or /run");
+            .because("any user can create such a directory first and control its content, and the system cleans it up")
+            .fix("remove these settings, or use dedicated directories under /var/lib, /etc or /run");
         findings.push(shared.fold(finding, |finding, (at, what)| finding.also(at, what)));
     }
 }
@@ -88,7 +88,7 @@ fn first(at: Path, block: &PostgresDirectories) -> Option<(Path, &'static str, &
     let all = [
         ("data", "the data", block.data.as_ref()),
         ("config", "configuration and secrets", Some(&block.config)),
-        ("run", "the file of passwords", Some(&block.run)),
+        ("run", "the password file", Some(&block.run)),
     ];
     let (field, what, directory) =
         all.into_iter().find(|(_, _, directory)| directory.is_some_and(|directory| is_shared(directory.as_str())))?;
@@ -101,18 +101,18 @@ fn is_shared(directory: &str) -> bool {
         .any(|shared| directory.strip_prefix(shared).is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_world_writable_directories_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
-        for (name, what) in [("data_dir", "the data"), ("pgpass", "the file of passwords")] {
+        for (name, what) in [("data_dir", "the data"), ("pgpass", "the password file")] {
             let Some(node) = at(tree, &["postgresql", name]) else { continue };
             if !node.scalar().is_some_and(|scalar| is_shared(&scalar.text)) {
                 continue;
             }
             let mut finding = RULE
-                .finding(Place::Span(node.span), format!("`{name}` lies where every account may write"))
+                .finding(Place::Span(node.span), format!("`{name}` is in a world-writable location"))
                 .label(what)
-                .because("whoever makes it first owns what is put into it, and what lies there is cleaned up (R-PG-23)")
-                .fix("write a directory of its own below /var/lib or /run");
+                .because("any user can create it first and control its content, and the system cleans it up (R-PG-23)")
+                .fix("use a dedicated directory under /var/lib or /run");
             // Patroni writes the passwords anew whenever it needs them.
             if name == "pgpass" {
                 finding.level = Level::Info;

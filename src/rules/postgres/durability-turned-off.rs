@@ -1,4 +1,4 @@
-//! A parameter lets a crash, or a bad disk, destroy data without a word.
+//! A parameter allows silent data corruption after a crash or disk fault.
 //!
 //! # What it finds
 //! In `parameters`: `fsync: off` or `full_page_writes: off`; `zero_damaged_pages: on` or `ignore_checksum_failure: on`.
@@ -6,9 +6,9 @@
 //! In files: the same in a patroni.yml or postgresql.conf.
 //!
 //! # Why it matters
-//! Without `fsync` or full pages a member whose power fails comes back with data that is broken and looks whole; it may then
-//! be the one that others are cloned from. The other two are for the last rescue of a broken database: left on, they turn
-//! damage that would stop a query into rows that are silently gone, also from the backups.
+//! Without `fsync` or full-page writes, a power failure leaves a member with corrupt data that looks intact. Other members may
+//! then be cloned from it. The other two parameters are a last resort for rescuing a corrupt database. If they stay on, damage no
+//! longer stops a query. Rows disappear silently, also from the backups.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! Leave them out. For speed use `synchronous_commit: off` in the sessions whose last moments may be lost: it breaks nothing.
+//! Remove these parameters. For speed, use `synchronous_commit: off` in sessions that can afford to lose their last commits. It
+//! does not corrupt data.
 //!
 //! # Source
 //! PostgreSQL, runtime-config-wal (`fsync`, `full_page_writes`) and runtime-config-developer.
@@ -34,17 +35,17 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_disabled_durability, find_disabled_durability_in_files),
 };
 
 const DANGEROUS: [(&str, bool, &str); 4] = [
-    ("fsync", false, "commits may not be on disk when they are confirmed: a power failure leaves a broken database"),
+    ("fsync", false, "commits may not be on disk when they are confirmed: a power failure leaves a corrupt database"),
     ("full_page_writes", false, "a page that was half written at a crash cannot be repaired from the WAL"),
     ("zero_damaged_pages", true, "a damaged page is replaced by an empty one, and its rows are gone without an error"),
-    ("ignore_checksum_failure", true, "damage that the checksums find is passed on, into the backups too"),
+    ("ignore_checksum_failure", true, "corruption that checksums detect is ignored and spreads to the backups"),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_disabled_durability(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         for (name, value, why) in DANGEROUS {
             if parameter(cluster, name).and_then(boolean) != Some(value) {
@@ -53,16 +54,16 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Value(place(cluster, name)),
-                    format!("`{name}` lets data of `{}` be destroyed", cluster.name),
+                    format!("`{name}` can corrupt the data of `{}`", cluster.name),
                 )
                 .because(why)
-                .fix("leave it out"),
+                .fix("remove it"),
             );
         }
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_disabled_durability_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in servers(estate) {
         for (name, value, why) in DANGEROUS {
             let Some(setting) = server.setting(name).filter(|setting| boolean(setting.text) == Some(value)) else {
@@ -71,10 +72,10 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     setting.place(),
-                    format!("`{name}` lets data of `{}` be destroyed", server.name().escape_debug()),
+                    format!("`{name}` can corrupt the data of `{}`", server.name().escape_debug()),
                 )
                 .because(why)
-                .fix("leave it out"),
+                .fix("remove it"),
             );
         }
     }

@@ -1,16 +1,16 @@
-//! Another region reads from one machine instead of from whatever is primary.
+//! Cross-region replication connects to one host instead of the current primary.
 //!
 //! # What it finds
-//! On hosts: an address in `crossRegion.endpoints` that is the address of one member or router of a region that has several.
-//! On any platform: one address for two regions. In files of Patroni: a `standby_cluster` whose `host` is one member of another
+//! On hosts: an address in `crossRegion.endpoints` that is the address of one member or router of a region that has several. On
+//! any platform: the same address for two regions. In Patroni files: a `standby_cluster` whose `host` is one member of another
 //! cluster that has several.
 //!
-//! It cannot see where a DNS name or a virtual address leads.
+//! The rule cannot resolve DNS names or virtual addresses.
 //!
 //! # Why it matters
-//! The failover within a region leads its own clients to the new primary. The stream to the other region goes to the machine
-//! that was named: when that one is lost, the copy elsewhere falls behind although the cluster is well. With one address for
-//! two regions a standby may be told to stream from itself.
+//! After a failover within a region, local clients reach the new primary. The other region still connects to the named host. If
+//! that host is lost, the remote copy falls behind although the cluster is healthy. If two regions share an address, a standby
+//! may try to stream from itself.
 //!
 //! # Example
 //! ```yaml
@@ -22,10 +22,10 @@
 //! ```
 //!
 //! # Fix
-//! A DNS name or virtual address that leads to all routers of the region, one for each region.
+//! Give each region its own DNS name or virtual address that points to all routers of that region.
 //!
 //! # Source
-//! facts.md R-PG-30 (policy); PostgreSQL, libpq connection strings; Patroni, docs/standby_cluster.rst.
+//! facts.md R-PG-30 (good practice); PostgreSQL, libpq connection strings; Patroni, docs/standby_cluster.rst.
 
 use std::collections::BTreeMap;
 
@@ -41,10 +41,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.crossRegion.endpoints", "postgres.*.hosts.*.address", "postgres.*.router.hosts.*.address"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_single_host_endpoints, find_single_host_endpoints_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_host_endpoints(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         twice(cluster, findings);
         if !cluster.on_kubernetes() {
@@ -62,11 +62,11 @@ fn twice(cluster: &Postgres, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Value(at.key(region)),
-                    format!("`{region}` and `{other}` of `{}` have one endpoint", cluster.name),
+                    format!("`{region}` and `{other}` of `{}` have the same endpoint", cluster.name),
                 )
                 .also(Place::Value(at.key(other)), "the other one")
-                .because("a standby region may be led to itself, and stream from nobody")
-                .fix("write an address that leads to the primary of this region only"),
+                .because("a standby region may connect to itself and receive no WAL")
+                .fix("write an address that points only to the primary of this region"),
             );
         }
     }
@@ -93,16 +93,21 @@ fn single(blueprint: &Blueprint, cluster: &Postgres, findings: &mut Vec<Diagnost
         findings.push(
             RULE.finding(
                 Place::Value(at.key("crossRegion").key("endpoints").key(&region.name)),
-                format!("the copies of `{}` elsewhere depend on `{name}` alone", cluster.name),
+                format!("the copies of `{}` in other regions depend on `{name}` alone", cluster.name),
             )
             .also(Place::Value(of.key(name).key("address")), format!("1 of {count} in `{}`", region.name))
-            .because(format!("when `{name}` is lost the region fails over, and the other regions still ask `{name}`"))
-            .fix(format!("write a DNS name or virtual address that leads to all {count} routers of `{}`", region.name)),
+            .because(format!(
+                "when `{name}` is lost the region fails over, but the other regions still connect to `{name}`"
+            ))
+            .fix(format!(
+                "write a DNS name or virtual address that points to all {count} routers of `{}`",
+                region.name
+            )),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_single_host_endpoints_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut clusters: BTreeMap<&str, Vec<(&Node, &str)>> = BTreeMap::new();
     for tree in estate.of(Kind::Patroni) {
         let address = at(tree, &["postgresql", "connect_address"]);
@@ -125,12 +130,12 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(host.0.span),
-                format!("the copy of `{}` follows one machine", scope.escape_debug()),
+                format!("the copy of `{}` replicates from a single host", scope.escape_debug()),
             )
             .label("one of its members")
             .also(Place::Span(address.span), format!("1 of {count}"))
             .because("after a failover there that member is a replica or gone, and the copy falls behind")
-            .fix("write an address that leads to the primary, or all members with commas between them"),
+            .fix("write an address that points to the primary, or a comma-separated list of all members"),
         );
     }
 }

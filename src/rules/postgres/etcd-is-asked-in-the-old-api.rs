@@ -1,8 +1,8 @@
-//! Patroni speaks the API of etcd that current etcd does not answer.
+//! Patroni uses the obsolete etcd v2 API.
 //!
 //! # What it finds
-//! A patroni.yml with a section `etcd` and none `etcd3`. It says nothing when a configuration of etcd among the files
-//! turns the old API on (`enable-v2: true`, `ETCD_ENABLE_V2`).
+//! A patroni.yml with an `etcd` section and no `etcd3` section. The rule reports nothing when a configuration of etcd among the
+//! files turns the old API on (`enable-v2: true`, `ETCD_ENABLE_V2`).
 //!
 //! # Why it matters
 //! `etcd` is the v2 API, which is off by default since etcd 3.4 and gone in 3.6. Patroni cannot connect, so there is
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! Name the section `etcd3`; its keys are the same.
+//! Rename the section to `etcd3`. Its keys stay the same.
 //!
 //! # Source
 //! facts.md F-PT-12: Patroni, docs/faq.rst.
@@ -30,10 +30,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_etcd_v2_api),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Where etcd is started is no file of its own: a unit, a script, Docker Compose.
     let told = || {
         estate.sources.iter().any(|source| ["ENABLE_V2", "--enable-v2"].iter().any(|word| source.text.contains(word)))
@@ -44,9 +44,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let Some(old) = tree.entry("etcd").filter(|_| tree.get("etcd3").is_none()) else { continue };
         findings.push(
-            RULE.finding(Place::Span(old.key_span), "Patroni asks etcd in an API that it no longer answers")
+            RULE.finding(Place::Span(old.key_span), "Patroni uses an API that etcd no longer serves")
                 .label("the v2 API")
-                .because("v2 is off by default since etcd 3.4 and removed in 3.6: Patroni cannot connect, and nobody leads (F-PT-12)")
+                .because("v2 is off by default since etcd 3.4 and removed in 3.6: Patroni cannot connect, so there is no leader (F-PT-12)")
                 .fix("write `etcd3`; the keys in it stay as they are"),
         );
     }

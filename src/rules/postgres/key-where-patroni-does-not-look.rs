@@ -1,12 +1,13 @@
-//! A setting of the whole cluster stands where Patroni does not read it.
+//! A cluster-wide setting is in a section where Patroni ignores it.
 //!
 //! # What it finds
-//! In a patroni.yml, at the top, in `postgresql` or in `bootstrap` itself: what Patroni reads in the dynamic configuration only,
-//! such as `maximum_lag_on_failover`, `synchronous_mode` or `ttl`, with another value than there.
+//! Patroni reads some settings only from the dynamic configuration, such as `maximum_lag_on_failover`, `synchronous_mode` and
+//! `ttl`. A patroni.yml has one of them at the top level, in `postgresql` or directly in `bootstrap`, and its value differs from
+//! the dynamic configuration.
 //!
 //! # Why it matters
-//! The members share these settings, and Patroni keeps them in the consensus store. In the file of one member they have no
-//! effect and cause no error: the cluster goes by its defaults, and that shows in the next failover.
+//! The members share these settings, and Patroni keeps them in the consensus store. In the file of one member they have no effect
+//! and cause no error. The cluster uses its defaults, and you notice at the next failover.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `bootstrap.dcs` for a cluster that is yet to be made; `patronictl edit-config` for one that runs.
+//! For a new cluster, move the setting to `bootstrap.dcs`. For a running cluster, use `patronictl edit-config`.
 //!
 //! # Source
 //! Patroni, docs/dynamic_configuration.rst; patroni/config.py, patroni/global_config.py.
@@ -30,7 +31,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_misplaced_cluster_settings),
 };
 
 /// What is read in the dynamic configuration only, and what it is where nobody writes it.
@@ -51,7 +52,7 @@ const SHARED: [(&str, &str); 14] = [
     ("ttl", "30"),
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_misplaced_cluster_settings(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let blocks = [Some(tree), at(tree, &["postgresql"]), at(tree, &["bootstrap"])];
         for (name, default) in SHARED {
@@ -63,13 +64,13 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
             findings.push(
                 RULE.finding(Place::Span(entry.key_span), format!("Patroni does not read `{name}` here"))
-                    .label("without effect")
+                    .label("has no effect")
                     .because(format!(
-                        "the members share it, in the dynamic configuration: there it is {}",
+                        "Patroni reads it from the shared dynamic configuration, where it is {}",
                         read.escape_debug()
                     ))
                     .fix(format!(
-                        "write it in `bootstrap.dcs`; where the cluster is there already, `patronictl edit-config -s {name}={}`",
+                        "write it in `bootstrap.dcs`; for an existing cluster, run `patronictl edit-config -s {name}={}`",
                         text.escape_debug()
                     )),
             );

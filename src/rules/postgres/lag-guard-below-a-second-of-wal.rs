@@ -1,15 +1,15 @@
-//! The lag that a candidate may have is used up by less than a second of writing.
+//! The maximum lag for a failover is less than one second of WAL.
 //!
 //! # What it finds
-//! `replication: asynchronous`, two or more members, a declared `data.walPerHour`, and `failover.maximumLag` below what is
-//! written in one second at that average rate. Peaks are several times the average.
+//! `replication: asynchronous`, two or more members, a declared `data.walPerHour`, and `failover.maximumLag` below the amount of
+//! WAL written in one second at that average rate. Peaks are several times the average.
 //!
-//! It says nothing in the synchronous modes, where the standby that is promoted has everything, and nothing where the rate of
-//! WAL is not declared.
+//! The rule skips the synchronous modes, where the promoted standby has every commit. It also skips clusters that declare no WAL
+//! rate.
 //!
 //! # Why it matters
-//! A replica further behind than `maximumLag` is no candidate. If every replica is that far behind whenever much is written,
-//! nobody is promoted when the primary dies under load: the failover that was to take seconds takes a person.
+//! Patroni does not promote a replica that is more than `maximumLag` behind. If all replicas lag that much under load, none is
+//! promoted when the primary fails. The failover then needs an operator.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! A guard of some seconds of WAL, 16 to 128 MiB as a rule; or a synchronous mode.
+//! Allow a few seconds of WAL, usually 16 to 128 MiB. Or use a synchronous mode.
 //!
 //! # Source
 //! facts.md X-PT-16, F-PT-05: Patroni, `is_lagging` in patroni/ha.py; zalando/postgres-operator issue 1476.
@@ -36,10 +36,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.failover.maximumLag", "postgres.*.data.walPerHour", "postgres.*.replication"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_tight_lag_limits),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_tight_lag_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(wal) = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour) else { continue };
         let guard = cluster.spec.failover.maximum_lag;
@@ -54,13 +54,13 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("failover").key("maximumLag")),
-                format!("under load no replica of `{}` may be a candidate", cluster.name),
+                format!("under load, all replicas of `{}` may lag too much to be promoted", cluster.name),
             )
-            .label(format!("{guard}B may be missing"))
+            .label(format!("allows {guard}B of lag"))
             .also(Place::Value(at.key("data").key("walPerHour")), format!("{wal} an hour"))
             .because(format!(
-                "{wal} / 3600 s = {} each second, more than the {guard}B that a candidate may lack: one second of lag is \
-                 enough, and nobody is promoted (X-PT-16)",
+                "{wal} / 3600 s = {} each second, more than the {guard}B that a candidate may lack: one second of lag \
+                 prevents the promotion (X-PT-16)",
                 kib(second)
             ))
             .fix(format!("write `maximumLag: {wanted}`, ten seconds of WAL, or `replication: synchronous`")),

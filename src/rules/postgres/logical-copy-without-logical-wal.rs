@@ -1,15 +1,15 @@
-//! A region subscribes to changes that are not written to the WAL.
+//! Logical replication is configured without `wal_level: logical`.
 //!
 //! # What it finds
-//! `crossRegion.mode: logical`, and `wal_level` in `parameters` with another value than `logical`: it wins over what hagen
-//! sets.
+//! A cluster has `crossRegion.mode: logical`, but `parameters` sets `wal_level` to something other than `logical`. This overrides
+//! the value that hagen sets.
 //!
 //! In patroni.yml: a slot of `type: logical` in `bootstrap.dcs.slots`, and in the dynamic configuration a `wal_level`
 //! other than `logical`, or none, which is `replica`.
 //!
 //! # Why it matters
-//! A logical slot cannot be made below `wal_level = logical`. The publication is made, with a warning that nobody reads; the
-//! subscription fails, and the other region has nothing.
+//! A logical slot requires `wal_level = logical`. PostgreSQL creates the publication with only a warning. The subscription then
+//! fails, and the other region receives no data.
 //!
 //! # Example
 //! ```yaml
@@ -38,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.crossRegion.mode"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_missing_logical_wal, find_missing_logical_wal_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_logical_wal(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
         let Some(level) = parameter(cluster, "wal_level").filter(|level| logical && *level != "logical") else {
@@ -57,14 +57,14 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(path!["postgres", cluster.name, "crossRegion", "mode"]),
                 "a subscription needs `logical`",
             )
-            .because("creating the logical slot is an error below `logical` (F-PG-08)")
+            .because("a logical slot cannot be created at a level below `logical` (F-PG-08)")
             .fix("leave `wal_level` out: hagen sets it")
             .edit(at, "logical"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_logical_wal_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let slots = dcs(tree).and_then(|dcs| dcs.get("slots")).and_then(Node::map).unwrap_or_default();
         let logical = slots.iter().find(|slot| text_at(&slot.value, &["type"]) == Some("logical"));
@@ -72,10 +72,10 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(slot) = logical.filter(|_| level.is_none_or(|level| level.text != "logical")) else { continue };
         let (place, text) = level.map_or_else(|| (key(tree, &SHARED), "replica"), |level| (level.place(), level.text));
         findings.push(
-            RULE.finding(place, format!("no slot `{}` can be made", slot.key.escape_debug()))
+            RULE.finding(place, format!("the slot `{}` cannot be created", slot.key.escape_debug()))
                 .label(format!("`wal_level` is `{}`", text.escape_debug()))
                 .also(Place::Span(slot.key_span), "a logical slot")
-                .because("creating a logical slot is an error below `wal_level = logical` (F-PG-08)")
+                .because("a logical slot requires `wal_level = logical` (F-PG-08)")
                 .fix("write `wal_level: logical` in `bootstrap.dcs.postgresql.parameters`"),
         );
     }

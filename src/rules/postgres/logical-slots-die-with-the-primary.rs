@@ -1,12 +1,12 @@
-//! The slots of logical subscribers are lost at the first failover.
+//! Logical replication slots are lost at the first failover.
 //!
 //! # What it finds
-//! A patroni.yml with `wal_level: logical` in the dynamic configuration, and no slot of `type: logical` in
-//! `bootstrap.dcs.slots`. Where no file speaks of a subscriber it is an info.
+//! A patroni.yml with `wal_level: logical` in the dynamic configuration, and no slot of `type: logical` in `bootstrap.dcs.slots`.
+//! If no file mentions a subscriber, the level is info.
 //!
 //! # Why it matters
-//! A logical slot lives on the primary. Patroni takes one along to the next primary only when it is declared; any
-//! other is gone after a failover, with what the subscriber had not read: all tables must be copied again.
+//! A logical slot exists on the primary. Patroni copies only declared slots to the next primary. A failover loses every other
+//! slot, with the changes that the subscriber had not read. All tables must then be copied again.
 //!
 //! # Example
 //! ```yaml
@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! `slots: {NAME: {type: logical, database: …, plugin: pgoutput}}`, with the name that the subscription uses; or
-//! `wal_level: replica` where nobody subscribes.
+//! Write `slots: {NAME: {type: logical, database: …, plugin: pgoutput}}`, with the name that the subscription uses. If there are
+//! no subscribers, write `wal_level: replica`.
 //!
 //! # Source
 //! facts.md F-PT-13: Patroni, docs/dynamic_configuration.rst.
@@ -33,13 +33,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_undeclared_logical_slots),
 };
 
 /// What files speak of where somebody subscribes.
 const SUBSCRIBERS: [&str; 6] = ["SUBSCRIPTION", "PUBLICATION", "pgoutput", "wal2json", "decoderbufs", "debezium"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_undeclared_logical_slots(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // `logical` is often written by way of precaution.
     let subscribed = estate.sources.iter().any(|source| SUBSCRIBERS.iter().any(|word| source.text.contains(word)));
     for tree in estate.of(Kind::Patroni) {
@@ -50,11 +50,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let mut finding = RULE
-            .finding(level.place(), "no slot of a logical subscriber outlives the primary")
+            .finding(level.place(), "logical replication slots do not survive a failover")
             .label("for logical subscribers")
-            .because(
-                "Patroni takes only the slots along that `slots` names; any other is gone after a failover (F-PT-13)",
-            )
+            .because("Patroni copies only the slots listed in `slots` to the next primary (F-PT-13)")
             .fix("write the slot in `bootstrap.dcs.slots`, with `type: logical`, its database and its plugin");
         if !subscribed {
             finding.level = Level::Info;

@@ -1,14 +1,14 @@
-//! Members of one cluster look for each other in different places.
+//! Members of one cluster use different scopes, namespaces or consensus stores.
 //!
 //! # What it finds
-//! Files of Patroni that belong together (their directories lie side by side, their `name`s differ in their number
-//! only) and of which one has another `scope`, `namespace` or set of hosts of etcd, Consul or ZooKeeper than the
-//! others. Another scope counts when that file alone has it, another set of hosts when it has none in common with the
-//! others'; a `standby_cluster` has its own.
+//! Patroni files belong together if their directories are siblings and their `name`s differ only in a number. The rule reports
+//! such a file if its `scope`, `namespace` or set of etcd, Consul or ZooKeeper hosts differs from the others. A scope counts as
+//! different if only that file has it. A set of hosts counts as different if it shares no host with the others. A
+//! `standby_cluster` may have its own values.
 //!
 //! # Why it matters
-//! Patroni knows a cluster by its scope, its namespace and its consensus store. Members that disagree about one of
-//! them are two clusters: each elects a leader, and both are written to.
+//! Patroni identifies a cluster by its scope, its namespace and its consensus store. Members that disagree about one of them form
+//! two clusters. Each elects a leader, and both accept writes.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! Write all three from one source.
+//! Generate all three settings from one source.
 //!
 //! # Source
 //! Patroni, docs/yaml_configuration.rst (facts.md R-PG-41).
@@ -37,7 +37,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_disagreeing_members),
 };
 
 /// A member of a cluster.
@@ -55,7 +55,7 @@ struct Member<'a> {
 /// What belongs together: the directory, and the name without its number.
 type Family<'a> = (&'a str, &'a str);
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_disagreeing_members(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut families: BTreeMap<Family<'_>, Vec<Member<'_>>> = BTreeMap::new();
     for tree in estate.of(Kind::Patroni) {
         let Some(member) = member(tree) else { continue };
@@ -101,10 +101,10 @@ fn compare(members: &[Member<'_>], findings: &mut Vec<Diagnostic>) {
                 key(other.tree, &[here]),
                 format!("`{}` and `{}` are in different clusters", first.name.escape_debug(), other.name.escape_debug()),
             )
-            .label(format!("another {what}"))
+            .label(format!("a different {what}"))
             .also(key(first.tree, &[there]), format!("the {what} of `{}`", first.name.escape_debug()))
-            .because("members that do not share scope, namespace and consensus store each elect a leader: both are written to (R-PG-41)")
-            .fix(format!("give all members one {what}")),
+            .because("members that do not share scope, namespace and consensus store each elect a leader, and both accept writes (R-PG-41)")
+            .fix(format!("give all members the same {what}")),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Rules: PostgreSQL and Patroni (facts.md §12.2).
+//! Rules for PostgreSQL and Patroni.
 
 use super::rule::family;
 

@@ -1,20 +1,20 @@
-//! No data may be lost, and nobody is told when the primary goes on without a standby.
+//! The RPO is 0, but no alert fires when the last synchronous standby is lost.
 //!
 //! # What it finds
-//! A recovery point objective of 0 for the loss of a primary, zone, node or pod; `replication: synchronous` or `quorum`,
-//! which go on alone when no standby is left; and no alert `PostgresSynchronousStandbyMissing`: no `monitoring`, or the alert
-//! is left out or only informs.
+//! The recovery point objective for the loss of a primary, zone, node or pod is 0. The cluster uses `replication: synchronous` or
+//! `quorum`, so the primary continues when no standby is left. The alert `PostgresSynchronousStandbyMissing` is missing (no
+//! `monitoring`), is disabled or has the severity info.
 //!
-//! It says nothing where the alert is there, or with `synchronous-strict`.
+//! The rule reports nothing if the alert exists, or with `synchronous-strict`.
 //!
-//! In files: a patroni.yml with `synchronous_mode` and without `synchronous_mode_strict`, beside rules of Prometheus
-//! of which none looks at synchronous standbys (no expression with `sync`). What may be lost no file tells: whoever
-//! asks for synchronous replication wants nothing to be.
+//! In files: a patroni.yml with `synchronous_mode` and without `synchronous_mode_strict`, together with Prometheus rules that do
+//! not monitor synchronous standbys (no expression with `sync`). Files declare no RPO, so the rule assumes 0 for synchronous
+//! replication.
 //!
 //! # Why it matters
-//! Without a standby the primary commits alone. If it dies then, Patroni promotes nobody: a promise of no loss has become an
-//! outage that lasts until that very machine is back, and lost data if it never is. The only remedy is to bring a standby
-//! back before that, which takes somebody who knows.
+//! Without a standby, the primary commits alone. If it then fails, Patroni promotes no member. The outage lasts until that host
+//! returns, and data is lost if it never does. An operator must restore a standby before that happens, and needs an alert to
+//! know.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +24,8 @@
 //! ```
 //!
 //! # Fix
-//! Render alerts (`monitoring`); or `replication: synchronous-strict`, which stops writes instead; or accept it with a waiver.
+//! Add `monitoring` to render the alerts. Or write `replication: synchronous-strict`, which stops writes instead. Or accept the
+//! risk with a waiver.
 //!
 //! # Source
 //! facts.md X-PT-11, measured: both standbys killed, then the primary: no leader until it was back; Patroni,
@@ -44,20 +45,22 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.replication", "objectives.rpo", "monitoring.alerts"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unmonitored_standby_loss, find_unmonitored_standby_loss_in_files),
 };
 
 /// The alert that tells of it.
 const ALERT: &str = "PostgresSynchronousStandbyMissing";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_standby_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let silenced = match &blueprint.spec.monitoring {
         None => None,
         Some(monitoring) => {
             let at = path!["monitoring", "alerts", ALERT];
             match monitoring.alerts.get(ALERT) {
-                Some(own) if own.enabled == Some(false) => Some((at.key("enabled"), "the alert is left out")),
-                Some(own) if own.severity == Some(Severity::Info) => Some((at.key("severity"), "it wakes nobody")),
+                Some(own) if own.enabled == Some(false) => Some((at.key("enabled"), "the alert is disabled")),
+                Some(own) if own.severity == Some(Severity::Info) => {
+                    Some((at.key("severity"), "this severity does not page"))
+                }
                 _ => return,
             }
         }
@@ -72,12 +75,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let mut finding = RULE
             .finding(
                 Place::Value(path!["postgres", cluster.name, "replication"]),
-                format!("nobody is told when `{}` commits without a standby", cluster.name),
+                format!("no alert warns you when `{}` commits without a standby", cluster.name),
             )
-            .also(Place::Value(promise.at), format!("no loss is promised for {}", name(promise.scenario)))
+            .also(Place::Value(promise.at), format!("the RPO is 0 for {}", name(promise.scenario)))
             .because(
-                "with no standby left the primary goes on alone, and if it dies then nobody is promoted: an outage until \
-                 that machine is back, or lost data (X-PT-11)",
+                "without a standby the primary commits alone; if it then fails, no member is promoted, so you must wait for \
+                 that host or lose data (X-PT-11)",
             )
             .fix(if silenced.is_some() {
                 format!("let `{ALERT}` page, or write `replication: synchronous-strict`")
@@ -91,7 +94,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_standby_loss_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if !says_nothing_of(estate, &["sync", "Sync", "SYNC"]) {
         return;
     }
@@ -100,15 +103,15 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let mode = dcs(tree).and_then(|dcs| dcs.get("synchronous_mode"));
         let Some(mode) = mode.filter(|_| truth(strict) != Some(true)) else { continue };
         let mut finding =
-            RULE.finding(Place::Span(mode.span), "nobody is told when the primary commits without a standby");
+            RULE.finding(Place::Span(mode.span), "no alert warns you when the primary commits without a standby");
         if let Some(strict) = strict {
-            finding = finding.also(Place::Span(strict.span), "it goes on alone");
+            finding = finding.also(Place::Span(strict.span), "the primary continues without a standby");
         }
         findings.push(
             finding
                 .because(
-                    "with no standby left the primary goes on alone, and if it dies then nobody is promoted: an outage until \
-                     that machine is back, or lost data (X-PT-11)",
+                    "without a standby the primary commits alone; if it then fails, no member is promoted, so you must wait \
+                     for that host or lose data (X-PT-11)",
                 )
                 .fix("add an alert on synchronous standbys (`sync_state` of pg_stat_replication), or write `synchronous_mode_strict: true`"),
         );

@@ -1,12 +1,12 @@
-//! The loss of a region may cost nothing, and the copy elsewhere is asynchronous.
+//! The RPO for the loss of a region is 0, but cross-region replication is asynchronous.
 //!
 //! # What it finds
-//! `crossRegion`, and a recovery point objective of 0 that holds for the loss of a region: of its own, or because the general
-//! one is 0 and none is written for `region-loss`.
+//! A cluster has `crossRegion`, and its recovery point objective for the loss of a region is 0. The objective is set for
+//! `region-loss` or inherited from the general one.
 //!
 //! # Why it matters
-//! A commit waits for standbys of its own region only: Patroni ignores synchronous modes in a standby cluster. What the other
-//! region lags behind at the time of the loss is gone.
+//! A commit waits for standbys of its own region only: Patroni ignores synchronous modes in a standby cluster. Commits that have
+//! not yet reached the other region are lost.
 //!
 //! # Example
 //! ```yaml
@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! `scenarios: {region-loss: {rpo: 1m}}`: a lag that an alert keeps. No loss at all needs one cluster stretched over three
-//! zones that do not fail together.
+//! Write `scenarios: {region-loss: {rpo: 1m}}`, a lag that an alert can monitor. An RPO of 0 needs one cluster stretched over
+//! three zones that fail independently.
 //!
 //! # Source
 //! facts.md F-PT-17: Patroni, docs/releases.rst 3.2.0 and docs/ha_multi_dc.rst.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.crossRegion", "objectives.rpo", "objectives.scenarios"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_zero_rpo_across_regions),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in
         blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some())
     {
@@ -46,12 +46,18 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(path!["postgres", cluster.name, "crossRegion", "to"].index(0)),
-                format!("what `{}` has not sent yet is lost with `{}`", cluster.name, blueprint.primary().name),
+                format!(
+                    "`{}` loses its unreplicated commits when `{}` is lost",
+                    cluster.name,
+                    blueprint.primary().name
+                ),
             )
-            .label("asynchronous, always")
-            .also(Place::Value(promise.at), "no loss is promised for that")
-            .because("no commit waits for another region: synchronous modes end at a standby cluster (F-PT-17)")
-            .fix("write `scenarios: {region-loss: {rpo: 1m}}`, or as much as may be lost"),
+            .label("always asynchronous")
+            .also(Place::Value(promise.at), "the RPO for this loss is 0")
+            .because(
+                "no commit waits for another region: Patroni ignores synchronous modes in a standby cluster (F-PT-17)",
+            )
+            .fix("write `scenarios: {region-loss: {rpo: 1m}}`, or the loss that you can accept"),
         );
     }
 }

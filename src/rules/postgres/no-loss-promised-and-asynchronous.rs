@@ -1,12 +1,12 @@
-//! No data may be lost when the primary is, and no standby has to have it.
+//! The RPO is 0, but replication is asynchronous.
 //!
 //! # What it finds
-//! A recovery point objective of 0 for the loss of a primary, zone, node or pod, with `replication: asynchronous`. A cluster
-//! that has a single member is K8024's: no way of replication keeps what nobody else has.
+//! A recovery point objective of 0 for the loss of a primary, zone, node or pod, with `replication: asynchronous`. No replication
+//! mode helps a cluster with a single member, so K8024 reports that case.
 //!
 //! # Why it matters
-//! An asynchronous standby is promoted with what it has. Up to `maximumLag` of WAL, and what was written in the last `ttl`,
-//! is gone, and applications were told that it was committed.
+//! Patroni promotes an asynchronous standby even if it lacks commits. Up to `maximumLag` of WAL is lost, plus the writes of the
+//! last `ttl`. Applications have already seen these commits succeed.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `replication: synchronous` (the default), `quorum` or `synchronous-strict`; or say how much may be lost.
+//! Write `replication: synchronous` (the default), `quorum` or `synchronous-strict`. Or declare the acceptable loss.
 //!
 //! # Source
 //! facts.md X-PT-10: Patroni, docs/replication_modes.rst.
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.replication", "postgres.*.members", "postgres.*.hosts", "objectives.rpo"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_zero_rpo_with_asynchronous_replication),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let alone = cluster.member_count(blueprint.primary()) == 1;
         if alone || cluster.spec.replication != Replication::Asynchronous {
@@ -49,13 +49,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(place.clone()),
-                format!("`{}` may lose commits in a failover, and none may be lost", cluster.name),
+                format!("`{}` may lose commits in a failover, but its RPO is 0", cluster.name),
             )
-            .label("a commit waits for no standby")
+            .label("commits do not wait for a standby")
             .also(Place::Value(promise.at), format!("the objective for {}", name(promise.scenario)))
             .because(format!(
-                "a standby may be promoted that lacks {lag}B of WAL (`maximumLag`) and what was written in the last {} \
-                 (`ttl`) (X-PT-10)",
+                "the promoted standby may lack {lag}B of WAL (`maximumLag`) and the writes of the last {} (`ttl`) (X-PT-10)",
                 cluster.spec.failover.ttl
             ))
             .fix("write `replication: synchronous`, or an objective above 0 for that loss")

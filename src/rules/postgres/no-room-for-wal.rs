@@ -1,13 +1,13 @@
-//! The volume holds the data, and not the WAL that a standby which is down makes it keep.
+//! The volume has no room for the WAL that is retained while a standby is down.
 //!
 //! # What it finds
-//! On Kubernetes: `data.size` and the WAL that slots may hold back (`max_slot_wal_keep_size`; a fifth of the volume, at least
-//! 1 GiB, where it is not written) together above `storage.size`. Without `data.size` nothing is said.
+//! On Kubernetes: `data.size` and the WAL that slots may retain (`max_slot_wal_keep_size`; a fifth of the volume, at least 1 GiB,
+//! by default) together exceed `storage.size`. Without `data.size` nothing is reported.
 //!
 //! # Why it matters
-//! When a standby or a region is gone, its slot keeps WAL up to that limit. The limit is there so that the disk does not fill;
-//! when the data has already taken that room, the disk fills all the same and the primary stops. Growth, indexes that are
-//! built and temporary files come on top.
+//! When a standby or a region is down, its slot retains WAL up to that limit. The limit should protect the disk. If the data
+//! already uses that space, the disk still fills up and the primary stops. Data growth, index builds and temporary files need
+//! additional space.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! A larger volume (most storage classes grow without a restart), or a smaller `max_slot_wal_keep_size`.
+//! Use a larger volume (most storage classes grow without a restart), or a smaller `max_slot_wal_keep_size`.
 //!
 //! # Source
 //! facts.md X-PG-5, F-PG-03 (arithmetic).
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.storage.size", "postgres.*.data.size", "postgres.*.parameters"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_volumes_too_small_for_wal),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_in_pods() {
         let spec = &cluster.spec;
         let (Some(storage), Some(data)) = (&spec.storage, spec.data.as_ref().and_then(|data| data.size)) else {
@@ -72,7 +72,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             ))
             .fix(format!("write `storage: {{size: {enough}}}` or more"));
         if written.is_some() {
-            finding = finding.also(Place::Value(place(cluster, "max_slot_wal_keep_size")), "what slots may keep");
+            finding =
+                finding.also(Place::Value(place(cluster, "max_slot_wal_keep_size")), "the WAL that slots may keep");
         }
         findings.push(finding);
     }

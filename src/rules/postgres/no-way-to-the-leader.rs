@@ -1,16 +1,17 @@
-//! A failover succeeds, and nothing leads the clients to the new leader.
+//! Nothing routes clients to the new leader after a failover.
 //!
 //! # What it finds
-//! A patroni.yml, and nothing among the files that finds the leader: no haproxy.cfg that asks Patroni (`option
-//! httpchk` with `/primary` or the like, or with `/`, the default, at a port of its own), no Service that selects by role, no `kubernetes.use_endpoints`,
-//! no `consul.register_service`, no callbacks of Patroni, and no file in which `target_session_attrs`, `targetServerType` or
-//! vip-manager is named. And a check whose method and path are one word (`option httpchk OPTIONS/master`).
+//! There is a patroni.yml, but nothing among the files finds the leader: no haproxy.cfg that probes Patroni (`option httpchk`
+//! with `/primary` or the like, or with `/`, the default, at a port of its own), no Service that selects by role, no
+//! `kubernetes.use_endpoints`, no `consul.register_service`, no callbacks of Patroni, and no file in which
+//! `target_session_attrs`, `targetServerType` or vip-manager is named. The rule also reports a health check whose method and path
+//! are one word (`option httpchk OPTIONS/master`).
 //!
-//! It can only see the files that it is given; servers that are filled into a template later may be asked at any port.
+//! The rule sees only the files that you pass to it. Servers that are filled into a template later may be probed on any port.
 //!
 //! # Why it matters
-//! PgBouncer and a plain address know one host. When the leader moves, clients go on asking the old one: the database
-//! is back after 30 seconds, and the service when somebody has changed the address.
+//! PgBouncer and a plain address point to one host. When the leader changes, clients keep connecting to the old one. The database
+//! recovers in 30 seconds, but the service stays down until someone changes the address.
 //!
 //! # Example
 //! ```yaml
@@ -20,8 +21,8 @@
 //! ```
 //!
 //! # Fix
-//! HAProxy that asks Patroni's REST API, a Service with the role's label, or all hosts in the connection string with
-//! `target_session_attrs=read-write`. Give the file that does it to `hagen check`, too.
+//! Use HAProxy with a health check on Patroni's REST API, a Service with the role's label, or all hosts in the connection string
+//! with `target_session_attrs=read-write`. Pass that file to `hagen check`, too.
 //!
 //! # Source
 //! facts.md X-PT-7, X-PT-8, X-PT-9.
@@ -40,13 +41,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_leader_routing),
 };
 
 /// What clients and other routers say that look for the leader themselves.
 const WORDS: [&str; 4] = ["target_session_attrs", "targetServerType", "vip-manager", "trigger-key"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_leader_routing(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for section in sections(estate) {
         let Some(asks) = section.own("option").find(|entry| text(entry).split_whitespace().any(|w| glued(w).is_some()))
         else {
@@ -57,8 +58,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 Place::Span(asks.value.span),
                 format!("`{}` finds the leader by accident", section.name().escape_debug()),
             )
-            .label("no blank between the method and the path")
-            .because("HAProxy takes both for the path, and Patroni happens to find the role anywhere in it")
+            .label("no space between the method and the path")
+            .because("HAProxy treats both as the path; this works only because Patroni matches the role anywhere in the path")
             .fix("write `option httpchk OPTIONS /primary`"),
         );
     }
@@ -70,15 +71,15 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in clusters.filter(|tree| !leads_itself(tree)) {
         let Some(scope) = text_at(tree, &["scope"]).filter(|scope| seen.insert(*scope)) else { continue };
         findings.push(
-            RULE.finding(key(tree, &["scope"]), format!("nothing here leads clients to the leader of `{}`", scope.escape_debug()))
-                .label("its leader moves")
+            RULE.finding(key(tree, &["scope"]), format!("nothing in these files routes clients to the leader of `{}`", scope.escape_debug()))
+                .label("its leader can change")
                 .because(
-                    "no router asks Patroni, no Service selects by role and no connection string names all hosts: after a \
-                     failover clients stay with the old address, without end (X-PT-9)",
+                    "no router probes Patroni, no Service selects by role and no connection string names all hosts: after a \
+                     failover clients keep using the old address (X-PT-9)",
                 )
                 .fix(
                     "add HAProxy with `option httpchk OPTIONS /primary`, or `target_session_attrs=read-write` with all hosts; \
-                     where one of them is there, let it be checked, too",
+                     if you already have one, include its file in the check",
                 ),
         );
     }

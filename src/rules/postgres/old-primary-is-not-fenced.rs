@@ -1,14 +1,14 @@
-//! Nothing keeps clients from a primary that Patroni has lost hold of.
+//! The old primary is not fenced.
 //!
 //! # What it finds
 //! A patroni.yml that turns the watchdog off (`mode: off`), and a haproxy.cfg that checks the port of its PostgreSQL without
-//! asking Patroni (no `option httpchk`). Without a word about it Patroni uses the watchdog of a machine that has one
-//! (`automatic`); whether it has one, files do not say.
+//! asking Patroni (no `option httpchk`). By default (`automatic`), Patroni uses a watchdog if the host has one. Files do not show
+//! whether it does.
 //!
 //! # Why it matters
-//! When Patroni hangs, its key runs out and another member is promoted, while the old primary still accepts
-//! connections: a check of the port finds both alive, and both are written to. Either the watchdog resets the machine
-//! first, or the router must ask Patroni who leads.
+//! When Patroni hangs, its leader key expires and another member is promoted, while the old primary still accepts connections. A
+//! port check finds both healthy, and both receive writes. Either the watchdog must reset the host first, or the router must ask
+//! Patroni for the leader.
 //!
 //! # Example
 //! ```text
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! `option httpchk OPTIONS /primary` and `check port 8008`; or a watchdog with `mode: required`.
+//! Write `option httpchk OPTIONS /primary` and `check port 8008`. Or use a watchdog with `mode: required`.
 //!
 //! # Source
 //! facts.md F-PT-07, X-PT-4: Patroni, docs/watchdog.rst.
@@ -37,10 +37,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unfenced_primaries),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unfenced_primaries(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let unfenced = estate.of(Kind::Patroni).filter(|tree| !is_watched(tree));
     let ports: BTreeMap<&str, &Node> = unfenced.map(|tree| (port(tree), tree)).collect();
     for section in sections(estate).into_iter().filter(|section| !asks_otherwise(*section)) {
@@ -48,14 +48,14 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(server.key_span),
-                format!("`{}` leads clients to a primary that Patroni gave up", section.name().escape_debug()),
+                format!("`{}` routes clients to a primary that Patroni no longer controls", section.name().escape_debug()),
             )
-            .label("asks the port, not Patroni")
-            .also(key(tree, &["watchdog", "mode"]), "and the watchdog that would reset the machine is off")
+            .label("probes the port, not Patroni")
+            .also(key(tree, &["watchdog", "mode"]), "and the watchdog that would reset the host is off")
             .because(
-                "PostgreSQL answers on its port also when another member was promoted: two are written to (X-PT-4)",
+                "PostgreSQL still accepts connections after another member is promoted, so both receive writes (X-PT-4)",
             )
-            .fix("ask Patroni: `option httpchk OPTIONS /primary`, and `check port 8008` at the servers"),
+            .fix("probe Patroni: `option httpchk OPTIONS /primary`, and `check port 8008` on the servers"),
         );
     }
 }

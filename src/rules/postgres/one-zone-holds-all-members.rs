@@ -1,11 +1,11 @@
-//! All members of a cluster lie in one zone of a region that has several.
+//! All members of a cluster are in one zone, although the region has several.
 //!
 //! # What it finds
 //! On hosts: two or more members in a region with two or more zones, all in the same one. On Kubernetes hagen spreads them.
 //!
 //! # Why it matters
-//! Primary and standbys share power, network and cooling. The loss of that zone takes all copies at once; a failover has
-//! nobody to go to, and what is left is a restore.
+//! Primary and standbys share power, network and cooling. The loss of that zone removes all copies at once. No member is left for
+//! a failover, so you must restore a backup.
 //!
 //! # Example
 //! ```yaml
@@ -18,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! One member a zone. A synchronous standby should be in another zone than its primary, which three members in three zones
-//! always give.
+//! Put one member in each zone. A synchronous standby should be in another zone than its primary, which three members in three
+//! zones always ensure.
 //!
 //! # Source
 //! facts.md F-PT-14: Patroni, docs/ha_multi_dc.rst.
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.hosts.*.zone", "regions.*.zones"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_single_zone_clusters),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_zone_clusters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
         for region in blueprint.regions.iter().filter(|region| region.spec.zones.len() > 1) {
             let members = cluster.members(region);
@@ -48,10 +48,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Key(path!["postgres", cluster.name, "hosts"]),
-                    format!("all {} members of `{}` lie in zone `{}`", members.len(), cluster.name, first.zone),
+                    format!("all {} members of `{}` are in zone `{}`", members.len(), cluster.name, first.zone),
                 )
                 .also(zones, format!("`{}` has {} zones", region.name, region.spec.zones.len()))
-                .because("the loss of that zone takes every copy at once, and leaves a restore (F-PT-14)")
+                .because("the loss of that zone removes every copy at once, so you must restore a backup (F-PT-14)")
                 .fix("put one member into each zone"),
             );
         }

@@ -1,16 +1,16 @@
-//! The loss of one zone takes the majority of etcd, and with it every failover.
+//! etcd loses its quorum when one zone fails.
 //!
 //! # What it finds
-//! A region with two or more PostgreSQL members in which one zone holds so many etcd members that those outside of it are
-//! fewer than a majority, `n / 2 + 1`. On Kubernetes the members are spread evenly over the zones of the region; on hosts
-//! they are where their `zone` says, and one without a zone counts as outside. Also a number of etcd members that is even
-//! or below three where they follow from the PostgreSQL hosts; where the number is written, `validate` speaks of it (BP157).
+//! A region has two or more PostgreSQL members, and the etcd members outside one zone are fewer than a majority, `n / 2 + 1`. On
+//! Kubernetes, members are spread evenly over the zones of the region. On hosts, the rule uses their `zone`, and a member without
+//! one counts as outside. The rule also reports an even number of etcd members, or fewer than three, if the number is derived
+//! from the PostgreSQL hosts. `validate` checks an explicit number (BP157).
 //!
-//! It says nothing about a region with one zone (nothing is left to fail over to), about the Kubernetes API as consensus
-//! (its own etcd is out of sight), or about a zone that holds all PostgreSQL members anyway.
+//! The rule reports nothing about a region with one zone (nothing is left to fail over to), about the Kubernetes API as consensus
+//! (its own etcd is not visible to hagen), or about a zone that holds all PostgreSQL members anyway.
 //!
-//! In a configuration of etcd: an `initial-cluster` of fewer than three members, or of an even number. In which zones
-//! they run no file tells.
+//! In a configuration of etcd: an `initial-cluster` of fewer than three members, or of an even number. Files do not show their
+//! zones.
 //!
 //! # Why it matters
 //! Without a majority Patroni's leader demotes itself and no other member may take over: the database is read-only until the
@@ -25,10 +25,10 @@
 //! ```
 //!
 //! # Fix
-//! Three etcd members over three zones, or five as 2-2-1. The third zone needs an etcd member only.
+//! Spread three etcd members over three zones, or five as 2-2-1. The third zone needs only an etcd member.
 //!
 //! # Source
-//! facts.md §1.6, F-PT-14: Patroni, docs/ha_multi_dc.rst; etcd documentation, FAQ.
+//! facts.md F-PT-14: Patroni, docs/ha_multi_dc.rst; etcd documentation, FAQ.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,10 +43,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.consensus.members", "postgres.*.consensus.hosts", "postgres.*.hosts", "regions.*.zones"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_fragile_etcd_quorums, find_fragile_etcd_quorums_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_fragile_etcd_quorums(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         for region in blueprint.regions.iter().filter(|region| cluster.role(region).is_some()) {
             if cluster.member_count(region) < 2 || cluster.etcd_count(region) == 0 {
@@ -75,7 +75,7 @@ fn count(cluster: &Postgres, region: &Region) -> Option<Diagnostic> {
         return None;
     }
     let why = match n {
-        1 => "it is lost with one machine".to_owned(),
+        1 => "the loss of one host stops etcd".to_owned(),
         2 => "the majority of two is two: the loss of either stops every failover".to_owned(),
         _ => format!("the majority of {n} is {}: they survive no more losses than {} do", majority(n), n - 1),
     };
@@ -137,7 +137,7 @@ fn zones(cluster: &Postgres, region: &Region) -> Option<Diagnostic> {
     )
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_fragile_etcd_quorums_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut seen = BTreeSet::new();
     for node in estate.of(Kind::Etcd).filter_map(|tree| tree.get("initial-cluster")) {
         let Some(members) = node.scalar().map(|scalar| &*scalar.text).filter(|members| seen.insert(*members)) else {

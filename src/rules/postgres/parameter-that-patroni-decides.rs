@@ -1,20 +1,20 @@
-//! A PostgreSQL parameter has no effect, because Patroni decides it.
+//! Patroni overrides a PostgreSQL parameter.
 //!
 //! # What it finds
-//! In `parameters`: `listen_addresses`, `port`, `cluster_name`, `hot_standby` and `wal_log_hints` with another value than
-//! Patroni gives them; `synchronous_standby_names` in a synchronous mode; and a number below the floor from which on Patroni
-//! drops it and takes its own default (`max_connections` 25, `max_wal_senders` 3, `max_replication_slots` 4,
-//! `max_worker_processes` 2, `max_locks_per_transaction` 32, `wal_keep_size` 16MB).
+//! In `parameters`: `listen_addresses`, `port`, `cluster_name`, `hot_standby` and `wal_log_hints` with a value that differs from
+//! Patroni's; `synchronous_standby_names` in a synchronous mode; and a number below Patroni's minimum, which Patroni replaces
+//! with its default (`max_connections` 25, `max_wal_senders` 3, `max_replication_slots` 4, `max_worker_processes` 2,
+//! `max_locks_per_transaction` 32, `wal_keep_size` 16MB).
 //!
-//! In patroni.yml: below the member's own `postgresql.parameters` what counts in the dynamic configuration only
+//! In patroni.yml: the member's own `postgresql.parameters` has a parameter that works only in the dynamic configuration
 //! (`wal_level`, `max_connections`, `max_worker_processes`, `max_locks_per_transaction`, `max_prepared_transactions`,
-//! `track_commit_timestamp`, `max_wal_senders`, `max_replication_slots`, `wal_keep_size`, `wal_log_hints`) or what
-//! Patroni sets itself (`listen_addresses`, `port`, `cluster_name`, `hot_standby`); one finding for a file. And a
-//! number below the floor in `bootstrap.dcs.postgresql.parameters`.
+//! `track_commit_timestamp`, `max_wal_senders`, `max_replication_slots`, `wal_keep_size`, `wal_log_hints`) or one that Patroni
+//! sets itself (`listen_addresses`, `port`, `cluster_name`, `hot_standby`). There is one finding per file. The rule also reports
+//! a number below the minimum in `bootstrap.dcs.postgresql.parameters`.
 //!
 //! # Why it matters
-//! Patroni puts these on the command line of the server, which wins over every file. Nothing complains: the file says one
-//! thing and the server does another.
+//! Patroni passes these parameters on the server's command line, which overrides every file. The server uses a different value
+//! than the file shows, and reports no error.
 //!
 //! # Example
 //! ```yaml
@@ -24,11 +24,11 @@
 //! ```
 //!
 //! # Fix
-//! Use the field of the blueprint that stands for it (`ports`, `replication`, `synchronousNodes`), or a number at or above
-//! the floor; leave the rest out.
+//! Use the corresponding blueprint field (`ports`, `replication`, `synchronousNodes`), or a number at or above the minimum.
+//! Remove the other parameters.
 //!
 //! # Source
-//! facts.md §1.4: Patroni, docs/patroni_configuration.rst and `CMDLINE_OPTIONS` of patroni/postgresql/config.py; F-PT-11.
+//! Patroni, docs/patroni_configuration.rst and `CMDLINE_OPTIONS` of patroni/postgresql/config.py; F-PT-11.
 
 use super::configured::{DYNAMIC, SHARED, at};
 use crate::blueprint::Postgres;
@@ -44,7 +44,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.replication"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_ignored_parameters, find_ignored_parameters_in_files),
 };
 
 /// What Patroni drops below the first number, taking the second.
@@ -56,7 +56,7 @@ const FLOORS: [(&str, u64, &str); 5] = [
     ("max_locks_per_transaction", 32, "64"),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_ignored_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         for (name, value) in &cluster.spec.parameters {
             let (name, text) = (name.as_str(), value.0.trim());
@@ -87,14 +87,14 @@ fn found(at: &Path, name: &str, cluster: &Postgres) -> Diagnostic {
 fn below(at: &Path, name: &str, cluster: &Postgres, least: &str, default: &str) -> Diagnostic {
     found(at, name, cluster)
         .label(format!("below {least}"))
-        .because(format!("Patroni drops a value below {least} and runs the server with its own {default} (R-PG-03)"))
+        .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
         .fix(format!("write {least} or more, or leave it out"))
 }
 
 /// What Patroni does instead of a parameter, and what to write; `None` where it takes the value, or would give the same.
 fn decided(cluster: &Postgres, name: &str, text: &str) -> Option<(String, String)> {
     let port = cluster.spec.ports.postgres;
-    let out = || "leave it out".to_owned();
+    let out = || "remove it".to_owned();
     Some(match name {
         "port" if text != port.to_string() => {
             (format!("the member's port, {port}"), format!("write `ports: {{postgres: {text}}}` instead"))
@@ -104,7 +104,7 @@ fn decided(cluster: &Postgres, name: &str, text: &str) -> Option<(String, String
         "hot_standby" | "wal_log_hints" if boolean(text) == Some(false) => ("`on`".to_owned(), out()),
         "synchronous_standby_names" if cluster.spec.replication.is_synchronous() => (
             "the standbys that it has chosen".to_owned(),
-            "leave it out; `replication` and `synchronousNodes` say what a commit waits for".to_owned(),
+            "leave it out; `replication` and `synchronousNodes` control the synchronous standbys".to_owned(),
         ),
         _ => return None,
     })
@@ -113,7 +113,7 @@ fn decided(cluster: &Postgres, name: &str, text: &str) -> Option<(String, String
 /// What Patroni puts on the command line itself.
 const OWN: [&str; 4] = ["listen_addresses", "port", "cluster_name", "hot_standby"];
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_ignored_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let local = at(tree, &["postgresql", "parameters"]).and_then(crate::document::Node::map).unwrap_or_default();
         let ignored = |entry: &&Entry| DYNAMIC.contains(&&*entry.key) || OWN.contains(&&*entry.key);
@@ -123,15 +123,14 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .finding(Place::Span(first.key_span), format!("`{}` has no effect here", first.key.escape_debug()))
                 .label("Patroni ignores it")
                 .because(
-                    "Patroni takes it from the dynamic configuration of the cluster, or sets it itself, and puts that on the \
-                     command line: what a member's file says does not count (R-PG-03)",
+                    "Patroni takes it from the dynamic configuration or sets it itself, and passes it on the command line, \
+                     which overrides a member's file (R-PG-03)",
                 )
                 .fix(
-                    "move it to `bootstrap.dcs.postgresql.parameters`; in a cluster that is there already, \
-                     `patronictl edit-config`",
+                    "move it to `bootstrap.dcs.postgresql.parameters`; for an existing cluster, use `patronictl edit-config`",
                 );
             findings.push(ignored.fold(finding, |finding, entry| {
-                finding.also(Place::Span(entry.key_span), format!("nor has `{}`", entry.key.escape_debug()))
+                finding.also(Place::Span(entry.key_span), format!("`{}` is also ignored", entry.key.escape_debug()))
             }));
         }
         let shared = at(tree, &SHARED).and_then(crate::document::Node::map).unwrap_or_default();
@@ -155,9 +154,7 @@ fn below_floor(entry: &Entry) -> Option<Diagnostic> {
     Some(
         RULE.finding(Place::Span(entry.value.span), format!("`{}` has no effect", entry.key.escape_debug()))
             .label(format!("below {least}"))
-            .because(format!(
-                "Patroni drops a value below {least} and runs the server with its own {default} (R-PG-03)"
-            ))
+            .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
             .fix(format!("write {least} or more, or leave it out")),
     )
 }

@@ -1,15 +1,15 @@
-//! A parameter is written that PostgreSQL does not have.
+//! A PostgreSQL parameter is unknown or has been removed.
 //!
 //! # What it finds
 //! A name in `parameters`, in a postgresql.conf, in a patroni.yml or in a Cluster of CloudNativePG, that no release of PostgreSQL
-//! since 9.3 has. Names with a dot are those of extensions, and anything. Where many names of a file are unknown it is none of
-//! PostgreSQL's own, and nothing is said.
-//! Also one that a release has removed: where the version is known, from the blueprint, an image or a directory such as
-//! `/usr/lib/postgresql/16/bin`, or where no release since 13 has it. Patroni translates `wal_keep_segments` by itself.
+//! since 9.3 has. Names with a dot belong to extensions and are always accepted. A file with many unknown names is skipped,
+//! because it is not a PostgreSQL file. The rule also reports a removed parameter if the version is known, from the blueprint, an
+//! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
+//! `wal_keep_segments` by itself.
 //!
 //! # Why it matters
-//! PostgreSQL does not start with a parameter that it does not know: after the next restart, not now. Patroni leaves it out
-//! and writes a line in its log: what was meant to be set is not.
+//! PostgreSQL does not start with an unknown parameter, so the next restart fails. Patroni skips the parameter and only logs it,
+//! so the setting has no effect.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! The name as `SHOW ALL` writes it.
+//! Use the name that `SHOW ALL` prints.
 //!
 //! # Source
 //! PostgreSQL, runtime-config; Patroni, postgresql/validator.py.
@@ -41,13 +41,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unknown_parameters, find_unknown_parameters_in_files),
 };
 
 /// The parameters of all releases since 9.3, and the words that include other files; sorted.
 const KNOWN: &str = include_str!("parameters.txt");
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<&str> = KNOWN.lines().collect();
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let names = cluster.spec.parameters.keys().map(|name| name.as_str());
@@ -62,7 +62,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<&str> = KNOWN.lines().collect();
     let of_operator = of_kind(estate, "Cluster").filter_map(|cluster| {
         let block = at(cluster.node, &["spec", "postgresql", "parameters"])?;
@@ -105,12 +105,12 @@ fn found(at: Place, name: &str, patroni: bool, known: &BTreeSet<&str>) -> Diagno
     let mut finding = RULE
         .finding(at, format!("PostgreSQL has no parameter `{}`", name.escape_debug()))
         .because(if patroni {
-            "Patroni leaves out what PostgreSQL does not know: it has no effect"
+            "Patroni skips parameters that PostgreSQL does not know, so it has no effect"
         } else {
-            "the server does not start with it: after the next restart, whenever that is"
+            "the server does not start with it, so the next restart will fail"
         })
         .fix(near.map_or_else(
-            || "take it out, or write its name as `SHOW ALL` does".to_owned(),
+            || "remove it, or use the name that `SHOW ALL` prints".to_owned(),
             |near| format!("write `{near}`"),
         ));
     // A fork may have it.
@@ -124,10 +124,10 @@ fn found(at: Place, name: &str, patroni: bool, known: &BTreeSet<&str>) -> Diagno
 fn gone(at: Place, name: &str, patroni: bool, version: Option<u32>) -> Option<Diagnostic> {
     let (release, instead) = removed(name, version).filter(|_| !(patroni && name == "wal_keep_segments"))?;
     let level = if patroni || version.is_none() { Level::Warning } else { RULE.level };
-    let why = if patroni { "Patroni leaves it out: it has no effect" } else { "the server does not start with it" };
+    let why = if patroni { "Patroni skips it, so it has no effect" } else { "the server does not start with it" };
     Some(
         RULE.finding_as(level, at, format!("PostgreSQL {release} has removed the parameter `{name}`"))
-            .because(format!("from that release on {why}"))
-            .fix(instead.map_or_else(|| "take it out".to_owned(), |instead| format!("set `{instead}` in its place"))),
+            .because(format!("from that release on, {why}"))
+            .fix(instead.map_or_else(|| "remove it".to_owned(), |instead| format!("set `{instead}` in its place"))),
     )
 }

@@ -1,13 +1,13 @@
-//! Patroni's times contradict each other.
+//! Patroni's `ttl` is too short for its `loop_wait` and `retry_timeout`.
 //!
 //! # What it finds
-//! A patroni.yml with `loop_wait + 2 × retry_timeout` above `ttl` in `bootstrap.dcs` (10, 10 and 30 where one of them
-//! is not written). A blueprint with such times is refused (BP048).
+//! A patroni.yml with `loop_wait + 2 × retry_timeout` above `ttl` in `bootstrap.dcs` (the defaults are 10, 10 and 30). A
+//! blueprint with such values is rejected (BP048).
 //!
 //! # Why it matters
-//! The leader has to renew its key before it runs out, also when the store answers at the second try only. From 3.2.0
-//! on Patroni changes your numbers and says so in its log only; before, the leader may lose its key while it still
-//! tries, and fails over for nothing.
+//! The leader must renew its key before it expires, even if the store answers only on the second attempt. Since 3.2.0, Patroni
+//! adjusts your values and only logs the change. In earlier versions the key may expire during a retry, which causes an
+//! unnecessary failover.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! A `ttl` of at least the sum, or a shorter `loop_wait` or `retry_timeout`.
+//! Set `ttl` to at least the sum, or shorten `loop_wait` or `retry_timeout`.
 //!
 //! # Source
 //! facts.md F-PT-02: Patroni, docs/dynamic_configuration.rst and releases 3.2.0.
@@ -32,13 +32,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_inconsistent_timings),
 };
 
 /// The times, and what they are where nothing is written.
 const TIMES: [(&str, u64); 3] = [("ttl", 30), ("loop_wait", 10), ("retry_timeout", 10)];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_inconsistent_timings(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for dcs in estate.of(Kind::Patroni).filter_map(dcs) {
         let [Some(ttl), Some(wait), Some(retry)] = TIMES.map(|(name, default)| seconds(dcs, name, default)) else {
             continue;

@@ -1,12 +1,12 @@
-//! Patroni has no rules of who may log in.
+//! The Patroni configuration has no `pg_hba` rules.
 //!
 //! # What it finds
-//! A patroni.yml that makes a cluster (`bootstrap`) without `pg_hba`, be it in `bootstrap`, in `postgresql` or in the
-//! dynamic configuration, with no `hba_file` and with no pg_hba.conf among the files. An account for the rewind is not asked
-//! for: without `authentication.rewind` Patroni takes the superuser.
+//! A patroni.yml that creates a cluster (`bootstrap`) without `pg_hba` in `bootstrap`, in `postgresql` or in the dynamic
+//! configuration, with no `hba_file` and with no pg_hba.conf among the files. A rewind account is not required: without
+//! `authentication.rewind` Patroni uses the superuser.
 //!
 //! # Why it matters
-//! What initdb writes lets nobody in from another host: no standby can replicate, no client connects.
+//! The default rules from initdb reject all remote logins. Standbys cannot replicate, and clients cannot connect.
 //!
 //! # Example
 //! ```yaml
@@ -17,10 +17,10 @@
 //! ```
 //!
 //! # Fix
-//! `postgresql.pg_hba` in the dynamic configuration, with a line for replication from each member and one for clients.
+//! Add `postgresql.pg_hba` to the dynamic configuration, with a line for replication from each member and one for clients.
 //!
 //! # Source
-//! facts.md §1.7: Patroni, patroni/validator.py (measured: it reports it); patroni/postgresql/config.py.
+//! Patroni, patroni/validator.py (measured: it reports it); patroni/postgresql/config.py.
 
 use super::configured::{at, key};
 use crate::rules::prelude::*;
@@ -32,7 +32,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_missing_hba_rules),
 };
 
 /// Where rules of who may log in can stand.
@@ -43,16 +43,16 @@ const RULES: [&[&str]; 4] = [
     &["postgresql", "parameters", "hba_file"],
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_hba_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let elsewhere = estate.of(Kind::PgHba).next().is_some();
     for tree in estate.of(Kind::Patroni) {
         let ruled = elsewhere || RULES.iter().any(|path| at(tree, path).is_some());
         // A part that others add to, such as an image does to what it is told, has no `postgresql`.
         if tree.get("bootstrap").is_some() && tree.get("postgresql").is_some() && !ruled {
             findings.push(
-                RULE.finding(key(tree, &["bootstrap"]), "no rule lets standbys and clients log in")
+                RULE.finding(key(tree, &["bootstrap"]), "no `pg_hba` entry lets standbys and clients log in")
                     .label("no `pg_hba`, here or below `postgresql`")
-                    .because("what initdb writes lets in nobody from another host: replication is refused (R-PG-17)")
+                    .because("the defaults from initdb reject all remote logins, including replication (R-PG-17)")
                     .fix(
                         "write `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member",
                     ),

@@ -1,14 +1,14 @@
-//! The pools of a PgBouncer may open more connections than its server takes.
+//! PgBouncer pools may open more connections than the server accepts.
 //!
 //! # What it finds
-//! In files: a pgbouncer.ini whose databases on one host, each with one full pool (`pool_size` or `default_pool_size`, and the
-//! reserve), come to more than `max_connections` less what is kept for superusers, of every server among the files. A pool stands for
-//! one user; each further user has pools of its own, so that this is the least that full pools come to. `max_db_connections`,
-//! `max_user_connections` and `max_client_conn` are limits. In a blueprint the budget is BP190's.
+//! In files: the rule adds up one full pool (`pool_size` or `default_pool_size`, plus the reserve) for each database on one host
+//! in a pgbouncer.ini. It reports a sum that exceeds `max_connections`, minus the superuser reserve, of every server in the
+//! files. The sum is a lower bound, because each additional user has separate pools. `max_db_connections`, `max_user_connections`
+//! and `max_client_conn` cap the sum. For a blueprint, BP190 checks the connection budget.
 //!
 //! # Why it matters
-//! It works until the day of the load, or of the failover, when all clients connect anew: then PostgreSQL answers "sorry, too
-//! many clients already", and those who came to repair it compete for the places that are left.
+//! The problem appears under load, or when all clients reconnect after a failover. PostgreSQL then answers "sorry, too many
+//! clients already", and operators compete for the remaining connections.
 //!
 //! # Example
 //! ```ini
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Smaller pools, `max_db_connections`, or a larger `max_connections`.
+//! Reduce the pool sizes, set `max_db_connections`, or raise `max_connections`.
 //!
 //! # Source
 //! facts.md R-PG-32, X-PG-6; PgBouncer, config (`default_pool_size`, `max_db_connections`); PostgreSQL, runtime-config-connection.
@@ -39,7 +39,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_oversized_pools),
 };
 
 /// What PgBouncer takes where nothing is written.
@@ -48,7 +48,7 @@ const POOL: u64 = 20;
 const CONNECTIONS: u64 = 100;
 const SUPERUSER: u64 = 3;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_oversized_pools(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let Some(room) = most_room(estate) else { return };
     for tree in estate.of(Kind::Pgbouncer) {
         let Some(databases) = tree.get("databases").and_then(Node::map) else { continue };
@@ -126,14 +126,14 @@ fn exceeded(tree: &Node, host: &str, entries: &[&Entry], room: &Room<'_>) -> Opt
         .finding(Place::Span(place), format!("pools may open {sum} connections to `{}`", host.escape_debug()))
         .label(format!("{} databases, a pool each: {}", pools.len(), shown.join(" + ")))
         .because(format!(
-            "{sum} > {} − {} = {}, what the server takes from clients (X-PG-6)",
+            "{sum} > {} − {} = {}, the server's limit for client connections (X-PG-6)",
             room.connections,
             room.reserved,
             room.left()
         ))
-        .fix("smaller pools, `max_db_connections`, or a larger `max_connections`");
+        .fix("reduce the pool sizes, set `max_db_connections`, or raise `max_connections`");
     if let Some(setting) = &room.setting {
-        found = found.also(setting.place(), "what the server takes");
+        found = found.also(setting.place(), "the server's connection limit");
     }
     Some(found)
 }

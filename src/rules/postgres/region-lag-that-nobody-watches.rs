@@ -1,13 +1,13 @@
-//! What a region's loss may cost is a hope: no page comes before the lag has used it up.
+//! No alert pages before the cross-region lag exceeds the RPO.
 //!
 //! # What it finds
-//! A copy in another region (`crossRegion`) and an objective above 0 for the data that a region's loss may cost, without an
-//! alert `CrossRegionReplicationLag` that pages in time: no `monitoring`; the alert is left out or pages nobody; its
-//! threshold and the way of the page together take longer than the objective; or the way of the page alone does.
+//! A cluster has a copy in another region (`crossRegion`) and an RPO above 0 for the loss of a region, but the alert
+//! `CrossRegionReplicationLag` does not page in time. Either `monitoring` is missing, or the alert is disabled or does not page,
+//! or the paging delay exceeds the objective, alone or together with the threshold.
 //!
 //! # Why it matters
-//! A copy in another region is asynchronous, whatever `replication` says: it lacks what it lags behind. The lag is bounded by
-//! nothing but somebody who hears of it in time.
+//! Cross-region replication is asynchronous, regardless of `replication`. Nothing limits the lag unless an operator is alerted in
+//! time.
 //!
 //! # Example
 //! ```yaml
@@ -18,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! Leave `above` out: hagen then derives half of the objective, or what the page leaves of it. Scrape more often where the
-//! page is too slow.
+//! Remove `above`. hagen then uses half of the objective, or the time that remains after the paging delay. If the page is too
+//! slow, scrape more often.
 //!
 //! # Source
 //! facts.md F-PT-17, X-PR-1, R-AL-05.
@@ -38,12 +38,12 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.crossRegion", "monitoring.alerts", "monitoring.interval", "objectives.scenarios"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unmonitored_region_lag),
 };
 
 const ALERT: &str = "CrossRegionReplicationLag";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in
         blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some())
     {
@@ -61,7 +61,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at),
-                format!("nobody hears in time that the copies of `{}` elsewhere fall behind", cluster.name),
+                format!("no alert pages in time when the copies of `{}` in other regions fall behind", cluster.name),
             )
             .also(Place::Value(promise.at), format!("{} may be lost with a region", promise.time))
             .because(why)
@@ -75,10 +75,10 @@ fn late(monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)
     let at = path!["monitoring", "alerts", ALERT];
     let own = monitoring.alerts.get(ALERT);
     if own.is_some_and(|own| own.enabled == Some(false)) {
-        return Some((at.key("enabled"), "the alert is left out".to_owned(), "leave `enabled` out".to_owned()));
+        return Some((at.key("enabled"), "the alert is disabled".to_owned(), "leave `enabled` out".to_owned()));
     }
     if own.and_then(|own| own.severity).is_some_and(|severity| severity != Severity::Critical) {
-        let why = "at this severity it pages nobody".to_owned();
+        let why = "this severity does not page".to_owned();
         return Some((at.key("severity"), why, "leave `severity` out, or write `critical`".to_owned()));
     }
     let hold = own.and_then(|own| own.hold).unwrap_or(Duration::from_secs(60));
@@ -86,14 +86,10 @@ fn late(monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)
     let (threshold, in_time) = lag_threshold(rpo, latency);
     let parts = parts(monitoring.interval, hold);
     if !in_time {
-        let why = format!("the way of the page alone takes {parts} = {latency}, not less than {rpo} (X-PR-1)");
+        let why = format!("paging alone takes {parts} = {latency}, not less than {rpo} (X-PR-1)");
         let field =
             if own.is_some_and(|own| own.hold.is_some()) { at.key("for") } else { path!["monitoring", "interval"] };
-        return Some((
-            field,
-            why,
-            "scrape more often, hold for a shorter time, or write an objective that holds".to_owned(),
-        ));
+        return Some((field, why, "scrape more often, shorten `for`, or declare an achievable objective".to_owned()));
     }
     let above = own.and_then(|own| own.above)?;
     let sum = Duration::from_millis(above.millis() + latency.millis());
@@ -112,9 +108,9 @@ fn parts(interval: Duration, hold: Duration) -> String {
     let step = interval.millis().max(1);
     let whole = Duration::from_millis(hold.millis().div_ceil(step).saturating_mul(step));
     let held = if whole == hold {
-        format!("{hold} held")
+        format!("{hold} pending")
     } else {
-        format!("{whole} held ({hold}, looked at every {interval})")
+        format!("{whole} pending ({hold}, evaluated every {interval})")
     };
     format!("2 × {interval} + {held} + 10 s group wait + 30 s delivery")
 }
@@ -126,10 +122,10 @@ mod tests {
     #[test]
     fn the_parts_are_what_is_added() {
         let (minute, longer) = (Duration::from_secs(60), Duration::from_secs(90));
-        assert_eq!(parts(Duration::from_secs(30), minute), "2 × 30s + 1m held + 10 s group wait + 30 s delivery");
+        assert_eq!(parts(Duration::from_secs(30), minute), "2 × 30s + 1m pending + 10 s group wait + 30 s delivery");
         assert_eq!(
             parts(longer, minute),
-            "2 × 1m30s + 1m30s held (1m, looked at every 1m30s) + 10 s group wait + 30 s delivery"
+            "2 × 1m30s + 1m30s pending (1m, evaluated every 1m30s) + 10 s group wait + 30 s delivery"
         );
         assert_eq!(page_latency(longer, minute, Severity::Critical), Duration::from_secs(310));
     }

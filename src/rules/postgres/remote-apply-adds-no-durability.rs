@@ -8,8 +8,8 @@
 //!
 //! # Why it matters
 //! `on` returns when the standby has the commit on disk, and a failover keeps it. `remote_apply` waits until the standby has
-//! replayed it as well: that makes it visible to readers there at once, and adds nothing that a failover could keep. Whoever
-//! wrote it for safety pays with the latency of every commit.
+//! replayed it as well. Readers on the standby then see the commit at once, but a failover preserves no more data. Every commit
+//! takes longer.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave it out, unless clients read their own writes from a synchronous standby; then set it in those sessions.
+//! Remove it. If clients read their own writes from a synchronous standby, set it only in those sessions.
 //!
 //! # Source
 //! facts.md F-PG-06: PostgreSQL, runtime-config-wal.
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.replication"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_needless_remote_apply, find_needless_remote_apply_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_needless_remote_apply(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         if parameter(cluster, "synchronous_commit") != Some("remote_apply")
             || !cluster.spec.replication.is_synchronous()
@@ -50,13 +50,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(place(cluster, "synchronous_commit")),
                 format!("every commit of `{}` waits until a standby has replayed it", cluster.name),
             )
-            .because("with `on` the standby has it on disk already; replaying adds that readers there see it (F-PG-06)")
-            .fix("leave it out, unless somebody reads their own writes from a synchronous standby"),
+            .because(
+                "with `on` the standby has it on disk already; replay only makes it visible to readers there (F-PG-06)",
+            )
+            .fix("remove it, unless clients read their own writes from a synchronous standby"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_needless_remote_apply_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in servers(estate) {
         let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
         let synchronous = named || server.patroni && is_synchronous(server.tree);
@@ -65,9 +67,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(commit.place(), "every commit waits until a standby has replayed it")
                 .because(
-                    "with `on` the standby has it on disk already; replaying adds that readers there see it (F-PG-06)",
+                    "with `on` the standby has it on disk already; replay only makes it visible to readers there (F-PG-06)",
                 )
-                .fix("write `on`, unless somebody reads their own writes from a synchronous standby"),
+                .fix("write `on`, unless clients read their own writes from a synchronous standby"),
         );
     }
 }

@@ -1,13 +1,13 @@
-//! Replicas stop replaying at a target, and fall behind for ever.
+//! A recovery target stops replay on the replicas.
 //!
 //! # What it finds
 //! A patroni.yml with a recovery target (`recovery_target`, `_time`, `_xid`, `_lsn`, `_name`) in the `recovery_conf` of the
-//! running cluster: in `postgresql` or in `bootstrap.dcs.postgresql`. In that of a way to make a cluster, such as
-//! `bootstrap.pgbackrest.recovery_conf`, a target is right.
+//! running cluster: in `postgresql` or in `bootstrap.dcs.postgresql`. In a bootstrap method, such as
+//! `bootstrap.pgbackrest.recovery_conf`, a target is correct.
 //!
 //! # Why it matters
-//! Patroni gives `recovery_conf` to every replica. One that has reached its target replays nothing more: it falls behind, and
-//! when the primary dies it is no candidate.
+//! Patroni applies `recovery_conf` to every replica. A replica that reaches the target stops replaying. It falls behind and
+//! cannot be promoted when the primary fails.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Take the target out. For a restore it stands in the `recovery_conf` of the method in `bootstrap`.
+//! Remove the target. For a restore, put it in the `recovery_conf` of the method in `bootstrap`.
 //!
 //! # Source
 //! Patroni, docs/replica_bootstrap.rst; PostgreSQL, recovery target settings.
@@ -33,13 +33,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_recovery_targets_on_replicas),
 };
 
 const TARGETS: [&str; 5] =
     ["recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_recovery_targets_on_replicas(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let own = at(tree, &["postgresql", "recovery_conf"]);
         let shared = at(tree, &["bootstrap", "dcs", "postgresql", "recovery_conf"]);
@@ -48,9 +48,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             for entry in set.filter(|entry| entry.value.scalar().is_some_and(|text| !text.text.trim().is_empty())) {
                 findings.push(
                     RULE.finding(Place::Span(entry.key_span), "replicas stop replaying, and never take over")
-                        .label("where a replica ends")
-                        .because("`recovery_conf` is that of every replica: behind its target it replays nothing more")
-                        .fix("take it out; for a restore write it in the `recovery_conf` of the method in `bootstrap`"),
+                        .label("replay stops at this target")
+                        .because(
+                            "`recovery_conf` applies to every replica, and a replica replays nothing after its target",
+                        )
+                        .fix("remove it; for a restore write it in the `recovery_conf` of the method in `bootstrap`"),
                 );
             }
         }

@@ -1,17 +1,17 @@
-//! The password of Patroni's REST API crosses the network in clear text.
+//! Patroni's REST API has no TLS or no authentication.
 //!
 //! # What it finds
 //! A cluster on hosts without `tls`, with members at other addresses than loopback.
 //!
-//! It says nothing on Kubernetes, where NetworkPolicies let only the cluster's own pods in.
+//! The rule reports nothing on Kubernetes, where NetworkPolicies let only the cluster's own pods in.
 //!
-//! In patroni.yml: a `restapi` that listens beyond loopback without `authentication`, which lets everybody in; or with
-//! it and without `certfile`. Members whose consensus store is Kubernetes may be in clear text, as above. A client's
-//! certificate that is demanded (`verify_client: required`) is as good as a password.
+//! In patroni.yml: a `restapi` that listens beyond loopback without `authentication`, which lets everybody in; or with it and
+//! without `certfile`. Members that use Kubernetes as their consensus store need no TLS, as above. A required client certificate
+//! (`verify_client: required`) is as good as a password.
 //!
 //! # Why it matters
-//! The REST API fails over, restarts and reinitialises members; hagen always gives it a password. Without TLS whoever can
-//! listen between the hosts reads it, and with it every row that clients and standbys exchange.
+//! The REST API fails over, restarts and reinitialises members; hagen always gives it a password. Without TLS anyone who can
+//! capture traffic between the hosts can read the password and every row that clients and standbys exchange.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! `tls: {certificates: /etc/hagen/tls}`: REST, replication and clients then use the certificates in that directory.
+//! Write `tls: {certificates: /etc/hagen/tls}`. REST, replication and clients then use the certificates in that directory.
 //!
 //! # Source
 //! Patroni, docs/security.rst (facts.md R-PG-21).
@@ -38,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &["postgres.*.tls", "postgres.*.platform", "postgres.*.hosts.*.address"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unprotected_rest_apis, find_unprotected_rest_apis_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_rest_apis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
         let local = |address: &str| address.starts_with("127.") || address == "localhost" || address == "::1";
         let far = cluster.spec.hosts.iter().find(|(_, host)| !local(host.address.as_str()));
@@ -50,9 +50,9 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("platform")),
-                format!("whoever listens between the hosts of `{}` can fail it over", cluster.name),
+                format!("anyone who captures traffic between the hosts of `{}` can trigger a failover", cluster.name),
             )
-            .also(Place::Value(at.key("hosts").key(name).key("address")), format!("{} is asked over the network", host.address))
+            .also(Place::Value(at.key("hosts").key(name).key("address")), format!("{} is reached over the network", host.address))
             .because(
                 "there is no `tls`: Patroni's password, and all data between clients, members and regions, cross the network \
                  in clear text",
@@ -62,20 +62,20 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_rest_apis_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
         let Some(listen) = at(tree, &["restapi", "listen"]).filter(|node| is_far(node)) else { continue };
         let has = |name: &str| at(tree, &["restapi", name]).is_some();
         let demands = text_at(tree, &["restapi", "verify_client"]).is_some_and(|verify| verify != "none");
         let finding = if !has("authentication") && !demands {
-            RULE.finding(Place::Span(listen.span), "whoever reaches Patroni can fail the cluster over")
+            RULE.finding(Place::Span(listen.span), "anyone who can reach Patroni can trigger a failover")
                 .label("no `authentication`")
-                .because("its REST API restarts, reinitialises and fails over members, and asks nobody who they are (R-PG-21)")
+                .because("its REST API restarts, reinitialises and fails over members without authentication (R-PG-21)")
                 .fix("write `restapi.authentication`, with the password in Patroni's environment, and `certfile` and `keyfile`")
         } else if !has("certfile") && tree.get("kubernetes").is_none() {
             RULE.finding(Place::Span(listen.span), "the password of Patroni crosses the network in clear text")
                 .label("no `certfile`")
-                .because("whoever listens between the hosts reads it, and can fail the cluster over (R-PG-21)")
+                .because("anyone who captures traffic between the hosts can read it and trigger a failover (R-PG-21)")
                 .fix("write `certfile`, `keyfile` and `cafile` below `restapi`")
         } else {
             continue;

@@ -1,13 +1,13 @@
 //! A Service selects the leader by a label that Patroni does not set.
 //!
 //! # What it finds
-//! A Service whose selector asks for the role `master`, where patroni.yml (`kubernetes.leader_label_value`) or the
-//! environment of the pods (`PATRONI_KUBERNETES_LEADER_LABEL_VALUE`, in the Service's namespace) sets `primary`, or
-//! the reverse. It says nothing where neither is written: the default depends on the version, which no file tells.
+//! A Service whose selector asks for the role `master`, where patroni.yml (`kubernetes.leader_label_value`) or the environment of
+//! the pods (`PATRONI_KUBERNETES_LEADER_LABEL_VALUE`, in the Service's namespace) sets `primary`, or the reverse. The rule
+//! reports nothing if neither is set: the default depends on the version, which files do not show.
 //!
 //! # Why it matters
-//! Patroni 4 labels the leader `primary`, earlier ones `master`. A Service that selects the other has no endpoints:
-//! every write fails from the upgrade on, while the cluster is well.
+//! Patroni 4 labels the leader `primary`, earlier ones `master`. A Service that selects the other has no endpoints: every write
+//! fails after the upgrade, although the cluster is healthy.
 //!
 //! # Example
 //! ```yaml
@@ -17,10 +17,10 @@
 //! ```
 //!
 //! # Fix
-//! Select what Patroni sets.
+//! Select the label value that Patroni sets.
 //!
 //! # Source
-//! Patroni, docs/kubernetes.rst and docs/ENVIRONMENT.rst (facts.md §1.5).
+//! Patroni, docs/kubernetes.rst and docs/ENVIRONMENT.rst.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_mismatched_role_labels),
 };
 
 /// What pods are given to have another label.
@@ -52,7 +52,7 @@ struct Decision<'a> {
 /// The decisions by their namespace and scope.
 type Decisions<'a> = BTreeMap<(Option<&'a str>, Option<&'a str>), Decision<'a>>;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_mismatched_role_labels(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let decisions = decisions(estate);
     for service in of_kind(estate, "Service") {
         let Some(selector) = at(service.node, &["spec", "selector"]) else { continue };
@@ -70,10 +70,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(asked.span), format!("`{}` leads to no pod", service.name().escape_debug()))
+            RULE.finding(Place::Span(asked.span), format!("`{}` selects no pod", service.name().escape_debug()))
                 .label("no pod has this role")
                 .also(Place::Span(decision.at), format!("Patroni labels the leader `{}`", decision.value))
-                .because("the leader's label has the value that Patroni is told; a Service that selects another has no endpoints (R-PG-36)")
+                .because("Patroni labels the leader with the configured value; a Service that selects another value has no endpoints (R-PG-36)")
                 .fix(format!("select `{}: {}`", decision.label.escape_debug(), decision.value)),
         );
     }

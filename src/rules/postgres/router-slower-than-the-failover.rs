@@ -1,21 +1,22 @@
-//! The router finds a lost or hung primary later than the next one is there, or gives it up after one bad check.
+//! The router's health checks are too slow for the failover.
 //!
 //! # What it finds
-//! `router.interval` so long that two failed checks do not fit into `ttl − loopWait`, the shortest time in which a new primary
-//! can appear: `interval + 2 × check + fastinter`, where a check of a Patroni that hangs lasts until its timeout, 2 s.
+//! `router.interval` is so long that two failed checks do not fit into `ttl − loopWait`, the shortest time in which a new primary
+//! can appear. Two checks take `interval + 2 × check + fastinter`, where a check of a hung Patroni lasts until its timeout, 2 s.
 //!
-//! It says nothing where Patroni's labels lead clients (`consensus: {kind: kubernetes}` without an image of a router).
+//! The rule reports nothing if Patroni's labels route clients (`consensus: {kind: kubernetes}` without a router image).
 //!
-//! In files: a section of haproxy.cfg that asks Patroni for the primary, with `inter + fall × timeout check + (fall − 1) ×
-//! fastinter` above `ttl − loop_wait` of the patroni.yml beside it (30 and 10 where they are not written). Where a watchdog is
-//! required, a machine whose Patroni hangs is reset before that, and only the time until nobody answers counts. It says nothing
-//! when several of these differ. There it is an info: Patroni's own example of HAProxy is as slow.
+//! In files: a section of haproxy.cfg that asks Patroni for the primary, with
+//! `inter + fall × timeout check + (fall − 1) × fastinter` above `ttl − loop_wait` of the patroni.yml beside it (the defaults are
+//! 30 and 10). Where a watchdog is required, a host whose Patroni hangs is reset before that, and only the time until the host
+//! stops responding counts. The rule reports nothing when several of these differ. In files the level is info, because Patroni's
+//! own HAProxy example is equally slow.
 //!
 //! # Why it matters
-//! hagen takes a member out after as many failed checks as fit into that time, at most three and at least one. With one, a
-//! single slow answer ends every session; and when not even one fits, clients still write to the old primary while the new one
-//! is there. Without a synchronous standby those rows are lost: 10 to 27 acknowledged ones in three of five tries with a check
-//! timeout of 5 s.
+//! The rendered router marks a member down after as many failed checks as fit into that time, from one to three. With one check,
+//! a single slow response ends every session. If not even one fits, clients still write to the old primary after the new one is
+//! promoted. Without a synchronous standby, those rows are lost. With a check timeout of 5 s, three of five trials lost 10 to 27
+//! acknowledged rows.
 //!
 //! # Example
 //! ```yaml
@@ -26,10 +27,11 @@
 //! ```
 //!
 //! # Fix
-//! `interval: 2s`, the default: three checks fit into the shortest `ttl`. In files `timeout check 2s` and `fastinter 1s`.
+//! Use the default, `interval: 2s`, so that three checks fit into the shortest `ttl`. In files, write `timeout check 2s` and
+//! `fastinter 1s`.
 //!
 //! # Source
-//! facts.md §1.2, X-PT-17, F-PT-09: HAProxy configuration manual, `inter`, `fall` and `timeout check`.
+//! facts.md X-PT-17, F-PT-09: HAProxy configuration manual, `inter`, `fall` and `timeout check`.
 
 use super::configured::{Section, dcs, sections, text, text_at, word_after};
 use crate::blueprint::units::Duration;
@@ -44,10 +46,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.router.interval", "postgres.*.failover.ttl", "postgres.*.failover.loopWait"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_slow_router_checks, find_slow_router_checks_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let spec = &cluster.spec;
         if !cluster.has_router() {
@@ -61,15 +63,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         let at = path!["postgres", cluster.name];
         let follows = if longest(interval.millis(), 1) > budget {
-            "a primary that hangs is still in when the next one is there"
+            "a hung primary still gets traffic after the next one is promoted"
         } else {
-            "a single failed check has to take a member out"
+            "a single failed check must mark a member down"
         };
         let shorter = (500..interval.millis()).rev().step_by(100).find(|most| longest(*most, 2) <= budget);
         findings.push(
             RULE.finding(
                 Place::Value(at.key("router").key("interval")),
-                format!("the router of `{}` looks too rarely", cluster.name),
+                format!("the router of `{}` probes too rarely", cluster.name),
             )
             .label(format!("every {interval}"))
             .also(Place::Value(at.key("failover").key("ttl")), format!("ttl {ttl}"))
@@ -88,7 +90,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_slow_router_checks_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut clusters = estate
         .of(Kind::Patroni)
         .filter_map(dcs)
@@ -112,9 +114,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             Diagnostic::info(
                 RULE.id,
                 Place::Span(server.value.span),
-                format!("`{}` may still lead to a primary that hangs when the next one is there", section.name().escape_debug()),
+                format!("`{}` may still route to a hung primary after the next one is promoted", section.name().escape_debug()),
             )
-            .label(format!("out after up to {}", shown(needs)))
+            .label(format!("marked down after up to {}", shown(needs)))
             .also(super::configured::key(dcs, &["ttl"]), format!("ttl {ttl} s − loop_wait {wait} s"))
             .because(format!(
                 "inter {} + {fall} × {} for a check + {} × fastinter {} = {} > {ttl} s − {wait} s = {} (R-PG-39, X-PT-17)",

@@ -1,12 +1,13 @@
-//! A failover is promised faster than Patroni can be told to make it.
+//! The RTO is shorter than the fastest failover that Patroni can guarantee.
 //!
 //! # What it finds
-//! A recovery time objective for the loss of the primary below 20 s, the shortest `ttl` that Patroni takes, plus one interval
-//! of the router, which leads nobody to a new primary before its second good check.
+//! The recovery time objective for the loss of the primary is below 20 s plus one router interval. 20 s is the shortest `ttl`
+//! that Patroni accepts. The router sends clients to a new primary only after its second successful check.
 //!
 //! # Why it matters
-//! The leader key lives for up to `ttl` after the primary is lost, and nobody may take over before it has run out. A drill may
-//! look faster, because a key is part-way through its life when the primary dies; the promise is for the other days.
+//! The leader key stays valid for up to `ttl` after the primary is lost, and no member can take over before it expires. A drill
+//! may be faster, because part of the `ttl` has already passed when the primary fails. The objective must also hold in the worst
+//! case.
 //!
 //! # Example
 //! ```yaml
@@ -15,10 +16,10 @@
 //! ```
 //!
 //! # Fix
-//! An objective of 30 s or more; with the shortest times (`ttl` 20 s, router every 2 s) a failover takes 17 to 29 s.
+//! Declare an objective of 30 s or more. With the shortest settings (`ttl` 20 s, router every 2 s) a failover takes 17 to 29 s.
 //!
 //! # Source
-//! facts.md F-PT-01, X-PT-1, X-PT-7, §1.2 (inverse; measured 15.9 to 20.0 s with `ttl` 20 s).
+//! facts.md F-PT-01, X-PT-1, X-PT-7 (measured 15.9 to 20.0 s with `ttl` 20 s).
 
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
@@ -32,12 +33,12 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.objectives.scenarios", "objectives.rto", "postgres.*.router.interval"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_rto_below_patroni_minimum),
 };
 
 const FLOOR: u64 = 20_000;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let spec = &cluster.spec;
         // Without a router the Services follow the label that the new primary writes.
@@ -51,14 +52,14 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(promise.at),
-                format!("no failover of `{}` is sure to end within {}", cluster.name, promise.time),
+                format!("a failover of `{}` may take longer than {}", cluster.name, promise.time),
             )
             .also(Place::Key(path!["postgres", cluster.name]), "Patroni runs it")
             .because(format!(
-                "the leader key lives up to 20 s, the shortest `ttl` that Patroni takes, + {router} until the router has seen \
-                 two good checks = {floor} (F-PT-01, X-PT-7)"
+                "the leader key lives up to 20 s, the shortest `ttl` that Patroni accepts, + {router} until the router has \
+                 seen two successful checks = {floor} (F-PT-01, X-PT-7)"
             ))
-            .fix("write 30 s or more, under `scenarios: {primary-loss: {rto: 30s}}` where the rest is to stay"),
+            .fix("write 30 s or more, under `scenarios: {primary-loss: {rto: 30s}}` to keep the other objectives"),
         );
     }
 }

@@ -1,18 +1,18 @@
-//! A secret stands in a file of configuration.
+//! A configuration file contains a secret in clear text.
 //!
 //! # What it finds
-//! A literal at a key that holds a credential: `password` in patroni.yml; `password=` in a connection string of
-//! patroni.yml, postgresql.conf or pgbouncer.ini; a key, token or passphrase of a repository in pgbackrest.conf;
-//! `requirepass`, `masterauth`, `sentinel auth-pass` or a password of `user` in redis.conf or sentinel.conf, unless the
-//! file holds nothing but secrets; a receiver's key, token, password or secret address in alertmanager.yml.
-//! References such as `${PASSWORD}` and `{{ password }}` are none, and neither are hashes of passwords, what asks to be replaced
-//! (`replace-me`), the texts of a Secret, and files for tests and examples. A password that everybody tries first (`postgres`, `123abc`)
-//! stands in laboratories mostly: an info, once a file. So does one that only says what it is for (`cache_password_1`). With capitals
-//! among small letters, a sign or a year (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use: a warning.
+//! A literal at a key that holds a credential: `password` in patroni.yml; `password=` in a connection string of patroni.yml,
+//! postgresql.conf or pgbouncer.ini; a key, token or passphrase of a repository in pgbackrest.conf; `requirepass`, `masterauth`,
+//! `sentinel auth-pass` or a password of `user` in redis.conf or sentinel.conf, unless the file holds nothing but secrets; a
+//! receiver's key, token, password or secret address in alertmanager.yml. References such as `${PASSWORD}` and `{{ password }}`
+//! are not reported. Neither are password hashes, placeholders (`replace-me`), the values of a Secret, and files for tests and
+//! examples. A trivial password (`postgres`, `123abc`) usually belongs to a test setup, so it is reported as info, once per file.
+//! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
+//! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //!
 //! # Why it matters
-//! Whoever can read the file, its repository or a backup of either has the password. It cannot be changed in one
-//! place, so it never is.
+//! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
+//! tends to stay unchanged.
 //!
 //! # Example
 //! ```yaml
@@ -22,12 +22,12 @@
 //! ```
 //!
 //! # Fix
-//! Leave it out and give it in the environment (`PATRONI_SUPERUSER_PASSWORD`, `PGBACKREST_REPO1_CIPHER_PASS`), a
-//! passfile or an `auth_file`; for Redis in an `aclfile` or a file that redis.conf includes; for Alertmanager in files
-//! (`routing_key_file`, `api_url_file`, `password_file`). Then change the secret, which is known now.
+//! Remove the secret and pass it in an environment variable (`PATRONI_SUPERUSER_PASSWORD`, `PGBACKREST_REPO1_CIPHER_PASS`), a
+//! passfile or an `auth_file`. For Redis, use an `aclfile` or a file that redis.conf includes. For Alertmanager, use files
+//! (`routing_key_file`, `api_url_file`, `password_file`). Then rotate the secret, because it has been exposed.
 //!
 //! # Source
-//! facts.md R-PG-22 (policy); Patroni, docs/ENVIRONMENT.rst; pgBackRest, configuration; Redis, ACL; Alertmanager,
+//! facts.md R-PG-22 (good practice); Patroni, docs/ENVIRONMENT.rst; pgBackRest, configuration; Redis, ACL; Alertmanager,
 //! configuration (`<secret>`).
 
 use crate::document::node::Entry;
@@ -43,7 +43,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: true,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_literal_secrets),
 };
 
 /// What the options of a repository end with that are secret.
@@ -76,7 +76,7 @@ const ALERTMANAGER: [&str; 22] = [
     "app_token",
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_literal_secrets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for kind in [
         Kind::Patroni,
         Kind::Postgres,
@@ -129,10 +129,10 @@ fn walk(node: &Node, section: &str, kind: Kind, findings: &mut Vec<Diagnostic>) 
 /// The finding points at the value, so that a report can tell what it must not print.
 fn found(entry: &Entry, what: &'static str) -> Diagnostic {
     let mut finding = RULE
-        .finding(Place::Span(entry.value.span), format!("{what} stands in the file, at `{}`", entry.key.escape_debug()))
+        .finding(Place::Span(entry.value.span), format!("the file contains {what} at `{}`", entry.key.escape_debug()))
         .label("in clear text")
-        .because("who can read the file or its repository has it, and it cannot be changed in one place (R-PG-22)")
-        .fix("give it in the environment or in a file of its own, and change it: it is known now");
+        .because("anyone who can read the file or its repository has the secret, and you cannot rotate it in one place (R-PG-22)")
+        .fix("move it to an environment variable or a separate file, and rotate it because it has been exposed");
     finding.level = entry.value.scalar().map_or(RULE.level, |text| level(&text.text));
     finding
 }
@@ -143,13 +143,13 @@ fn secret(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str> {
     let key = entry.key.trim();
     match kind {
         Kind::Pgbackrest => {
-            (REPOSITORY.iter().any(|end| key.ends_with(end)) && is_literal(text)).then_some("a key of backups")
+            (REPOSITORY.iter().any(|end| key.ends_with(end)) && is_literal(text)).then_some("a backup key")
         }
         Kind::Patroni if key == "password" => is_literal(text).then_some("a password"),
         Kind::Redis | Kind::Sentinel => is_password(key, text).then_some("a password"),
         Kind::Alertmanager => {
             let address = key == "api_url" && section == "slack_configs";
-            ((ALERTMANAGER.contains(&key) || address) && is_literal(text)).then_some("a secret of a receiver")
+            ((ALERTMANAGER.contains(&key) || address) && is_literal(text)).then_some("a receiver's secret")
         }
         _ => {
             // A connection string: `host=… password='…'`.

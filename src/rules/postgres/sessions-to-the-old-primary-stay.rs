@@ -1,12 +1,12 @@
-//! Sessions to a primary that was demoted stay open.
+//! Sessions to a demoted primary stay open.
 //!
 //! # What it finds
 //! A section of haproxy.cfg that asks Patroni for the primary (`option httpchk`, `/primary`, `/master`, `/leader` or
 //! `/read-write`; or `/`, the default, where the servers' checks have a `port` and the mode is not `http`) with a server that lacks `on-marked-down shutdown-sessions`, on its line and in `default-server`.
 //!
 //! # Why it matters
-//! HAProxy leads new connections to the new primary and keeps the old ones where they are. Pools hold theirs for
-//! hours: writes fail as read-only, or hang on a dead host until TCP gives up.
+//! HAProxy routes new connections to the new primary but keeps existing ones open. Pools hold connections for hours. Their writes
+//! fail as read-only, or hang on a dead host until TCP times out.
 //!
 //! # Example
 //! ```text
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `default-server on-marked-down shutdown-sessions`.
+//! Add `default-server on-marked-down shutdown-sessions`.
 //!
 //! # Source
 //! facts.md F-PT-09; HAProxy configuration manual, `on-marked-down`.
@@ -32,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_lingering_sessions),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_lingering_sessions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for section in sections(estate) {
         let Some(asks) = section.asks_for_primary() else { continue };
         let filled_in = |server: &Entry| {
@@ -48,13 +48,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(server.value.span),
-                format!("sessions of `{}` stay with a primary that was demoted", section.name().escape_debug()),
+                format!("sessions of `{}` stay connected to a demoted primary", section.name().escape_debug()),
             )
             .label("no `on-marked-down shutdown-sessions`")
-            .also(Place::Span(asks.value.span), "leads to the primary")
-            .because(
-                "only new connections go to the next primary; those that are open wait until TCP gives up (F-PT-09)",
-            )
+            .also(Place::Span(asks.value.span), "routes to the primary")
+            .because("only new connections go to the next primary; open connections wait until TCP times out (F-PT-09)")
             .fix("add `default-server on-marked-down shutdown-sessions`"),
         );
     }

@@ -1,12 +1,12 @@
-//! PostgreSQL is told to keep more in memory than its pod may have.
+//! `shared_buffers` does not fit into the memory limit of the pod.
 //!
 //! # What it finds
-//! On Kubernetes: `shared_buffers` in `parameters` at or above the memory of a member (`resources.memory`, 1Gi where nothing
-//! is written). On hosts the memory is not known.
+//! On Kubernetes: `shared_buffers` in `parameters` at or above the memory of a member (`resources.memory`, 1Gi by default). On
+//! hosts the memory is not known.
 //!
 //! # Why it matters
-//! The memory is taken page by page, so that the server starts, runs well for hours or days, and is killed by the kernel when
-//! the cache has filled. The standby that takes over has the same limit and the same load.
+//! The memory is allocated page by page, so the server starts and runs for hours or days. The kernel kills it when the cache has
+//! filled. The standby that takes over has the same limit and the same load.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A quarter of the memory, which is what PostgreSQL advises; connections, sorts and the file cache need the rest.
+//! Set it to a quarter of the memory, as PostgreSQL recommends. Connections, sorts and the file cache need the rest.
 //!
 //! # Source
 //! PostgreSQL, runtime-config-resource (`shared_buffers`); Kubernetes, resource management: memory limits.
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.resources.memory"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_oversized_shared_buffers),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_in_pods() {
         // A number alone counts pages of 8 kB.
         let buffers = parameter(cluster, "shared_buffers").and_then(|text| size(text, 8 << 10)?.ok());
@@ -51,7 +51,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .also(Place::Value(at.key("resources").key("memory")), format!("{memory} for a member"))
             .because(format!(
-                "shared_buffers {} ≥ {memory}, the limit of the pod, before any connection has its own memory",
+                "shared_buffers {} ≥ {memory}, the limit of the pod, and connections need additional memory",
                 Bytes::new(buffers)
             ))
             .fix(format!("write `shared_buffers: {quarter}`, a quarter, or more `resources: {{memory: …}}`")),

@@ -1,20 +1,18 @@
 //! A standby that is down may fill the disk of its primary.
 //!
 //! # What it finds
-//! `max_slot_wal_keep_size` in `parameters` as -1 (no limit), or at or above the size of the volume.
+//! `max_slot_wal_keep_size` in `parameters` is -1 (no limit), or at or above the size of the volume.
 //!
-//! Where it is not written hagen sets a fifth of the volume. On hosts the size of the disk is not known.
+//! By default, hagen sets a fifth of the volume. On hosts, the disk size is unknown.
 //!
-//! In files: a patroni.yml that names slots in `bootstrap.dcs.slots` (Patroni drops that of a member which is lost by itself,
-//! but never those), and a postgresql.conf
-//! with `max_replication_slots` or, where another file names a `primary_slot_name`, with `max_wal_senders`; in which
-//! `max_slot_wal_keep_size` is -1 or, which is the same, not written at all (in a file that includes no other). How
-//! large the disk is no file tells.
+//! In files: `max_slot_wal_keep_size` is -1, or is unset in a file that includes no other. The rule checks a patroni.yml that
+//! lists slots in `bootstrap.dcs.slots`, because Patroni drops the slot of a lost member but never a listed one. It also checks a
+//! postgresql.conf with `max_replication_slots`, or with `max_wal_senders` if another file sets `primary_slot_name`. Files do not
+//! show the disk size.
 //!
 //! # Why it matters
-//! Patroni keeps a replication slot for every member, and the other regions have theirs. A slot keeps all WAL that its reader
-//! has not got. When a standby or a region is gone, that grows until the volume is full, and the primary stops: the loss of a
-//! copy has become the loss of the original.
+//! Patroni keeps a replication slot for every member, and the other regions have theirs. A slot keeps all WAL that its consumer
+//! has not received. When a standby or a region is down, this WAL grows until the volume is full, and the primary stops.
 //!
 //! # Example
 //! ```yaml
@@ -25,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave it out, or write the WAL of the time that repairing a standby takes, well below the size of the volume.
+//! Remove the parameter. Or set it to the amount of WAL written while you repair a standby, well below the volume size.
 //!
 //! # Source
 //! facts.md F-PG-03, X-PG-5: PostgreSQL, runtime-config-replication.
@@ -42,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.storage.size", "postgres.*.data.walPerHour"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unbounded_slots, find_unbounded_slots_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(text) = parameter(cluster, "max_slot_wal_keep_size") else { continue };
         let volume = cluster.spec.storage.as_ref().filter(|_| cluster.on_kubernetes()).map(|storage| storage.size);
@@ -64,10 +62,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 let free = volume.get().saturating_sub(data.map_or(0, Bytes::get));
                 let hours = free / wal.get();
                 format!(
-                    "a slot that nobody reads keeps WAL {limit}: ({volume}{used}) / {wal} an hour = full in {hours} h (X-PG-5)"
+                    "an inactive slot keeps WAL {limit}: ({volume}{used}) / {wal} an hour = full in {hours} h (X-PG-5)"
                 )
             }
-            _ => format!("a slot that nobody reads keeps WAL {limit}, until the disk is full (F-PG-03)"),
+            _ => format!("an inactive slot keeps WAL {limit}, until the disk is full (F-PG-03)"),
         };
         let mut finding = RULE
             .finding(
@@ -88,7 +86,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unbounded_slots_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let read =
         servers(estate).find_map(|server| server.setting("primary_slot_name").filter(|slot| !slot.text.is_empty()));
     for server in servers(estate) {
@@ -101,9 +99,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(place) = place else { continue };
         let mut finding = RULE
             .finding(place, format!("a standby that is down may fill the disk of `{}`", server.name().escape_debug()))
-            .label(if limit.is_some() { "no limit" } else { "no `max_slot_wal_keep_size`, which is without limit by default" })
-            .because("a slot that nobody reads keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
-            .fix("write `max_slot_wal_keep_size`: the WAL of the time that repairing a standby takes, well below what is free");
+            .label(if limit.is_some() { "no limit" } else { "no `max_slot_wal_keep_size`, which is unlimited by default" })
+            .because("an inactive slot keeps all WAL until the disk is full, and the primary stops (F-PG-03)")
+            .fix("write `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well below the free space");
         if let Some(slot) = read.filter(|_| !server.patroni) {
             finding = finding.also(slot.place(), "a slot is used");
         }

@@ -1,11 +1,11 @@
-//! An old primary cannot be rewound, because a socket lies in the data directory.
+//! A socket in the data directory makes pg_rewind fail.
 //!
 //! # What it finds
-//! A patroni.yml with `use_pg_rewind` and a directory in `unix_socket_directories` that is `data_dir` or lies in it.
+//! A patroni.yml with `use_pg_rewind` and a directory in `unix_socket_directories` that is `data_dir` or is inside it.
 //!
 //! # Why it matters
-//! pg_rewind copies what differs from the new primary, file by file. It gives up at the socket there, which is no file that can
-//! be read: the old primary stays out, or all of its data is copied anew.
+//! pg_rewind copies the differences from the new primary, file by file. It fails at the socket, which it cannot read as a file.
+//! The old primary then cannot rejoin, or needs a full copy.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! A directory of its own, such as `/run/postgresql`.
+//! Use a separate directory, such as `/run/postgresql`.
 //!
 //! # Source
 //! Patroni, issue 781; PostgreSQL, pg_rewind.
@@ -31,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_sockets_in_data_directories),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_sockets_in_data_directories(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni).filter(|tree| truth(option(tree, "use_pg_rewind")) == Some(true)) {
         let Some(data) = text_at(tree, &["postgresql", "data_dir"]).map(|path| path.trim_end_matches('/')) else {
             continue;
@@ -47,7 +47,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(sockets.place(), "an old primary cannot be rewound")
                 .label("a socket in the data directory")
-                .because("pg_rewind reads every file of the new primary's data directory, and a socket is none")
+                .because("pg_rewind reads every file of the new primary's data directory, and fails on a socket")
                 .fix("write a directory outside of `data_dir`, such as /run/postgresql"),
         );
     }

@@ -1,12 +1,11 @@
-//! Strict replication with a single standby: its restart stops every write.
+//! Strict replication with a single standby stops all writes when that standby restarts.
 //!
 //! # What it finds
 //! `replication: synchronous-strict` in a cluster with fewer than three members in the primary region.
 //!
 //! # Why it matters
-//! In strict mode nothing is committed without a standby. With two members the only standby is gone whenever it restarts, is
-//! upgraded or moves to another node: ordinary maintenance becomes an outage of writes, and two members are less available
-//! than one.
+//! In strict mode nothing is committed without a standby. With two members the only standby is unavailable whenever it restarts,
+//! is upgraded or moves to another node. Routine maintenance then stops writes, so two members are less available than one.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Three members: one standby may then be away.
+//! Use three members, so that one standby can be down.
 //!
 //! # Source
 //! facts.md X-PT-12: Patroni, docs/replication_modes.rst.
@@ -30,10 +29,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.replication", "postgres.*.members", "postgres.*.hosts"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_strict_mode_with_one_standby),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_strict_mode_with_one_standby(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let members = cluster.member_count(blueprint.primary());
         if cluster.spec.replication != Replication::SynchronousStrict || members >= 3 {
@@ -45,12 +44,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("replication")),
-                format!("writes to `{}` stop whenever one member is away", cluster.name),
+                format!("writes to `{}` stop whenever one member is down", cluster.name),
             )
             .also(place, format!("{members} in `{}`", blueprint.primary().name))
             .because(format!(
-                "{members} members − 1 primary = {standbys} standby: a commit waits for it until it is back, without end \
-                 (X-PT-12)"
+                "{members} members − 1 primary = {standbys} standby: commits block until it is back (X-PT-12)"
             ))
             .fix("use 3 members, or `replication: synchronous`"),
         );

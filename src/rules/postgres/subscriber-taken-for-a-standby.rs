@@ -1,12 +1,12 @@
-//! The loss of a region has a target, and what the other region has is no standby.
+//! The region failover relies on a logical subscriber, which is not a standby.
 //!
 //! # What it finds
-//! `crossRegion.mode: logical`, a recovery time or point objective that holds for the loss of a region, and a `strategy` in
-//! which the other region takes over. With `backup-and-restore` the region is rebuilt from backups, and nothing is said.
+//! `crossRegion.mode: logical`, a recovery time or point objective that applies to the loss of a region, and a `strategy` in
+//! which the other region takes over. With `backup-and-restore` the region is rebuilt from backups, and nothing is reported.
 //!
 //! # Why it matters
-//! A subscriber cannot be promoted. It has no schema change that came after it was made and no state of sequences: the first
-//! insert after a "failover" is a duplicate key. Whatever takes over has to be repaired by hand first, in the outage.
+//! A subscriber cannot be promoted. It lacks later schema changes and the state of sequences, so the first insert after a
+//! failover fails with a duplicate key. You must repair it by hand during the outage.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `mode: streaming-standby`, which carries everything and is promoted with one command. A subscription may be added outside
-//! of hagen where only some tables are wanted.
+//! Write `mode: streaming-standby`. A standby replicates everything and is promoted with one command. If you need only some
+//! tables, add a subscription outside hagen.
 //!
 //! # Source
 //! facts.md F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, restrictions.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.crossRegion.mode", "strategy", "objectives.scenarios"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_subscribers_used_as_standbys),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_subscribers_used_as_standbys(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.spec.strategy == Strategy::BackupAndRestore {
         return;
     }
@@ -55,9 +55,9 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 format!("no region can take over `{}` when `{}` is lost", cluster.name, blueprint.primary().name),
             )
             .label("a subscriber, which cannot be promoted")
-            .also(Place::Value(promise.at), "what the loss of a region may cost")
-            .also(Place::Value(path!["strategy"]), "another region is to take over")
-            .because("a subscriber has neither later schema changes nor sequences: its first insert is a duplicate key (F-PG-08)")
+            .also(Place::Value(promise.at), "the objective for the loss of a region")
+            .also(Place::Value(path!["strategy"]), "another region must take over")
+            .because("a subscriber has neither later schema changes nor sequences: its first insert fails with a duplicate key (F-PG-08)")
             .fix("write `mode: streaming-standby`")
             .edit(at, "streaming-standby"),
         );

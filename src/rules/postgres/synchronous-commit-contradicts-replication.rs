@@ -1,19 +1,20 @@
-//! `synchronous_commit` says something else about commits than `replication` does.
+//! `synchronous_commit` contradicts the replication mode.
 //!
 //! # What it finds
-//! In `parameters`: `synchronous_commit: remote_apply` or `remote_write` with `replication: asynchronous`, where it does
-//! nothing; and `off` or `local` in a synchronous mode, where an objective of no loss rests on the mode.
+//! In `parameters`: `synchronous_commit: remote_apply` or `remote_write` with `replication: asynchronous`, where it does nothing;
+//! and `off` or `local` in a synchronous mode, where an RPO of 0 depends on the mode.
 //!
-//! It says nothing about `on`, or about `local` and `off` where some loss is allowed: sessions may raise it for themselves.
+//! The rule reports nothing about `on`, or about `local` and `off` where some loss is allowed: sessions may raise it for
+//! themselves.
 //!
 //! In files: `synchronous_commit` as `remote_apply` or `remote_write` in a postgresql.conf without
 //! `synchronous_standby_names` (and without `include`), or in a patroni.yml without `synchronous_mode`, where no
 //! Patroni among the files has one; and `off` or `local` in a patroni.yml with `synchronous_mode`.
 //!
 //! # Why it matters
-//! With an empty `synchronous_standby_names` every level above `on` is inert: the parameter reads like a guarantee and is
-//! none. The other way round, `off` and `local` return before any standby has the commit: Patroni still counts the standby as
-//! synchronous, promotes it, and the last transactions are gone.
+//! With an empty `synchronous_standby_names` every level above `on` has no effect, although it looks like a guarantee.
+//! Conversely, `off` and `local` return before any standby has the commit. Patroni still counts the standby as synchronous,
+//! promotes it, and the last transactions are lost.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +25,8 @@
 //! ```
 //!
 //! # Fix
-//! `replication: synchronous` and no `synchronous_commit`; single sessions may lower it for writes that may be lost.
+//! Write `replication: synchronous` and remove `synchronous_commit`. Individual sessions can lower it for writes that they can
+//! afford to lose.
 //!
 //! # Source
 //! facts.md F-PG-04, F-PG-05, X-PT-14: PostgreSQL, runtime-config-wal; Patroni, docs/replication_modes.rst.
@@ -42,10 +44,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.parameters", "postgres.*.replication", "objectives.rpo"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_conflicting_synchronous_commit, find_conflicting_synchronous_commit_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(value) = parameter(cluster, "synchronous_commit") else { continue };
         let at = Place::Value(place(cluster, "synchronous_commit"));
@@ -55,7 +57,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 RULE.finding(at, format!("`{value}` waits for no standby of `{}`", cluster.name))
                     .also(replication, "Patroni names no synchronous standby")
                     .because(
-                        "where `synchronous_standby_names` is empty only `on` and `off` mean anything; a commit is done as \
+                        "if `synchronous_standby_names` is empty, only `on` and `off` have an effect; a commit returns as \
                          soon as the primary has it (F-PG-04)",
                     )
                     .fix("write `replication: synchronous`, and leave `synchronous_commit` out"),
@@ -70,15 +72,15 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(at, format!("commits of `{}` return before a standby has them", cluster.name))
                 .label("returns before the standby answers")
-                .also(Place::Value(promise.at), format!("no loss is promised for {}", name(promise.scenario)))
-                .also(replication, "this waits only for sessions that let it")
-                .because("what `off` and `local` commit is outside of what synchronous replication keeps (X-PT-14)")
+                .also(Place::Value(promise.at), format!("the RPO is 0 for {}", name(promise.scenario)))
+                .also(replication, "`synchronous_commit` overrides this")
+                .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
                 .fix("leave `synchronous_commit` out, and lower it in the sessions whose writes may be lost"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_conflicting_synchronous_commit_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in servers(estate).filter(|server| server.patroni && is_synchronous(server.tree)) {
         let returns = |commit: &str| commit.eq_ignore_ascii_case("local") || boolean(commit) == Some(false);
         let Some(commit) = server.setting("synchronous_commit").filter(|commit| returns(commit.text)) else { continue };
@@ -88,11 +90,8 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 format!("commits of `{}` return before a standby has them", server.name().escape_debug()),
             )
             .label("returns before the standby answers")
-            .also(
-                key(server.tree, &["bootstrap", "dcs", "synchronous_mode"]),
-                "this waits only for sessions that let it",
-            )
-            .because("what `off` and `local` commit is outside of what synchronous replication keeps (X-PT-14)")
+            .also(key(server.tree, &["bootstrap", "dcs", "synchronous_mode"]), "`synchronous_commit` overrides this")
+            .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
             .fix("leave `synchronous_commit` out, and lower it in the sessions whose writes may be lost"),
         );
     }
@@ -114,9 +113,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         findings.push(
             RULE.finding(commit.place(), format!("`{}` waits for no standby", commit.text))
-                .label("no standby is named synchronous")
+                .label("no synchronous standby is configured")
                 .because(
-                    "where `synchronous_standby_names` is empty only `on` and `off` mean anything; a commit is done as soon as \
+                    "if `synchronous_standby_names` is empty, only `on` and `off` have an effect; a commit returns as soon as \
                      the primary has it (F-PG-04)",
                 )
                 .fix(fix),

@@ -1,12 +1,13 @@
-//! The only standby that has every commit may not become the primary.
+//! The synchronous standby is not allowed to become the primary.
 //!
 //! # What it finds
-//! Files of Patroni for the members of one `scope`, with `synchronous_mode`, of which one alone may lead: all others have
-//! `nofailover: true` or `failover_priority: 0`, and one of them no `nosync: true`. It can only see the files that it is given.
+//! The Patroni files of one `scope` use `synchronous_mode`, and only one member is allowed to lead. All others have
+//! `nofailover: true` or `failover_priority: 0`, and one of them lacks `nosync: true`. The rule sees only the files that you pass
+//! to it.
 //!
 //! # Why it matters
-//! In synchronous mode only the synchronous standby is promoted. When that is one that may not lead, nobody does after the
-//! loss of the primary.
+//! In synchronous mode, Patroni promotes only the synchronous standby. If that standby is excluded from failover, the cluster has
+//! no leader after the primary fails.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! A further standby that may lead, and `nosync: true` for the one that may not.
+//! Add a standby that can be promoted, and set `nosync: true` on the one that cannot.
 //!
 //! # Source
 //! Patroni, docs/replication_modes.rst, and issue 2222.
@@ -33,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unpromotable_synchronous_standbys),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unpromotable_synchronous_standbys(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Of a member that stands in several files, such as those of two environments, the last one counts.
     let mut clusters: BTreeMap<&str, BTreeMap<&str, &Node>> = BTreeMap::new();
     for tree in estate.of(Kind::Patroni) {
@@ -52,10 +53,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let waited_for = |tree: &&&Node| truth(at(tree, &["tags", "nosync"])) != Some(true);
         let Some(tag) = members.values().filter(waited_for).find_map(|tree| kept_from_leading(tree)) else { continue };
         findings.push(
-            RULE.finding(Place::Span(tag.span), "after the loss of the primary nobody may lead")
-                .label("the synchronous standby, and never the primary")
-                .because("in synchronous mode only the synchronous standby is promoted, and no other one is here that may lead")
-                .fix("add a standby that may lead, and write `nosync: true` beside this"),
+            RULE.finding(Place::Span(tag.span), "no member can be promoted when the primary is lost")
+                .label("the synchronous standby is excluded from failover")
+                .because("in synchronous mode only the synchronous standby is promoted, and no other standby in these files is eligible")
+                .fix("add a standby that can be promoted, and write `nosync: true` next to this tag"),
         );
     }
 }

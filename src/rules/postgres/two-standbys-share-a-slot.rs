@@ -1,12 +1,12 @@
-//! Two standbys use one replication slot.
+//! Two standbys use the same replication slot.
 //!
 //! # What it finds
-//! One `primary_slot_name` in two files: postgresql.conf, or `postgresql.parameters` and `postgresql.recovery_conf` of
+//! The same `primary_slot_name` in two files: postgresql.conf, or `postgresql.parameters` and `postgresql.recovery_conf` of
 //! patroni.yml; unless their `primary_conninfo` names different hosts.
 //!
 //! # Why it matters
-//! A slot serves one receiver at a time. The second standby is refused for as long as the first is connected: it is
-//! there, and replicates nothing.
+//! A slot serves one receiver at a time. The second standby is refused for as long as the first is connected. It runs but
+//! replicates nothing.
 //!
 //! # Example
 //! ```text
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! A slot for each standby; Patroni makes and names them itself (`use_slots`, on by default), so leave
+//! Give each standby its own slot. Patroni creates and names slots itself (`use_slots`, on by default), so leave
 //! `primary_slot_name` out there.
 //!
 //! # Source
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_shared_slots),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_shared_slots(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut first: BTreeMap<(&str, Option<&str>), Setting<'_>> = BTreeMap::new();
     for server in servers(estate) {
         let Some(slot) = slot(server).filter(|slot| !slot.text.is_empty()) else { continue };
