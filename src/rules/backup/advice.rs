@@ -1,4 +1,4 @@
-//! What makes a script stop when a backup fails, in the words of the shell that reads it.
+//! Shell-specific advice on how to make a script stop when a backup fails.
 
 use super::dumps::Dump;
 use super::scripts::{Script, Shell};
@@ -29,9 +29,9 @@ pub fn stop(script: &Script<'_>, dump: &Dump<'_>) -> String {
     };
     match script.shell {
         Shell::Bash => write.to_owned(),
-        Shell::Busybox => format!("{write}: the `sh` of Alpine knows it"),
+        Shell::Busybox => format!("{write}: the `sh` of Alpine supports it"),
         Shell::Dash => {
-            format!("run it with `bash`, for `sh` is dash in this image and knows no `pipefail`, and {write}")
+            format!("run it with `bash` (`sh` is dash in this image and does not support `pipefail`), and {write}")
         }
         Shell::Unknown => format!("run it with `bash`, and {write}"),
     }
@@ -45,11 +45,11 @@ pub fn unnoticed(dump: &Dump<'_>) -> String {
         (Fate::Covered, Some(last)) => {
             let last = super::scripts::base(&last.text).escape_debug().to_string();
             format!(
-                "the status of a pipeline is that of its last command, and `{last}` succeeds with half a dump as well"
+                "a pipeline returns the status of its last command, and `{last}` also succeeds on an incomplete dump"
             )
         }
-        (Fate::Covered, None) => "the status of a pipeline is that of its last command".to_owned(),
-        (Fate::Waved, _) => format!("`|| true` takes the failure of `{tool}` for a success"),
-        _ => format!("the script goes on when `{tool}` fails, and ends well"),
+        (Fate::Covered, None) => "a pipeline returns the status of its last command".to_owned(),
+        (Fate::Waved, _) => format!("`|| true` hides the failure of `{tool}`"),
+        _ => format!("the script continues when `{tool}` fails, and exits with success"),
     }
 }

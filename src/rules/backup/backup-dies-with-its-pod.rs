@@ -1,16 +1,17 @@
-//! A dump is written where it is lost together with the pod, or with the database.
+//! A dump is stored where it is lost with the pod or the database.
 //!
 //! # What it finds
-//! A container whose script writes a dump and only deals with local files:
-//! - into its own file system, or into an `emptyDir` that no other container of the pod sees: an error, for the pod takes it along;
+//! The script of a container handles only local files, and writes a dump:
+//! - into its own file system, or into an `emptyDir` that no other container of the pod mounts: an error, because the dump is
+//!   deleted with the pod;
 //! - onto the volume that the database itself uses: a warning;
-//! - by a CronJob onto another volume that nothing else mounts, so that there is one copy in one place: worth knowing.
+//! - by a CronJob onto another volume that nothing else mounts, so that there is one copy in one place: info.
 //!
-//! It is silent where anything in the script, or another script beside it, may bring the dump elsewhere, and where a path
-//! depends on what these files do not show.
+//! The rule reports nothing if this script or a neighbouring one may copy the dump elsewhere, or if a path depends on values
+//! outside these files.
 //!
 //! # Why it matters
-//! The job succeeds every night, and there is no backup; or there is one, on the disk whose loss it is for.
+//! The job succeeds every night, but it leaves no backup, or leaves it on the disk that the backup should protect.
 //!
 //! # Example
 //! ```yaml
@@ -31,7 +32,7 @@
 //! ```
 //!
 //! # Fix
-//! A volume of its own at that path, and a copy in an object store, in another account or region.
+//! Mount a dedicated volume at that path. Copy the dump to an object store in another account or region.
 //!
 //! # Source
 //! facts.md R-BK-04, F-MS-13; Kubernetes documentation, volumes.
@@ -50,10 +51,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_dumps_on_local_storage),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_dumps_on_local_storage(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         // Without an image it is a patch of something that stands elsewhere.
         let Some(home) = script.home.filter(|home| home.container.get("image").is_some()) else { continue };
@@ -175,9 +176,9 @@ fn shared(view: &View<'_>, home: Home<'_>, volume: &Node, place: Place) -> Optio
         direct || made
     })?;
     let mut finding = RULE
-        .finding(place, "the backup lies on the volume of the database")
-        .also(database.place(), "it keeps its data there")
-        .because("whatever takes the volume takes both, and a full one stops the database (R-BK-04)")
+        .finding(place, "the backup is stored on the volume of the database")
+        .also(database.place(), "the database keeps its data there")
+        .because("the loss of the volume destroys both, and a full volume stops the database (R-BK-04)")
         .fix("write it to a volume of its own, and copy it to an object store");
     finding.level = Level::Warning;
     Some(finding)
@@ -193,9 +194,9 @@ fn alone(view: &View<'_>, home: Home<'_>, volume: &Node, place: Place) -> Option
         return None;
     }
     let mut finding = RULE
-        .finding(place, "all backups lie in one place")
+        .finding(place, "all backups are stored in one place")
         .because(format!(
-            "nothing in these files copies them from `{}`: they may go with the cluster (R-BK-04)",
+            "nothing in these files copies them from `{}`: they may be lost with the cluster (R-BK-04)",
             own.escape_debug()
         ))
         .fix("copy the dump to an object store, in another account or region");

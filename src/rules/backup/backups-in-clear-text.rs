@@ -1,15 +1,15 @@
-//! Backups lie in clear text where they are kept.
+//! Backups are not encrypted at rest.
 //!
 //! # What it finds
-//! A destination with `encryption: none`, and a directory with `encryption: kms`, which no provider is there to do.
+//! A destination has `encryption: none`. Or a directory has `encryption: kms`, which has no effect without a provider.
 //!
-//! In pgbackrest.conf: a repository with `repoN-cipher-type=none`, or one in a directory (no `repoN-type`, or `posix`,
-//! `cifs`, `sftp`) without `repoN-cipher-type`. Object stores encrypt by themselves; a repository on another host
-//! (`repoN-host`) is for that host to say.
+//! In pgbackrest.conf: a repository with `repoN-cipher-type=none`, or one in a directory (no `repoN-type`, or `posix`, `cifs`,
+//! `sftp`) without `repoN-cipher-type`. Object stores encrypt by themselves. A repository on another host (`repoN-host`) is
+//! configured on that host.
 //!
 //! # Why it matters
-//! A backup is all data in one place, kept for weeks, mostly with fewer people looking after it than after the database. Who
-//! reads it has everything, passwords included.
+//! A backup holds all data in one place for weeks, and usually gets less attention than the database. Anyone who can read it has
+//! everything, including passwords.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! `encryption: aes-256-cbc` with a `passphrase`, which is kept elsewhere than the backups; or `kms` in an object store.
+//! Write `encryption: aes-256-cbc` with a `passphrase`, and store the passphrase apart from the backups. Or use `kms` in an
+//! object store.
 //!
 //! # Source
 //! facts.md R-BK-17; pgBackRest user guide, `repo-cipher-type`.
@@ -34,13 +35,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &["backup.*.encryption", "backup.*.kind"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unencrypted_backups, find_unencrypted_backups_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unencrypted_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (name, destination) in &blueprint.spec.backup {
         let why = match (destination.encryption, destination.kind) {
-            (Encryption::None, _) => "whoever reads them has all data",
+            (Encryption::None, _) => "anyone who can read them has all data",
             (Encryption::Kms, DestinationKind::Directory) => {
                 "no provider encrypts a directory: `kms` does nothing there"
             }
@@ -49,14 +50,14 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let at = path!["backup", name];
         findings.push(
             RULE.finding(Place::Value(at.key("encryption")), format!("backups in `{name}` are not encrypted"))
-                .also(Place::Value(at.key("kind")), "where they lie")
+                .also(Place::Value(at.key("kind")), "they are stored here")
                 .because(format!("{why} (R-BK-17)"))
                 .fix("write `encryption: aes-256-cbc` and `passphrase: {secret: …, key: …}`"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unencrypted_backups_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (number, repository) in estate.of(Kind::Pgbackrest).flat_map(repositories) {
         let kind = repository.get("type").map_or("posix", |entry| text(entry));
         let directory = matches!(kind, "posix" | "cifs" | "sftp");
@@ -73,7 +74,7 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(place, format!("backups in repo{number} are not encrypted"))
                 .label(label)
-                .because("whoever reads them has all data (R-BK-17)")
+                .because("anyone who can read them has all data (R-BK-17)")
                 .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment")),
         );
     }

@@ -1,4 +1,4 @@
-//! What else backs up the things that a script saves: the script then makes one more copy, and need not hold everything.
+//! Detects other backups of the data that a script saves. The script's copy is then an extra one and need not be complete.
 
 use super::scripts::Script;
 use crate::estate::objects::{at, list_at, of_kind, text_at};

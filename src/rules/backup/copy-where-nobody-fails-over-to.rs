@@ -1,13 +1,13 @@
-//! The copy of the backups lies in a region that the system never moves to.
+//! Backups are replicated to a region that is not a failover region.
 //!
 //! # What it finds
-//! A destination of the primary region whose `replicateTo` is none of the blueprint's other regions, while no other
-//! destination of the same cluster lies in one of them. Only where the destination's own `region` is the name of the primary
-//! region, so that the two kinds of names are known to be the same.
+//! A destination of the primary region whose `replicateTo` is not one of the blueprint's other regions, while no other
+//! destination of the same cluster is in one of them. The rule applies only if the destination's own `region` is the name of the
+//! primary region, which shows that both use the same region names.
 //!
 //! # Why it matters
-//! A restore in the region that takes over reads all data from a third one: slower by the distance, at the price of traffic
-//! between regions, and dependent on one more region in the hour in which one is gone.
+//! The region that takes over must restore all data from a third region. This is slower, costs cross-region traffic, and depends
+//! on one more region during the outage.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! `replicateTo` the region that takes over.
+//! Set `replicateTo` to the region that takes over.
 //!
 //! # Source
 //! facts.md R-BK-24.
@@ -36,10 +36,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["backup.*.replicateTo", "backup.*.region", "regions"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_copies_outside_failover_regions),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let [primary, others @ ..] = blueprint.regions.as_slice() else { return };
     if others.is_empty() {
         return;
@@ -74,9 +74,9 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             let at = path!["backup", name, "replicateTo"];
             let mut finding = RULE
                 .finding(Place::Value(at.clone()), format!("a restore of `{name}` would come from a third region"))
-                .label(format!("the copy lies in `{to}`"))
+                .label(format!("the copy is in `{to}`"))
                 .because(format!(
-                    "`{}` is lost, another region takes over, and the only copy is in `{to}` (R-BK-24)",
+                    "when `{}` is lost, another region takes over, but the only copy is in `{to}` (R-BK-24)",
                     primary.name
                 ));
             for other in others {

@@ -1,13 +1,13 @@
-//! A rehearsal is planned less than once a quarter, or none is planned at all.
+//! Drills are planned less than once a quarter, or not at all.
 //!
 //! # What it finds
-//! A drill in `operations.drills` with more than a quarter (92 days) between two rehearsals; and no drill at all where there
-//! are several regions, since giving one up is what people have to be able to do.
+//! A drill in `operations.drills` has an interval of more than a quarter (92 days). Or the blueprint has several regions and no
+//! drill, although operators must be able to fail over between regions.
 //!
-//! It says nothing about no drills in a single region: restores there are tried by `verify` (BK013).
+//! A blueprint with a single region needs no drill, because `verify` tests its restores (BK013).
 //!
 //! # Why it matters
-//! People change, and so does what they would have to do. What was rehearsed a year ago takes as long as what never was.
+//! Teams and procedures change. A procedure that was practised a year ago takes as long as one that was never practised.
 //!
 //! # Example
 //! ```yaml
@@ -16,10 +16,10 @@
 //! ```
 //!
 //! # Fix
-//! `quarterly` or more often; hagen's alert DrillOverdue then tells when one was missed.
+//! Schedule the drill `quarterly` or more often. The alert DrillOverdue then reports a missed drill.
 //!
 //! # Source
-//! facts.md R-BK-14 (policy).
+//! facts.md R-BK-14 (good practice).
 
 use crate::rules::prelude::*;
 
@@ -30,31 +30,28 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["operations.drills", "regions"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_rare_drills),
 };
 
 /// The days of the longest quarter.
 const QUARTER: u64 = 92;
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_rare_drills(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let drills = &blueprint.spec.operations.drills;
     for (name, interval) in drills.iter().filter(|(_, interval)| interval.days() > QUARTER) {
         let at = path!["operations", "drills", name];
         findings.push(
-            RULE.finding(Place::Value(at), format!("`{name}` is rehearsed too rarely"))
-                .because(format!(
-                    "up to {} days between two rehearsals > {QUARTER}, a quarter (R-BK-14)",
-                    interval.days()
-                ))
+            RULE.finding(Place::Value(at), format!("the drill `{name}` runs too rarely"))
+                .because(format!("up to {} days between two drills > {QUARTER}, a quarter (R-BK-14)", interval.days()))
                 .fix("write `quarterly`, or more often"),
         );
     }
     let regions = blueprint.regions.len();
     if drills.is_empty() && regions > 1 {
         findings.push(
-            RULE.finding(Place::Key(path!["regions"]), "nobody rehearses the failover between regions")
+            RULE.finding(Place::Key(path!["regions"]), "the failover between regions has no drill")
                 .label(format!("{regions} regions, no drill"))
-                .because("`operations.drills` is empty: what people do in that hour was never done before (R-BK-14)")
+                .because("`operations.drills` is empty, so operators would run the procedure for the first time during an outage (R-BK-14)")
                 .fix("write `operations: {drills: {region-failover: quarterly}}`"),
         );
     }

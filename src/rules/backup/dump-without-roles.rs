@@ -1,13 +1,14 @@
-//! The dump of a database comes without the roles that own what is in it.
+//! A database dump does not include the roles.
 //!
 //! # What it finds
-//! A script that saves a database with `pg_dump`, where no script beside it uses `pg_dumpall` or makes a physical backup, and
-//! no file makes the roles (`CREATE ROLE`, `POSTGRES_USER`). It is silent for dumps without owners (`--no-owner` with `--no-acl`) and for parts of a database.
-//! A script that names a stanza of pgBackRest, or a Cluster of CloudNativePG with backups, makes one more copy and is not judged.
+//! A script that saves a database with `pg_dump`, where no script beside it uses `pg_dumpall` or makes a physical backup, and no
+//! file creates the roles (`CREATE ROLE`, `POSTGRES_USER`). The rule skips dumps without owners (`--no-owner` with `--no-acl`)
+//! and partial dumps. A script that names a stanza of pgBackRest, or a Cluster of CloudNativePG with backups, makes an extra copy
+//! and is not checked.
 //!
 //! # Why it matters
-//! Roles, their passwords and memberships belong to the server and not to one database. On a new server the restore stumbles
-//! over every `ALTER … OWNER TO` and `GRANT`, and the applications cannot log in.
+//! Roles, their passwords and memberships belong to the server and not to one database. On a new server the restore fails at
+//! every `ALTER … OWNER TO` and `GRANT`, and the applications cannot log in.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! `pg_dumpall --globals-only` beside it.
+//! Also run `pg_dumpall --globals-only`.
 //!
 //! # Source
 //! facts.md R-BK-11, F-PG-11: PostgreSQL documentation, pg_dump.
@@ -39,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Info,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_dumps_without_roles),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_dumps_without_roles(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if view.scripts().iter().any(|script| ["pg_dumpall", "pg_basebackup"].iter().any(|tool| script.text.contains(tool)))
     {
         return;
@@ -54,8 +55,8 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(dump) = dumps.iter().find(|dump| dump.tool == "pg_dump" && is_whole(dump)) else { continue };
         found.push(
             RULE.finding(script.place(dump.run.start, dump.run.end), "the dump holds no roles")
-                .because("roles and their passwords belong to the server: on a new one the restore has no owners (R-BK-11, F-PG-11)")
-                .fix("save them beside it: `pg_dumpall --globals-only -f FILE`, with the same connection"),
+                .because("roles and their passwords belong to the server, so the owners are missing when you restore to a new server (R-BK-11, F-PG-11)")
+                .fix("also save the roles: `pg_dumpall --globals-only -f FILE`, with the same connection"),
         );
     }
     // The images of PostgreSQL make the role that such a variable names.

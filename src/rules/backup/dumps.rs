@@ -1,4 +1,4 @@
-//! What the commands of a script have to do with backups: which one makes one, where it goes, what removes old ones.
+//! Finds the commands of a script that create, store and remove backups.
 
 use super::scripts::{Script, base};
 use crate::estate::shell::{Fate, Part, Redirect, Run, What, Word};

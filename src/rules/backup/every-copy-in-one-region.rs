@@ -1,15 +1,15 @@
-//! The loss of a region takes the data and every backup of it.
+//! The data and all its backups are in one region.
 //!
 //! # What it finds
-//! A PostgreSQL cluster without a copy in another region, or a Redis of sessions or a queue in the primary region, all of
-//! whose destinations are buckets in that very region and are copied nowhere; where the loss of a region counts: there are
-//! several regions, or a target is written for `region-loss`.
+//! All backup destinations of a data store are buckets in its own region, and none is replicated. The rule checks a PostgreSQL
+//! cluster without a copy in another region, and a Redis for sessions or a queue in the primary region. It applies if the
+//! blueprint has several regions or an objective for `region-loss`.
 //!
-//! It says nothing when the place of one of the destinations is not known (a directory, a container without `region`).
+//! The rule reports nothing when the location of one of the destinations is not known (a directory, a container without
+//! `region`).
 //!
 //! # Why it matters
-//! A backup is for the day on which the original is gone. One that lies where the original does goes with it, and there is
-//! nothing to restore in the other region.
+//! The loss of the region destroys both the data and its backups. Nothing is left to restore in another region.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `replicateTo` and `replicaBucket` in another region, or a second destination elsewhere.
+//! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere.
 //!
 //! # Source
 //! facts.md R-BK-04, F-MS-13.
@@ -39,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["backup.*.region", "backup.*.replicateTo", "postgres.*.backup.to", "redis.*.backup.to"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_single_region_backups),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(backup) = cluster.spec.backup.as_ref().filter(|_| cluster.spec.cross_region.is_none()) else {
@@ -91,10 +91,10 @@ fn found(blueprint: &Blueprint, name: &str, at: &Path, to: &[Reference], region:
     let mut finding = RULE
         .finding(Place::Value(at.index(0)), format!("`{name}` and every backup of it are lost with `{}`", region.name))
         .label(format!("{} of {} in `{}`", stores.len(), stores.len(), region.name))
-        .because("a region that is lost takes its buckets along, and nothing is left to restore from (R-BK-04)")
+        .because("the buckets are lost with their region, and nothing is left to restore from (R-BK-04)")
         .fix(format!("write `replicateTo` and `replicaBucket` in `backup.{first}`, or add a destination elsewhere"));
     for store in &stores {
-        finding = finding.also(Place::Value(path!["backup", store, "region"]), "it lies here");
+        finding = finding.also(Place::Value(path!["backup", store, "region"]), "the destination is in this region");
     }
     Some(finding)
 }

@@ -1,19 +1,19 @@
-//! A script takes a failed dump for a backup.
+//! A backup script ignores a failed dump.
 //!
 //! # What it finds
-//! In a script, of a container, a ConfigMap, a file or a table of cron, a command that writes a dump (`pg_dump`, `pg_dumpall`,
-//! `pg_basebackup`, `mysqldump`, `mariadb-dump`, `mongodump`, `redis-cli --rdb`) and whose failure nobody sees. A script that
-//! people start has to speak of backups:
-//! - its output goes through a pipe (`| gzip`) without `set -o pipefail`: the last command says whether the line worked;
-//! - the script has no `set -e`, goes on behind it, and does not look at its status.
+//! A script in a container, a ConfigMap, a file or a crontab writes a dump (`pg_dump`, `pg_dumpall`, `pg_basebackup`,
+//! `mysqldump`, `mariadb-dump`, `mongodump`, `redis-cli --rdb`) and does not detect its failure. A script that is run by hand
+//! counts only if it mentions backups. There are two cases:
+//! - the output goes through a pipe (`| gzip`) without `set -o pipefail`, so the last command sets the exit status;
+//! - the script has no `set -e`, continues after the dump, and does not check its status.
 //!
-//! It says nothing where the status is asked for (`||`, `if`, `$?`; behind a pipe `PIPESTATUS`) or the result is looked at
-//! afterwards (`pg_restore --list`, `[ -s FILE ]`, but not `gzip -t`: half a dump is a whole archive), of a dump that fills
-//! another database, and of the structure alone.
+//! The rule reports nothing if the script checks the status (`||`, `if`, `$?`, or `PIPESTATUS` after a pipe) or verifies the
+//! result (`pg_restore --list`, `[ -s FILE ]`). `gzip -t` does not count, because an incomplete dump is still a valid archive.
+//! The rule also skips schema-only dumps and dumps that are loaded into another database.
 //!
 //! # Why it matters
-//! The server was away, the password had changed, the disk was full: there is a file with today's date, the job is green, and
-//! what is in it ends in the middle of a table. That is found on the day of the restore.
+//! A dump fails if the server is down, the password has changed or the disk is full. The job still succeeds and leaves a
+//! truncated file with today's date. You notice only when you restore it.
 //!
 //! # Example
 //! ```yaml
@@ -34,8 +34,8 @@
 //! ```
 //!
 //! # Fix
-//! `set -eo pipefail` as the first line, in bash and in the `sh` of Alpine. The `sh` of Debian and Ubuntu knows no `pipefail`
-//! and ends there: run the script with `bash`, or do without the pipe (`pg_dump -Fc -f FILE` compresses by itself).
+//! Write `set -eo pipefail` as the first line, in bash and in the `sh` of Alpine. The `sh` of Debian and Ubuntu does not support
+//! `pipefail` and exits. There, run the script with `bash`, or avoid the pipe (`pg_dump -Fc -f FILE` compresses by itself).
 //!
 //! # Source
 //! facts.md R-BK-20; measured with dash 0.5.12 and busybox 1.35.
@@ -52,10 +52,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_ignored_dump_failures),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_ignored_dump_failures(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts().iter().filter(|script| script.is_for_backups(view)) {
         let runs = script.runs();
         // Where `|| true` stands, somebody has decided so.

@@ -1,13 +1,13 @@
-//! `kubectl get all` is taken for a backup of a cluster.
+//! `kubectl get all` is used as a cluster backup.
 //!
 //! # What it finds
-//! A script that writes what `kubectl get all -o yaml` (or `json`) prints into a file that is called a backup, or that does so
-//! in a workload or file of such a name, and saves no Secrets, ConfigMaps or other kinds beside it.
-//! Nothing is said where a Schedule of Velero takes the namespace of the script.
+//! A script writes the output of `kubectl get all -o yaml` (or `json`) to a file, and does not also save Secrets, ConfigMaps or
+//! other kinds. The name of the output file, the workload or the script's file indicates a backup. The rule reports nothing if a
+//! Velero Schedule covers the script's namespace.
 //!
 //! # Why it matters
-//! `all` is a list of a few kinds: no ConfigMaps, Secrets, Ingresses, volumes, roles or custom resources. What it prints are
-//! live objects with addresses and ids of the old cluster, Pods among them, which no other cluster takes as they are.
+//! `all` covers only a few kinds: no ConfigMaps, Secrets, Ingresses, volumes, roles or custom resources. It prints live objects
+//! with addresses and ids of the old cluster, including Pods. Another cluster does not accept them unchanged.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! Keep the manifests where they are made, in git; for what is only in the cluster, Velero.
+//! Keep the manifests in git. Use Velero for objects that exist only in the cluster.
 //!
 //! # Source
 //! facts.md R-BK-10, F-K8-13: kubernetes/kubectl issue 151.
@@ -39,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_get_all_backups),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_get_all_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let runs = script.runs();
         // Whoever saves other kinds as well knows what `all` leaves out.
@@ -52,7 +52,7 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let Some(run) = runs.iter().find(|run| is_saved(run, script, view)) else { continue };
         findings.push(
-            RULE.finding(script.place(run.start, run.end), "`kubectl get all` is no backup of a cluster")
+            RULE.finding(script.place(run.start, run.end), "`kubectl get all` is not a backup of a cluster")
                 .because("it leaves out ConfigMaps, Secrets, Ingresses, volumes, roles and custom resources (R-BK-10, F-K8-13)")
                 .fix("keep the manifests in git, and save what is only in the cluster with Velero"),
         );

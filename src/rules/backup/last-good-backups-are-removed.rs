@@ -3,16 +3,16 @@
 //! # What it finds
 //! In a script, a command that removes backups by their age (`find … -mtime +7 -delete`) or their number
 //! (`ls -t | tail -n +8 | xargs rm`):
-//! - behind a dump whose failure does not end the script;
-//! - by age alone, before the dump of the same script, or where nothing of the script makes a backup.
+//! - after a dump whose failure does not stop the script;
+//! - by age alone, before the dump of the same script, or in a script that makes no backup.
 //!
-//! Also `find … -mtime … -exec rm -r` with neither `-mindepth` nor a name, which may take the directory of all backups.
-//! Age alone behind a dump whose failure ends the script is worth knowing: the newest one stays, but no number of them.
-//! It says nothing where the removal depends on something (`if`, `&&`), and where the script brings its backups elsewhere.
+//! The rule also reports `find … -mtime … -exec rm -r` without `-mindepth` or a name, which may delete the whole backup
+//! directory. Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
+//! stay. The rule skips conditional removals (`if`, `&&`) and scripts that copy their backups elsewhere.
 //!
 //! # Why it matters
-//! Dumps that fail, or a job that does not run any more, are noticed late. Until then every day takes one of the good backups
-//! away, and after as many days as are kept there is none.
+//! Failing dumps and stopped jobs are noticed late. Until then, the script deletes one good backup every day. After the retention
+//! period, none is left.
 //!
 //! # Example
 //! ```yaml
@@ -27,8 +27,8 @@
 //! ```
 //!
 //! # Fix
-//! Remove old backups behind the dump, in a script that ends when the dump fails (`set -eo pipefail`); and keep the newest ones
-//! whatever their age.
+//! Remove old backups after the dump, in a script that stops when the dump fails (`set -eo pipefail`). Keep the newest ones
+//! regardless of their age.
 //!
 //! # Source
 //! facts.md R-BK-05, F-PG-16.
@@ -46,10 +46,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unsafe_backup_removal),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unsafe_backup_removal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let runs = script.runs();
         // What is here may go when it lies elsewhere, too.
@@ -70,10 +70,10 @@ fn found(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
         let fails = |dump: &&Dump<'_>| always(dump) && dump.is_unnoticed() && !is_verified(runs, dump.run.end);
         if let Some(dump) = before.clone().find(fails) {
             let finding = RULE
-                .finding(place, format!("old backups are removed when `{}` fails, too", dump.tool))
-                .also(script.place(dump.run.start, dump.run.end), "nobody sees it fail")
+                .finding(place, format!("old backups are removed even when `{}` fails", dump.tool))
+                .also(script.place(dump.run.start, dump.run.end), "its failure is ignored")
                 .because(format!(
-                    "{}; when it fails day after day, this takes the last good backups away (R-BK-05)",
+                    "{}; when it fails day after day, this deletes the last good backups (R-BK-05)",
                     unnoticed(dump)
                 ))
                 .fix(stop(script, dump));
@@ -91,13 +91,13 @@ fn aged(script: &Script<'_>, removal: &Removal<'_>, place: Place, dumped: bool) 
     if dumped {
         return finding
             .because(
-                "it runs before the new backup is made: when that fails day after day, the last good ones go (R-BK-05)",
+                "it runs before the new backup is made: when that fails day after day, the last good backups are deleted (R-BK-05)",
             )
-            .fix("move this line behind the dump, in a script that ends when the dump fails: `set -eo pipefail`");
+            .fix("move this line after the dump, in a script that stops when the dump fails: `set -eo pipefail`");
     }
     let path = script.filled(removal.path);
     let path = path.trim_end_matches('/').escape_debug();
-    finding.because("when no new backups come any more, this goes on until there is none (R-BK-05)").fix(format!(
+    finding.because("if new backups stop arriving, this deletes old ones until none is left (R-BK-05)").fix(format!(
         "keep the newest ones whatever their age, such as the last 7: `ls -1t {path}/* | tail -n +8 | xargs -r rm --`"
     ))
 }
@@ -112,14 +112,14 @@ fn uncounted(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
     let narrowed = has(&["-mindepth", "-name", "-iname", "-path", "-regex", "f"]) || removal.path.contains('*');
     if has(&["-r", "-rf", "-fr", "-Rf"]) && !narrowed {
         return Some(
-            RULE.finding(place, "the directory of all backups may be removed by its age")
-                .because("`find` judges the directory that it starts in, too, and not by the files below it (R-BK-05)")
+            RULE.finding(place, "the whole backup directory may be removed because of its age")
+                .because("`find` also tests its starting directory, and uses the age of the directory, not of the files in it (R-BK-05)")
                 .fix("write `-mindepth 1`, and keep the newest backups whatever their age"),
         );
     }
     Some(
         RULE.finding_as(Level::Info, place, "age alone decides which backups are removed")
-            .because("after a long pause the first run removes all but its own dump, whatever that holds (R-BK-05)")
+            .because("after a long pause, the first run removes every backup except its own dump, even if that dump is bad (R-BK-05)")
             .fix(
                 "keep the newest ones whatever their age, such as the last 7: `ls -1t … | tail -n +8 | xargs -r rm --`",
             ),

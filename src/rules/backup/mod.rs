@@ -1,4 +1,4 @@
-//! Rules: Backup and restore (facts.md §12.3).
+//! Rules for backup and restore.
 
 use super::rule::family;
 

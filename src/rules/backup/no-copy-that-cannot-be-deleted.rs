@@ -1,14 +1,14 @@
-//! Whoever can delete one backup can delete them all.
+//! One credential can delete every backup.
 //!
 //! # What it finds
-//! A PostgreSQL cluster, or a Redis that holds a queue, none of whose destinations is `immutable`, and all of whose
-//! destinations are of one kind: one provider, and as a rule one account.
+//! A PostgreSQL cluster, or a Redis that holds a queue, has no `immutable` destination. All its destinations are of the same
+//! kind, which means one provider and usually one account.
 //!
-//! It says nothing where destinations of two kinds are used: two accounts have to be broken into then.
+//! The rule accepts destinations of two kinds, because an attacker would need two accounts.
 //!
 //! # Why it matters
-//! A stolen key, ransomware, or a slip in a lifecycle rule reaches everything that the key reaches. A lock that even the
-//! account cannot lift is the only copy that is there afterwards.
+//! A stolen key, ransomware or a mistake in a lifecycle rule can delete everything that the key can access. A copy survives only
+//! if it has a lock that even the account cannot remove.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! Object Lock or an immutability policy on one destination, and `immutable: 30d` in the blueprint; no longer than
-//! `retention`, so that the tool can still remove what has run out.
+//! Enable Object Lock or immutable storage on one destination, and write `immutable: 30d` in the blueprint. Do not exceed
+//! `retention`, so that the tool can still remove expired backups.
 //!
 //! # Source
 //! facts.md R-BK-07, F-MS-13.
@@ -34,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &["backup.*.immutable", "backup.*.kind", "postgres.*.backup.to", "redis.*.backup.to"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_deletable_backups),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_deletable_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         if let Some(backup) = &cluster.spec.backup {
             let at = path!["postgres", cluster.name, "backup", "to"];
@@ -73,7 +73,7 @@ fn found(
     }
     let mut finding = RULE
         .finding(Place::Value(at.index(0)), format!("every backup of `{name}` can be deleted with one key"))
-        .because("none of the destinations is immutable, and no two are of different providers (R-BK-07)")
+        .because("none of the destinations is immutable, and all use the same provider (R-BK-07)")
         .fix(format!("lock the objects of one destination, and write `immutable: {retention}` in `backup.{first}`"));
     for (store, _) in &stores {
         finding = finding.also(Place::Key(path!["backup", store]), "can be deleted");

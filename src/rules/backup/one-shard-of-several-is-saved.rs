@@ -1,12 +1,12 @@
-//! The backup of a Redis Cluster holds one of its shards.
+//! The backup of a Redis Cluster covers only one shard.
 //!
 //! # What it finds
 //! A script with one `redis-cli --rdb`, outside of loops and functions, where every configuration of Redis beside it says
 //! `cluster-enabled yes`, in a file or in the arguments of a container.
 //!
 //! # Why it matters
-//! A node of a cluster has the keys of its own slots: with three shards a third of them. The file is a whole snapshot of that
-//! node, and nothing in it tells that the rest is missing.
+//! A cluster node holds only the keys of its own slots: a third of all keys with three shards. The file is a valid snapshot of
+//! that node and does not show that the other keys are missing.
 //!
 //! # Example
 //! ```yaml
@@ -24,7 +24,7 @@
 //! ```
 //!
 //! # Fix
-//! One snapshot for each primary, at the same time: `redis-cli CLUSTER NODES` names them.
+//! Take a snapshot of every primary at the same time. `redis-cli CLUSTER NODES` lists them.
 //!
 //! # Source
 //! facts.md R-BK-09, F-RD-10: Redis Cluster specification, key distribution.
@@ -40,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_single_shard_backups),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_single_shard_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let says = |tree: &crate::document::Node| {
         let said = tree.get("cluster-enabled").and_then(crate::document::Node::scalar);
         said.is_some_and(|said| said.text.trim() == "yes")
@@ -61,9 +61,12 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            RULE.finding(script.place(dump.run.start, dump.run.end), "the backup holds one shard of the Redis Cluster")
-                .because("a node has the keys of its own slots; those of the other shards are in no file (R-BK-09)")
-                .fix("save every primary: `redis-cli CLUSTER NODES` names them"),
+            RULE.finding(
+                script.place(dump.run.start, dump.run.end),
+                "the backup covers only one shard of the Redis Cluster",
+            )
+            .because("a node holds only the keys of its own slots, so the other shards are not saved (R-BK-09)")
+            .fix("save every primary: `redis-cli CLUSTER NODES` lists them"),
         );
     }
 }

@@ -1,12 +1,12 @@
-//! A `%` ends the command of a line of cron.
+//! An unescaped `%` truncates a cron command.
 //!
 //! # What it finds
-//! A `%` without a backslash in the command of a table of the system (`/etc/cron.d`, `/etc/crontab`: its lines name a user).
-//! The tables that busybox or supercronic read have no user, and give `%` no meaning.
+//! A `%` without a backslash in the command of a system crontab (`/etc/cron.d`, `/etc/crontab`: its lines name a user). The
+//! crontabs that busybox or supercronic read have no user, and give `%` no meaning.
 //!
 //! # Why it matters
-//! cron hands the shell what stands before the `%`, and the rest as its input. `$(date +%F)` becomes `$(date +`, which is an
-//! error; the line never works, and only a mail to root says so.
+//! cron passes the text before the `%` to the shell, and the rest as standard input. `$(date +%F)` becomes `$(date +`, which is a
+//! syntax error. The job always fails, and only a mail to root reports it.
 //!
 //! # Example
 //! ```text
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! `\%`, or a script that the line calls.
+//! Write `\%`, or move the command into a script.
 //!
 //! # Source
 //! crontab(5) of cron in Debian and of cronie.
@@ -30,10 +30,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unescaped_cron_percents),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unescaped_cron_percents(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for span in view.of(Kind::Crontab).map(|table| table.span) {
         let source = view.sources.get(span.file as usize).map_or("", |source| source.text.as_str());
         let text = source.get(span.start as usize..span.end as usize).unwrap_or_default();
@@ -41,7 +41,7 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let start = span.start + at as u32;
             findings.push(
                 RULE.finding(Place::Span(Span { start, end: start + 1, ..span }), "cron ends the command here")
-                    .because("it takes a `%` for the end of the line, and the rest for the input of the command")
+                    .because("cron treats `%` as the end of the line and passes the rest to the command as input")
                     .fix("write `\\%` for each one"),
             );
         }

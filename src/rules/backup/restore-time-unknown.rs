@@ -1,12 +1,12 @@
-//! A restore has a target, and nothing says how long one takes.
+//! A restore has an RTO, but its duration is unknown.
 //!
 //! # What it finds
-//! A cluster with a backup and a recovery time objective that holds for wrong data, in whose `data` at least one of `size`,
+//! A cluster with a backup and a recovery time objective for data corruption, in whose `data` at least one of `size`,
 //! `restoreThroughput`, `walPerHour` and `replayThroughput` is missing.
 //!
 //! # Why it matters
 //! A restore copies the data and then replays the WAL since the backup, and the second part is often the longer one. Without
-//! these four figures the objective is neither kept nor missed: it is not known. A missing figure is not zero.
+//! these four figures hagen cannot tell whether the objective is met. It does not treat a missing figure as zero.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Write them: the size and the WAL of an hour from the monitoring, the two throughputs from a restore that was tried
+//! Add the missing figures. Take the size and the hourly WAL from your monitoring, and the two throughputs from a test restore
 //! (`verify` prints both times).
 //!
 //! # Source
@@ -40,10 +40,10 @@ pub static RULE: Rule = Rule {
         "postgres.*.data.replayThroughput",
         "objectives.rto",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unknown_restore_times),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let Some(backup) = &cluster.spec.backup else { continue };
         let Some(promise) = promise(blueprint, cluster, Objective::Rto, Scenario::DataCorruption) else { continue };
@@ -62,11 +62,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let place = Place::Key(at.key(if data.is_some() { "data" } else { "backup" }));
         let base = backup.incremental.as_ref().or(backup.differential.as_ref()).unwrap_or(&backup.full);
         findings.push(
-            RULE.finding(place, format!("nobody knows how long a restore of `{}` takes", cluster.name))
+            RULE.finding(place, format!("the restore time of `{}` is unknown", cluster.name))
                 .also(Place::Value(promise.at), format!("{} for {}", promise.time, crate::rules::promised::name(promise.scenario)))
                 .because(format!(
-                    "size / restoreThroughput + the WAL since the last backup (`{base}`) / replayThroughput, and {} of them \
-                     {} not written (X-PG-3)",
+                    "a restore takes size / restoreThroughput + the WAL since the last backup (`{base}`) / replayThroughput, \
+                     and {} of the figures {} missing (X-PG-3)",
                     missing.len(),
                     if missing.len() == 1 { "is" } else { "are" }
                 ))

@@ -1,12 +1,12 @@
-//! Backups are made, and nothing ever restores one.
+//! Restores are never tested.
 //!
 //! # What it finds
-//! A backup of PostgreSQL without `verify`, where `operations.drills` names no drill of a restore either (one whose name
-//! holds `restore`).
+//! A backup of PostgreSQL without `verify`, where `operations.drills` names no restore drill either (one whose name contains
+//! `restore`).
 //!
 //! # Why it matters
-//! A backup that was never restored is a hope: a missing key, a gap in the WAL or a tool of another version is found on the
-//! day on which it counts. And nobody knows how long a restore takes.
+//! Without a test, you discover a missing key, a gap in the WAL or a wrong tool version only during a real restore. You also do
+//! not know how long a restore takes.
 //!
 //! # Example
 //! ```yaml
@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! `verify: "0 4 1 * *"`: hagen's job restores the newest backup of every destination, reads every row and says how long it
-//! took.
+//! Write `verify: "0 4 1 * *"`. hagen's job restores the newest backup of every destination, reads every row and reports how long
+//! it took.
 //!
 //! # Source
 //! facts.md R-BK-13, X-PG-3.
@@ -31,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["postgres.*.backup.verify", "operations.drills"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_untested_restores),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.spec.operations.drills.keys().any(|drill| drill.as_str().contains("restore")) {
         return;
     }
@@ -48,7 +48,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Key(path!["postgres", cluster.name, "backup"]),
                 format!("no backup of `{}` is ever restored", cluster.name),
             )
-            .because("neither `verify` nor a drill restores one, so that nobody knows whether it works and how long it takes (R-BK-13)")
+            .because("neither `verify` nor a drill restores one, so you do not know whether a restore works or how long it takes (R-BK-13)")
             .fix("write `verify: \"0 4 1 * *\"`: once a month"),
         );
     }

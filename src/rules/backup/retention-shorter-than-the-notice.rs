@@ -1,12 +1,12 @@
-//! Backups are gone before wrong data is noticed.
+//! Backups expire before data corruption is noticed.
 //!
 //! # What it finds
-//! A `retention` of PostgreSQL or Redis that is not above `operations.noticeCorruption`, the longest that wrong or deleted
-//! data may go unnoticed. Where that is not written nothing is said.
+//! A `retention` of PostgreSQL or Redis that is not above `operations.noticeCorruption`, the longest time that wrong or deleted
+//! data may go unnoticed. The rule reports nothing if that field is not set.
 //!
 //! # Why it matters
-//! A restore has to go back to before the mistake. Wrong data is found late, by a monthly report or by a customer; when the
-//! oldest backup is younger than the mistake, every backup has it.
+//! A restore must go back to a time before the mistake. Corruption is often found late, by a monthly report or a customer. If the
+//! oldest backup is newer than the mistake, every backup contains it.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! A longer `retention`, with some days to decide and to restore on top.
+//! Increase `retention`. Include a few extra days to decide and to restore.
 //!
 //! # Source
 //! facts.md X-PG-4 (arithmetic).
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["operations.noticeCorruption", "postgres.*.backup.retention", "redis.*.backup.retention"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_short_retention),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_short_retention(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(notice) = blueprint.spec.operations.notice_corruption else { return };
     let postgres = blueprint.postgres.iter().filter_map(|cluster| {
         let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_rendered())?;
@@ -56,7 +56,7 @@ fn found(name: &str, at: &Path, retention: Duration, notice: Duration) -> Diagno
     let enough = notice.days() + 7;
     RULE.finding(
         Place::Value(at.key("backup").key("retention")),
-        format!("no backup of `{name}` may be left from before a mistake"),
+        format!("all good backups of `{name}` may expire before a mistake is noticed"),
     )
     .label(format!("kept for {retention}"))
     .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice}"))

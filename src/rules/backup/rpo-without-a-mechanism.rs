@@ -1,16 +1,16 @@
-//! What may be lost is promised, and nothing brings wrong or deleted data back; or nothing is promised for a store at all.
+//! A data store has an RPO but no backup, or has no RPO.
 //!
 //! # What it finds
-//! A PostgreSQL cluster under Patroni without `backup` for which a recovery point objective holds; a Redis without `backup`
-//! that holds a queue, or sessions with an objective of their own or of their tier. And such a store without any objective
+//! A PostgreSQL cluster under Patroni without `backup` that has a recovery point objective; a Redis without `backup` that holds a
+//! queue, or sessions with an objective of their own or of their tier. The rule also reports such a store without any objective
 //! while others have one.
 //!
-//! It says nothing about caches and messages that nobody keeps, about sessions that only the general objective covers (losing
-//! them logs people out), and about what a provider runs.
+//! The rule skips caches, pub/sub and managed services. It also skips sessions that only the general objective covers, because
+//! losing them only logs users out.
 //!
 //! # Why it matters
-//! Replication carries a wrong `DELETE` to every standby within milliseconds. Only a backup goes back to before it; without
-//! one the loss is everything, whatever the objective says.
+//! Replication carries a wrong `DELETE` to every standby within milliseconds. Only a backup can undo it. Without a backup you can
+//! lose all data, regardless of the objective.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `backup: {full: "0 2 * * *", to: [backup.store]}`, with a destination under `backup`.
+//! Write `backup: {full: "0 2 * * *", to: [backup.store]}`, with a destination under `backup`.
 //!
 //! # Source
 //! facts.md R-BK-25, F-PG-13.
@@ -37,10 +37,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["postgres.*.backup", "redis.*.backup", "redis.*.use", "objectives.rpo", "objectives.tiers"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_stores_without_backup_or_rpo),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_stores_without_backup_or_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let promises = promises(blueprint);
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
         let at = path!["postgres", cluster.name];
@@ -81,14 +81,14 @@ fn found(at: &Path, name: &str, promise: Option<Promise>, backup: bool, promises
     match promise {
         Some(_) if backup => None,
         Some(promise) => Some(
-            RULE.finding(place, format!("nothing brings back data of `{name}` that was deleted"))
+            RULE.finding(place, format!("deleted data of `{name}` cannot be restored"))
                 .also(Place::Value(promise.at), format!("no more than {} may be lost", promise.time))
                 .because("standbys and replicas delete what the primary deletes, and there is no backup (R-BK-25)")
                 .fix("write `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
         ),
         None if promises => Some(
-            RULE.finding(place, format!("nothing says how much of `{name}` may be lost"))
-                .because("others have a recovery point objective, and none of them holds for wrong data here (R-BK-25)")
+            RULE.finding(place, format!("`{name}` has no RPO"))
+                .because("recovery point objectives are declared elsewhere, but none covers data corruption in this store (R-BK-25)")
                 .fix("write `objectives: {rpo: …}` here, or give it a `tier`"),
         ),
         None => None,

@@ -1,12 +1,12 @@
-//! A backup script ends at its first line: the shell of its image knows no `pipefail`.
+//! A backup script uses `pipefail` in a shell that does not support it.
 //!
 //! # What it finds
-//! A script that makes or removes backups and says `set -o pipefail`, run by the `sh` of an image that is known to be built on
+//! A script that makes or removes backups and uses `set -o pipefail`, run by the `sh` of an image that is known to be built on
 //! Debian or Ubuntu, such as `postgres:17`.
 //!
 //! # Why it matters
-//! `sh` is dash there. It says `Illegal option -o pipefail` and ends: no backup is ever made, and a job that runs at night is
-//! watched by nobody.
+//! In these images `sh` is dash. It prints `Illegal option -o pipefail` and exits. No backup is ever made, and a failing nightly
+//! job is easy to miss.
 //!
 //! # Example
 //! ```yaml
@@ -27,10 +27,10 @@
 //! ```
 //!
 //! # Fix
-//! `bash` in place of `sh`: the image has it.
+//! Use `bash` instead of `sh`. The image includes it.
 //!
 //! # Source
-//! Measured with dash 0.5.12, the one of Debian 12 and 13.
+//! Measured with dash 0.5.12, the version in Debian 12 and 13.
 
 use super::scripts::Shell;
 use crate::rules::prelude::*;
@@ -42,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unsupported_pipefail),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unsupported_pipefail(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts().iter().filter(|script| script.shell == Shell::Dash) {
         let runs = script.runs();
         let sets = |run: &&crate::estate::shell::Run<'_>| {
@@ -55,9 +55,12 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         // Behind `&&` or in an `if` it was tried before.
         let Some(run) = runs.iter().find(sets).filter(|run| run.branch == 0) else { continue };
         findings.push(
-            RULE.finding(script.place(run.start, run.end), "the script ends here: its shell knows no `pipefail`")
-                .because("`sh` is dash in this image; it says `Illegal option -o pipefail` and ends")
-                .fix("run the script with `bash`, which the image has"),
+            RULE.finding(
+                script.place(run.start, run.end),
+                "the script exits here: its shell does not support `pipefail`",
+            )
+            .because("`sh` is dash in this image; it prints `Illegal option -o pipefail` and exits")
+            .fix("run the script with `bash`, which the image has"),
         );
     }
 }

@@ -1,12 +1,12 @@
-//! A snapshot of Redis is copied before it is written.
+//! A Redis snapshot is copied before it is written.
 //!
 //! # What it finds
 //! A script that asks for a snapshot with `redis-cli BGSAVE` and then copies an `.rdb` file without waiting: no `LASTSAVE`, no
 //! `rdb_bgsave_in_progress`, no pause.
 //!
 //! # Why it matters
-//! `BGSAVE` answers at once and writes in the background. What is copied is the snapshot before, of the last day or the last
-//! deployment, and it looks like a good one.
+//! `BGSAVE` returns immediately and writes in the background. The script copies the previous snapshot, from the day before or the
+//! last deployment. That copy looks valid.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +22,7 @@
 //! ```
 //!
 //! # Fix
-//! `redis-cli --rdb FILE`, which waits for a new snapshot and fetches it.
+//! Use `redis-cli --rdb FILE`, which waits for a new snapshot and fetches it.
 //!
 //! # Source
 //! Redis documentation, BGSAVE and LASTSAVE.
@@ -38,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_early_snapshot_copies),
 };
 
-fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_early_snapshot_copies(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let text = script.text.to_ascii_lowercase();
         if !text.contains("bgsave")
@@ -63,8 +63,8 @@ fn check(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(copied) = runs.iter().find(copies) else { continue };
         findings.push(
             RULE.finding(script.place(copied.start, copied.end), "the snapshot is copied before it is written")
-                .also(script.place(asked.start, asked.end), "this answers at once")
-                .because("`BGSAVE` writes in the background: the file is still the one before")
+                .also(script.place(asked.start, asked.end), "this returns immediately")
+                .because("`BGSAVE` writes in the background: the file is still the previous snapshot")
                 .fix("fetch a new snapshot with `redis-cli --rdb FILE`, which waits for it"),
         );
     }

@@ -1,16 +1,15 @@
-//! Snapshots of Redis are taken too rarely for what may be lost.
+//! Redis snapshots are too infrequent for the RPO.
 //!
 //! # What it finds
-//! A Redis of sessions or a queue, whose longest time between two snapshots is not below the recovery point objective that
-//! rests on them: that for wrong data, and that for the loss of a region. The time that a snapshot takes comes on top, so
-//! that an equal one is too long as well.
+//! A Redis holds sessions or a queue, and its longest snapshot interval is not below the recovery point objective for data
+//! corruption or for the loss of a region. A snapshot takes extra time, so an equal interval is also too long.
 //!
-//! It says nothing about caches and messages that nobody keeps. Where there are several regions and only the objective for the
-//! loss of one is missed, RD020 says so. For PostgreSQL the archive decides (PG015).
+//! The rule skips caches and pub/sub. If there are several regions and only the objective for the loss of a region is missed,
+//! RD020 reports it. For PostgreSQL, the loss depends on the WAL archive (PG015).
 //!
 //! # Why it matters
-//! A snapshot holds what was there when it began. A loss just before the next one is complete costs the whole interval and
-//! the time of the snapshot.
+//! A snapshot holds the data from the moment it started. A failure just before the next one completes loses the whole interval
+//! plus the duration of the snapshot.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! Snapshots at half of the objective; or an objective of its own that says what a restore may cost.
+//! Set the snapshot interval to half of the objective. Or give this Redis its own objective with the acceptable loss.
 //!
 //! # Source
 //! facts.md X-PG-2 (arithmetic), F-RD-13.
@@ -40,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["redis.*.backup.snapshot", "redis.*.use", "redis.*.objectives.rpo", "objectives.rpo"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_rare_snapshots),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
         let Some(backup) = &redis.spec.backup else { continue };
         if !matches!(redis.spec.usage, Usage::Sessions | Usage::Queue) {
@@ -60,7 +59,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let fix = often(promise.time).map_or_else(
-            || "no snapshot is so frequent: write what a restore may cost under `objectives` of this Redis".to_owned(),
+            || {
+                "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
+                    .to_owned()
+            },
             |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis above {gap}"),
         );
         findings.push(
@@ -70,7 +72,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("up to {gap} apart"))
             .also(Place::Value(promise.at), format!("{} for {}", promise.time, name(promise.scenario)))
-            .because(format!("{gap} between two snapshots + the time of one > {} (X-PG-2)", promise.time))
+            .because(format!("{gap} between two snapshots + the duration of a snapshot > {} (X-PG-2)", promise.time))
             .fix(fix),
         );
     }

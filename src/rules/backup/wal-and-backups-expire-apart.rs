@@ -1,14 +1,13 @@
-//! Backups are never removed, or their WAL is removed before them.
+//! Backups never expire, or their WAL expires before they do.
 //!
 //! # What it finds
-//! In pgbackrest.conf a repository (`repoN-path`, `repoN-type`, `repoN-s3-bucket` …) without `repoN-retention-full`;
-//! and `repoN-retention-archive` below `repoN-retention-full`, where both count full backups. A repository on another
-//! host (`repoN-host`) is left out: what expires there is written there.
+//! In pgbackrest.conf a repository (`repoN-path`, `repoN-type`, `repoN-s3-bucket` …) without `repoN-retention-full`; and
+//! `repoN-retention-archive` below `repoN-retention-full`, where both count full backups. A repository on another host
+//! (`repoN-host`) is skipped, because its retention is configured there.
 //!
 //! # Why it matters
-//! Without a limit backups and WAL grow until the disk is full, and archiving stops with it. With WAL that goes before
-//! its backups, the older backups are there and can no longer be rolled forward: the recovery to a point in time ends
-//! earlier than the list of backups tells.
+//! Without a limit, backups and WAL grow until the disk is full and archiving stops. If WAL expires first, the older backups can
+//! no longer be rolled forward. The point-in-time recovery window is then shorter than the list of backups suggests.
 //!
 //! # Example
 //! ```text
@@ -19,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! `repoN-retention-full` for each repository, and no `repoN-retention-archive`: pgBackRest then keeps WAL as long as
-//! the backups that need it.
+//! Set `repoN-retention-full` for each repository, and remove `repoN-retention-archive`. pgBackRest then keeps WAL as long as the
+//! backups that need it.
 //!
 //! # Source
 //! facts.md R-BK-18: pgBackRest user guide, retention.
@@ -36,13 +35,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_mismatched_retention),
 };
 
 /// What says that a repository is there and lies here.
 const PLACES: [&str; 5] = ["path", "type", "s3-bucket", "gcs-bucket", "azure-container"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_mismatched_retention(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in estate.of(Kind::Pgbackrest) {
         for (number, repository) in
             repositories(file).into_iter().filter(|(_, repository)| !repository.contains_key("host"))
@@ -55,7 +54,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                         format!("backups and WAL in repo{number} are never removed"),
                     )
                     .label(format!("no `repo{number}-retention-full`"))
-                    .because("both grow until the disk is full, or without end in a bucket (R-BK-18)")
+                    .because("both grow until the disk is full, or without limit in a bucket (R-BK-18)")
                     .fix(format!(
                         "write `repo{number}-retention-full`: how many full backups are kept, with their WAL"
                     )),
