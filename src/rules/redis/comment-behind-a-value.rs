@@ -1,12 +1,12 @@
-//! A comment stands behind a value in redis.conf.
+//! A line of redis.conf has a comment after its value.
 //!
 //! # What it finds
-//! A line of redis.conf or sentinel.conf with a `#` behind a value, outside of quotes. The hash of a password in a `user` line
-//! (`#` and 64 hexadecimal digits) is none.
+//! A line of redis.conf or sentinel.conf with a `#` after a value, outside of quotes. The hash of a password in a `user` line
+//! (`#` and 64 hexadecimal digits) is not a comment.
 //!
 //! # Why it matters
-//! Redis knows comments on lines of their own only. The words behind the value are arguments to it: it refuses to start with
-//! "wrong number of arguments", or takes them for more values.
+//! Redis supports comments only on separate lines. It reads the words after the value as arguments. It then refuses to start with
+//! "wrong number of arguments", or uses them as additional values.
 //!
 //! # Example
 //! ```text
@@ -29,19 +29,19 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_inline_comments),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_inline_comments(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in [Kind::Redis, Kind::Sentinel].into_iter().flat_map(|kind| estate.of(kind)) {
         for entry in file.map().unwrap_or_default() {
             let user = entry.key.eq_ignore_ascii_case("user");
             let Some(at) = comment(&entry.value, user) else { continue };
             let span = crate::document::Span { start: entry.value.span.start + at as u32, ..entry.value.span };
             findings.push(
-                RULE.finding(Place::Span(span), format!("a comment behind the value of `{}`", entry.key.escape_debug()))
-                    .label("arguments, to Redis")
-                    .because("Redis knows comments on lines of their own only; it takes these words for arguments and does not start (F-RD-12)")
+                RULE.finding(Place::Span(span), format!("a comment follows the value of `{}`", entry.key.escape_debug()))
+                    .label("Redis reads this as arguments")
+                    .because("Redis supports comments only on separate lines; it reads these words as arguments and does not start (F-RD-12)")
                     .fix("put the comment on a line of its own"),
             );
         }

@@ -1,12 +1,12 @@
-//! Sessions or queued work live in the memory of Redis only.
+//! Redis does not persist sessions or queued work.
 //!
 //! # What it finds
-//! `persistence: {appendFsync: never, snapshots: []}` for `use: sessions` or `queue`. A cache fills itself again, and pub/sub
-//! has nothing to keep: neither is reported. What a provider runs is left out.
+//! `persistence: {appendFsync: never, snapshots: []}` for `use: sessions` or `queue`. A cache fills itself again, and pub/sub has
+//! nothing to keep: neither is reported. The rule also skips managed services.
 //!
 //! # Why it matters
-//! A node that is restarted comes back empty, faster than a failover takes. As the primary that it still is it has its replica
-//! copy that: both copies are gone. Measured: every earlier write was lost, in three of three trials.
+//! A restarted node comes back empty before a failover can happen. It is still the primary, so its replica copies the empty data
+//! set and both copies are lost. In three of three trials, every earlier write was lost.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! `appendFsync: everysec`: about one second is lost when all copies restart.
+//! Write `appendFsync: everysec`. About one second of writes is then lost when all copies restart.
 //!
 //! # Source
 //! facts.md R-RD-23 (measured), F-RD-13: redis.conf, `appendfsync`.
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["redis.*.persistence.appendFsync", "redis.*.persistence.snapshots", "redis.*.use"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unpersisted_data),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unpersisted_data(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
         let Some(kept) = kept(redis) else { continue };
         let persistence = &redis.spec.persistence;
@@ -53,7 +53,9 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             .label("no append-only file")
             .also(Place::Key(here.key("snapshots")), "and no snapshot")
             .also(Place::Value(at.key("use")), format!("it holds {kept}"))
-            .because("a primary that comes back empty before the failover has its replica copy that (measured)")
+            .because(
+                "if the primary restarts empty before a failover, its replica copies the empty data set (measured)",
+            )
             .fix("write `appendFsync: everysec`")
             .edit(here.key("appendFsync"), "everysec"),
         );

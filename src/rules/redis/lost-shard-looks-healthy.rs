@@ -1,12 +1,12 @@
-//! A Redis that serves on with a shard lost, and the alert that would see it is off.
+//! Redis keeps serving after it loses a shard, and no alert detects the loss.
 //!
 //! # What it finds
-//! `requireFullCoverage: false`, the default, while `monitoring.alerts` turns `RedisSlotsNotServed` off. Whether the clients
-//! handle `CLUSTERDOWN` stands in their source code, which hagen does not see; a blueprint without `monitoring` has no alert at
-//! all, and that is not for this rule to say.
+//! A Redis has `requireFullCoverage: false`, the default, and `monitoring.alerts` disables `RedisSlotsNotServed`. hagen does not
+//! read the source code of clients, so it cannot tell whether they handle `CLUSTERDOWN`. The rule skips a blueprint without
+//! `monitoring`, which has no alerts at all.
 //!
-//! In files: `cluster-require-full-coverage no` with `cluster-enabled yes`, beside rules of Prometheus of which none
-//! looks at the slots of the cluster (no expression with `cluster_slots`).
+//! In files: `cluster-require-full-coverage no` with `cluster-enabled yes`, together with Prometheus rules that do not monitor
+//! the slots of the cluster (no expression with `cluster_slots`).
 //!
 //! # Why it matters
 //! With partial coverage the cluster's own state stays `ok` while every key of the lost shard fails: a third of all users with
@@ -39,13 +39,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["redis.*.requireFullCoverage", "monitoring.alerts.*.enabled"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unmonitored_partial_coverage, find_unmonitored_partial_coverage_in_files),
 };
 
 /// The alert that sees a lost shard.
 const ALERT: &str = "RedisSlotsNotServed";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_partial_coverage(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let alert = blueprint.spec.monitoring.as_ref().and_then(|monitoring| monitoring.alerts.get(ALERT));
     if alert.is_none_or(|alert| alert.enabled != Some(false)) {
         return;
@@ -57,16 +57,19 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(first) = names.first() else { return };
     let at = path!["monitoring", "alerts", ALERT, "enabled"];
     findings.push(
-        RULE.finding(Place::Value(at.clone()), format!("nothing sees the loss of a shard of `{}`", names.join("`, `")))
-            .label("the alert that would see it is off")
-            .also(Place::Value(path!["redis", first, "requireFullCoverage"]), "it serves on with a shard lost")
-            .because("its state stays ok while every key of the lost shard fails (F-RD-11, R-AL-23)")
-            .fix("leave the alert on")
-            .edit(at, true),
+        RULE.finding(
+            Place::Value(at.clone()),
+            format!("no alert detects the loss of a shard of `{}`", names.join("`, `")),
+        )
+        .label("the alert for this loss is disabled")
+        .also(Place::Value(path!["redis", first, "requireFullCoverage"]), "it keeps serving after a shard is lost")
+        .because("its state stays ok while every key of the lost shard fails (F-RD-11, R-AL-23)")
+        .fix("leave the alert on")
+        .edit(at, true),
     );
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_partial_coverage_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if !says_nothing_of(estate, &["cluster_slots"]) {
         return;
     }
@@ -75,9 +78,9 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         };
         findings.push(
-            RULE.finding(Place::Span(entry.value.span), "nothing sees the loss of a shard")
-                .label("it serves on with a shard lost")
-                .because("its state stays ok while every key of the lost shard fails, and no alert looks at its slots (F-RD-11, R-AL-23)")
+            RULE.finding(Place::Span(entry.value.span), "no alert detects the loss of a shard")
+                .label("it keeps serving after a shard is lost")
+                .because("its state stays ok while every key of the lost shard fails, and no alert monitors its slots (F-RD-11, R-AL-23)")
                 .fix("add an alert on `redis_cluster_slots_ok < 16384`, or write `cluster-require-full-coverage yes`"),
         );
     }

@@ -1,11 +1,11 @@
-//! A backup is declared for a Redis on Memorystore, and nothing takes it.
+//! The backup declared for a Redis on Memorystore never runs.
 //!
 //! # What it finds
-//! `platform: memorystore` with a `backup`. hagen renders no job for what a provider runs, and Memorystore's own snapshots
-//! serve the provider's recovery only.
+//! `platform: memorystore` with a `backup`. hagen renders no job for a managed service, and Memorystore's own snapshots serve the
+//! provider's recovery only.
 //!
 //! # Why it matters
-//! The declared destination stays empty. Nobody notices before the day on which the data has to come from there.
+//! The declared destination stays empty. You notice only when you need to restore from it.
 //!
 //! # Example
 //! ```yaml
@@ -32,17 +32,17 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["redis.*.platform", "redis.*.backup"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unscheduled_memorystore_backups),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unscheduled_memorystore_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.spec.platform == StorePlatform::Memorystore) {
         if redis.spec.backup.is_none() {
             continue;
         }
         let at = path!["redis", redis.name];
         findings.push(
-            RULE.finding(Place::Key(at.key("backup")), format!("nothing takes this backup of `{}`", redis.name))
+            RULE.finding(Place::Key(at.key("backup")), format!("this backup of `{}` never runs", redis.name))
                 .label("no job is rendered for it")
                 .also(Place::Value(at.key("platform")), "the provider runs it")
                 .because("Memorystore's own snapshots serve the provider's recovery only, and cannot be restored by its users (F-MS-08)")

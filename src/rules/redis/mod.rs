@@ -1,4 +1,4 @@
-//! Rules: Redis (facts.md §12.4).
+//! Rules for Redis.
 
 use super::rule::family;
 

@@ -1,13 +1,14 @@
-//! An RPO of zero covers Redis, whose replication is asynchronous.
+//! The RPO is 0, but Redis replication is asynchronous.
 //!
 //! # What it finds
-//! Sessions or queued work in a Redis whose RPO is `0s`, its own, its tier's or the global one, in general or in the scenario of
-//! a lost pod, node, primary, zone or region, of a split network or of damaged data. A cache may lose any key, and messages of
-//! pub/sub are kept nowhere: neither is reported. ElastiCache is left out: some of its clusters replicate synchronously.
+//! A Redis holds sessions or queued work, and its own, its tier's or the global RPO is `0s`. The rule checks the general RPO and
+//! the scenarios for a lost pod, node, primary, zone or region, a network partition and data corruption. It skips caches, which
+//! may lose any key, and pub/sub, which stores nothing. It also skips ElastiCache, because some of its clusters replicate
+//! synchronously.
 //!
 //! # Why it matters
-//! A primary acknowledges a write before any replica has it. What it acknowledged last is lost when it dies: measured, one of
-//! 258,912 writes under load. `WAIT` makes it less, and does not exclude it.
+//! A primary acknowledges a write before any replica has it, so the last writes are lost when it fails. A test under load lost
+//! one of 258,912 writes. `WAIT` reduces the loss but does not prevent it.
 //!
 //! # Example
 //! ```yaml
@@ -34,7 +35,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["objectives.rpo", "redis.*.objectives.rpo", "redis.*.use"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_zero_rpo_for_redis),
 };
 
 /// When a Redis loses something.
@@ -49,7 +50,7 @@ const WHEN: [Option<Scenario>; 8] = [
     Some(Scenario::DataCorruption),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_zero_rpo_for_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.spec.platform != StorePlatform::Elasticache) {
         let Some(kept) = kept(redis) else { continue };
         let item = item(redis);
@@ -62,11 +63,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         // Its own promise is mended where it stands; an inherited one by a target of its own.
         let own = places.iter().position(|place| place.starts_with(&item.at)).map(|at| places.remove(at));
-        let title = format!("Redis `{}` cannot promise to lose nothing", redis.name);
+        let title = format!("Redis `{}` cannot meet an RPO of 0", redis.name);
         let mut finding = match own {
             Some(own) => RULE
                 .finding(Place::Value(own), title)
-                .label("no loss at all")
+                .label("the RPO is 0")
                 .also(Place::Value(item.at.key("use")), format!("it holds {kept}")),
             None => RULE
                 .finding(Place::Key(item.at.clone()), title)
@@ -74,13 +75,14 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 .rests_on(item.at.key("objectives")),
         };
         for other in places {
-            finding = finding.also(Place::Value(other), "no loss at all");
+            finding = finding.also(Place::Value(other), "the RPO is 0");
         }
         findings.push(
             finding
-                .because("a primary acknowledges a write before a replica has it: what it took last is lost with it (F-RD-14)")
+                .because("a primary acknowledges a write before a replica has it, so the last writes are lost with it (F-RD-14)")
                 .fix(format!(
-                    "write what may be lost, as `redis.{}.objectives: {{rpo: 1m}}`, and keep what may not in PostgreSQL",
+                    "declare the acceptable loss, such as `redis.{}.objectives: {{rpo: 1m}}`, and use PostgreSQL for data \
+                     that must not be lost",
                     redis.name
                 )),
         );

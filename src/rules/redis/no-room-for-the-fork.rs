@@ -1,16 +1,16 @@
-//! A node of Redis has too little memory for the copy that a snapshot makes.
+//! A Redis node has too little memory to fork for a snapshot.
 //!
 //! # What it finds
-//! On Kubernetes, `memory` above 60 % of `resources.memory`, which is the limit of the container. Where `resources` is not
-//! written hagen derives it with that room. Without an append-only file, snapshots and replicas there is no fork, and nothing
-//! is reported; nor on hosts, whose memory no blueprint tells.
+//! On Kubernetes, `memory` above 60 % of `resources.memory`, which is the limit of the container. Where `resources` is not set
+//! hagen derives it with that headroom. Without an append-only file, snapshots and replicas there is no fork, and nothing is
+//! reported. The rule also skips hosts, because a blueprint does not declare their memory.
 //!
 //! In files: `maxmemory` at or above the memory limit of the container, in its arguments or in a redis.conf that it mounts.
 //!
 //! # Why it matters
-//! For a snapshot, a rewrite of the append-only file and the first copy to a replica Redis forks; until the child is done every
-//! page that changes is there twice, on top of buffers and fragmentation. Above the limit the kernel kills the node, at its
-//! busiest, and the failover puts the same load on the replica.
+//! Redis forks for a snapshot, a rewrite of the append-only file and the first sync of a replica. Until the child process ends,
+//! every changed page exists twice, in addition to buffers and fragmentation. Above the limit, the kernel kills the node at peak
+//! load. The failover then puts the same load on the replica.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +21,7 @@
 //! ```
 //!
 //! # Fix
-//! `resources.memory` of `memory / 0.6`, or leave it out.
+//! Set `resources.memory` to `memory / 0.6`, or remove it.
 //!
 //! # Source
 //! facts.md R-RD-15: Redis administration, memory.
@@ -42,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["redis.*.memory", "redis.*.resources.memory", "redis.*.persistence", "redis.*.replicasPerShard"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_missing_fork_headroom, find_missing_fork_headroom_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.on_kubernetes() && forks(redis)) {
         let Some(resources) = &redis.spec.resources else { continue };
         let (data, limit) = (redis.spec.memory, resources.memory);
@@ -59,12 +59,12 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(at.key("resources").key("memory")),
-                format!("a snapshot of `{}` may be killed for memory", redis.name),
+                format!("`{}` may run out of memory during a snapshot", redis.name),
             )
             .label(format!("{limit} for one node"))
             .also(Place::Value(at.key("memory")), format!("{data} of data: {share}% of it"))
-            .because("a fork copies what changes meanwhile: data may take 60% of the limit at most (R-RD-15)")
-            .fix(format!("write `{wanted}` or leave it out, or let it hold less: {data} / 0.6 = {wanted}")),
+            .because("a fork duplicates every page that changes, so data may use at most 60% of the limit (R-RD-15)")
+            .fix(format!("write `{wanted}` or leave it out, or store less data: {data} / 0.6 = {wanted}")),
         );
     }
 }
@@ -78,7 +78,7 @@ fn forks(redis: &Redis) -> bool {
         || redis.spec.backup.is_some()
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_fork_headroom_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in estate.of(Kind::Redis) {
         let Some((entry, most)) = word(file, "maxmemory") else { continue };
         let limited = readers(estate, file).into_iter().find_map(|reader| exceeded(reader.container, most));
@@ -102,8 +102,8 @@ fn exceeded<'a>(container: &'a Node, most: &str) -> Option<&'a Node> {
 fn killed(at: Place, most: &str, limit: &Node) -> Diagnostic {
     RULE.finding(at, "Redis is killed before it evicts anything")
         .label(format!("{} of data", most.escape_debug()))
-        .also(Place::Span(limit.span), "all that the container may have")
-        .because("buffers, fragmentation and the copy for a snapshot come on top: data may take 60% of the limit at most (R-RD-15)")
+        .also(Place::Span(limit.span), "the memory limit of the container")
+        .because("buffers, fragmentation and the copy for a snapshot need extra memory, so data may use at most 60% of the limit (R-RD-15)")
         .fix("write 60% of the container's limit as `maxmemory`, or raise the limit")
 }
 

@@ -1,4 +1,4 @@
-//! Nodes of one Redis Cluster wait for different times.
+//! Nodes of one Redis Cluster have different node timeouts.
 //!
 //! # What it finds
 //! `cluster-node-timeout` with different values in redis.conf of nodes that belong together: their paths differ in
@@ -6,8 +6,8 @@
 //! default, 15000.
 //!
 //! # Why it matters
-//! A node has failed when most primaries say so. Those with a longer timeout say so later, and the failover waits for
-//! them: it takes as long as the slowest of the majority, not as long as the file that was looked at says.
+//! A node counts as failed when a majority of primaries report it. Primaries with a longer timeout report it later. The failover
+//! waits for the slowest primary of that majority, so it can take longer than one file suggests.
 //!
 //! # Example
 //! ```text
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! One value, from one source.
+//! Use the same value on all nodes, and generate it from one source.
 //!
 //! # Source
 //! facts.md X-RD-2, F-RD-04.
@@ -36,7 +36,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_differing_node_timeouts),
 };
 
 /// What Redis takes where nothing is written.
@@ -48,7 +48,7 @@ struct Timeout<'a> {
     at: Place,
 }
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_differing_node_timeouts(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut clusters: BTreeMap<String, Vec<Timeout<'_>>> = BTreeMap::new();
     for file in estate.of(Kind::Redis).filter(|file| is_on(file, "cluster-enabled")) {
         let name = estate.sources.get(file.span.file as usize).map_or("", |source| source.name.as_str());
@@ -64,9 +64,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(first) = nodes.iter().find(|node| counts.get(node.text) == Some(&most)) else { continue };
         for other in nodes.iter().filter(|node| node.text != first.text) {
             findings.push(
-                RULE.finding(other.at.clone(), "nodes of one cluster disagree when a node has failed")
-                    .label(format!("after {} ms", other.text.escape_debug()))
-                    .also(first.at.clone(), format!("after {} ms, says another node", first.text.escape_debug()))
+                RULE.finding(other.at.clone(), "nodes of one cluster have different node timeouts")
+                    .label(format!("{} ms on this node", other.text.escape_debug()))
+                    .also(first.at.clone(), format!("{} ms on another node", first.text.escape_debug()))
                     .because("most primaries must agree that a node has failed: the failover waits for the slower ones (F-RD-04)")
                     .fix(format!("write `cluster-node-timeout {}` on all nodes", first.text.escape_debug())),
             );

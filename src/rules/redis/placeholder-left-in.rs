@@ -1,17 +1,15 @@
-//! A value that somebody was to fill in stands there as it came.
+//! A placeholder was never replaced.
 //!
 //! # What it finds
-//! In any file that hagen reads: a value with `<name of something>`, with `xxx` as a word of its own, with CHANGE_ME,
-//! REPLACE_ME or the like, a hosted zone such as Z123456 or an account such as 123456789012, whose digits only count
-//! up or down. Angle brackets in expressions and messages of Prometheus, in named groups, in markup and in texts of
-//! several lines are none, and descriptions are not looked at. In objects of Kubernetes angle brackets count only where
-//! they are the whole value and hold two words or more, and never in the data of a ConfigMap, which may be for people.
-//! Of an image that a Kustomization renames, only the new name is judged.
-//! A Secret or ConfigMap that every overlay replaces by a generated one is not judged.
+//! In any file that hagen reads: a value with `<name of something>`, with `xxx` as a word of its own, with CHANGE_ME, REPLACE_ME
+//! or the like, a hosted zone such as Z123456 or an account such as 123456789012, whose digits only count up or down. Angle
+//! brackets in expressions and messages of Prometheus, in named groups, in markup and in multi-line texts are not placeholders.
+//! Descriptions are skipped. In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
+//! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
+//! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked.
 //!
 //! # Why it matters
-//! The file looks complete and does nothing: the server does not start, the record goes nowhere, or the password is
-//! one that everybody knows.
+//! The file looks complete, but the server does not start, the record points nowhere, or the password is publicly known.
 //!
 //! # Example
 //! ```text
@@ -19,10 +17,10 @@
 //! ```
 //!
 //! # Fix
-//! Write the value; where it is a secret, name where it comes from.
+//! Write the real value. For a secret, write a reference to its source.
 //!
 //! # Source
-//! facts.md R-RD-03 (policy).
+//! facts.md R-RD-03 (good practice).
 
 use crate::document::{Node, NodeKind};
 use crate::estate::{File, is_pattern};
@@ -36,7 +34,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_placeholders),
 };
 
 /// Words that ask to be replaced.
@@ -46,7 +44,7 @@ const WORDS: [&str; 8] =
 /// What is written for people.
 const PROSE: [&str; 4] = ["description", "summary", "message", "comment"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // What others are made of, or what shows how to write one, holds them on purpose.
     let meant = |index: u32| {
         let pattern = estate.sources.get(index as usize).is_some_and(|source| is_pattern(&source.name));
@@ -127,7 +125,7 @@ fn walk<'a>(node: &'a Node, brackets: Brackets, findings: &mut Vec<(&'a Node, Di
                 RULE.finding(Place::Span(node.span), format!("`{}` was never filled in", found.escape_debug()))
                     .label("a placeholder")
                     .because("the file cannot work as it is, or works with a value that everybody knows (R-RD-03)")
-                    .fix("write the value that belongs here"),
+                    .fix("replace it with the real value"),
             ));
         }
     }

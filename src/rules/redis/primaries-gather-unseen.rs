@@ -1,15 +1,14 @@
-//! After a failover the primaries gather in few zones, and nobody is told to give them back.
+//! No alert fires when a failover concentrates the Redis primaries in too few zones.
 //!
 //! # What it finds
-//! A Redis Cluster that survives the loss of any one zone, but where a second loss would stop it as long as the replicas that
-//! were promoted keep their role, while no alert would tell: there is no `monitoring`, or `RedisPrimariesInOneZone` is turned
-//! off. With three zones that is every layout: two zones are left, and one of them then holds half of the primaries. Regions
-//! of one zone are left out.
+//! A Redis Cluster survives the loss of any one zone, but a second loss would stop it while the promoted replicas remain
+//! primaries. No alert reports this state: `monitoring` is missing, or `RedisPrimariesInOneZone` is disabled. Every layout with
+//! three zones is affected, because one of the two remaining zones then holds at least half of the primaries. The rule skips
+//! regions with one zone.
 //!
 //! # Why it matters
-//! Redis gives no role back by itself. Once the lost zone has returned everything looks well: all nodes are up, all slots are
-//! served. The next loss, weeks later, meets a zone that holds the majority of the primaries, and the cluster stops although
-//! most of its nodes are well.
+//! Redis does not fail back automatically. After the lost zone returns, all nodes are up and all slots are served. Weeks later,
+//! the zone with the majority of primaries may fail. The cluster then stops although most nodes are healthy.
 //!
 //! # Example
 //! ```yaml
@@ -21,10 +20,10 @@
 //! ```
 //!
 //! # Fix
-//! Keep the alert, and run the rendered `failback.sh` when it fires: a `CLUSTER FAILOVER` on each declared primary.
+//! Keep the alert, and run the rendered `failback.sh` when it fires. It runs `CLUSTER FAILOVER` on each declared primary.
 //!
 //! # Source
-//! facts.md X-RD-6, and section 3 (no automatic failback, `CLUSTER FAILOVER`).
+//! facts.md X-RD-6 (no automatic failback, `CLUSTER FAILOVER`).
 
 use crate::blueprint::placement::zone_losses;
 use crate::blueprint::raw::Topology;
@@ -37,13 +36,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["redis.*.shards", "regions.*.zones", "monitoring.alerts.*.enabled"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unmonitored_primary_imbalance),
 };
 
 /// The alert that tells.
 const ALERT: &str = "RedisPrimariesInOneZone";
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let monitoring = blueprint.spec.monitoring.as_ref();
     let off = monitoring.is_some_and(|m| m.alerts.get(ALERT).is_some_and(|alert| alert.enabled == Some(false)));
     if monitoring.is_some() && !off {
@@ -60,15 +59,16 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             let Some(first) = losses.iter().find(|loss| !loss.next_stops.is_empty()) else { continue };
             let (lost, next) = (&first.zone, &first.next_stops[0]);
             let at = path!["redis", redis.name];
-            let title =
-                format!("after the loss of zone `{lost}` that of `{next}` stops `{}`, and nobody is told", redis.name);
-            let mut finding =
-                RULE.finding(Place::Key(at.clone()), title).label("its roles are not given back by themselves");
+            let title = format!(
+                "after a failover from zone `{lost}`, the loss of `{next}` stops `{}`, and no alert warns you",
+                redis.name
+            );
+            let mut finding = RULE.finding(Place::Key(at.clone()), title).label("it does not fail back automatically");
             finding = if off {
                 let alert = path!["monitoring", "alerts", ALERT, "enabled"];
                 finding
-                    .also(Place::Value(alert), "the alert that would tell is off")
-                    .fix(format!("leave `{ALERT}` on, and give the roles back with `failback.sh` when it fires"))
+                    .also(Place::Value(alert), "the alert for this state is disabled")
+                    .fix(format!("leave `{ALERT}` on, and run `failback.sh` when it fires"))
             } else {
                 finding
                     .rests_on(path!["monitoring"])
@@ -78,8 +78,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 finding
                     .also(Place::Key(path!["regions", region.name, "zones"]), format!("{} zones", zones.len()))
                     .because(format!(
-                        "the replicas of what `{lost}` held are promoted elsewhere, and `{next}` may come to hold half of the {} \
-                         primaries or more: without it {} votes are not to be had (X-RD-6)",
+                        "replicas in other zones replace the primaries of `{lost}`, so `{next}` may hold at least half of the \
+                         {} primaries; without it, the cluster cannot reach {} votes (X-RD-6)",
                         redis.spec.shards(), first.majority
                     )),
             );

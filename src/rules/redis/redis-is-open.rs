@@ -1,17 +1,18 @@
-//! Redis lets everybody in who reaches its port, or is spoken to in clear text between hosts.
+//! Redis has no authentication, or no TLS between hosts.
 //!
 //! # What it finds
-//! `auth.enabled: false` without `tls`, which would demand certificates of clients; and, on hosts, a cluster without `tls`. On
-//! Kubernetes without `tls` it stays silent: the rendered NetworkPolicies let in only its clients and its own nodes. Hosts that
-//! all have loopback addresses are left out: nobody else reaches them.
+//! `auth.enabled: false` without `tls`, which would require client certificates; and, on hosts, a cluster without `tls`.
+//! Kubernetes needs no `tls`, because the rendered NetworkPolicies let in only its clients and its own nodes. Hosts that all have
+//! loopback addresses are skipped, because other hosts cannot reach them.
 //!
-//! In redis.conf: `protected-mode no` or `cluster-enabled yes`, and none of `requirepass`, `aclfile`, `user` and `tls-port`, in a file that includes no
-//! other and does not keep to loopback by `bind`, where no script or argument among the files adds a password. As long as `protected-mode` is on, as it is by default, a Redis without
-//! logins answers nobody but its own host; the nodes of a cluster have to answer each other.
+//! In redis.conf: `protected-mode no` or `cluster-enabled yes`, and none of `requirepass`, `aclfile`, `user` and `tls-port`, in a
+//! file that includes no other and does not `bind` to loopback only, where no script or argument among the files adds a password.
+//! As long as `protected-mode` is on, as it is by default, a Redis without authentication accepts only local connections. But the
+//! nodes of a cluster must connect to each other.
 //!
 //! # Why it matters
-//! Whoever reaches the port of a Redis without logins reads and deletes everything, and may change its configuration. Without
-//! TLS the passwords of the services, the replication and every session cross the network for all to read.
+//! Without authentication, anyone who can reach the port can read and delete everything, and change the configuration. Without
+//! TLS, service passwords, replication and all sessions cross the network in clear text.
 //!
 //! # Example
 //! ```yaml
@@ -22,7 +23,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave `auth` as it is by default, and on hosts name the certificates: `tls: {certificates: /etc/hagen/tls}`.
+//! Keep the default for `auth`. On hosts, configure the certificates: `tls: {certificates: /etc/hagen/tls}`.
 //!
 //! # Source
 //! facts.md R-RD-18; Redis documentation, security.
@@ -39,10 +40,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: true,
     fields: &["redis.*.auth.enabled", "redis.*.tls", "redis.*.hosts"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unprotected_redis, find_unprotected_redis_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_redis(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.spec.tls.is_none()) {
         let on_hosts = !redis.on_kubernetes();
         if on_hosts && redis.spec.hosts.values().all(|host| is_loopback(host.address.as_str())) {
@@ -53,11 +54,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(no_login(redis, on_hosts).rests_on(at.key("tls")));
         } else if on_hosts {
             findings.push(
-                RULE.finding(Place::Key(at.clone()), format!("`{}` is spoken to in clear text", redis.name))
+                RULE.finding(Place::Key(at.clone()), format!("connections to `{}` are not encrypted", redis.name))
                     .label("no `tls`")
                     .also(Place::Key(at.key("hosts")), "over the network between these hosts")
                     .rests_on(at.key("tls"))
-                    .because("passwords, replication and every key can be read on the way (R-RD-18)")
+                    .because("passwords, replication and every key can be read in transit (R-RD-18)")
                     .fix("write `tls: {certificates: DIRECTORY}`"),
             );
         }
@@ -66,18 +67,18 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 
 fn no_login(redis: &Redis, on_hosts: bool) -> Diagnostic {
     let at = path!["redis", redis.name];
-    let who = if on_hosts { "whoever reaches the port" } else { "every pod that the NetworkPolicies let in" };
-    RULE.finding(Place::Value(at.key("auth").key("enabled")), format!("`{}` asks nobody who they are", redis.name))
-        .label("no logins")
-        .because(format!("without logins and without certificates {who} reads and deletes everything (R-RD-18)"))
-        .fix("write `enabled: true`, the default; or `tls`, which then demands certificates of clients")
+    let who = if on_hosts { "anyone who reaches the port" } else { "every pod that the NetworkPolicies let in" };
+    RULE.finding(Place::Value(at.key("auth").key("enabled")), format!("`{}` does not authenticate clients", redis.name))
+        .label("authentication is disabled")
+        .because(format!("without passwords or client certificates, {who} can read and delete everything (R-RD-18)"))
+        .fix("write `enabled: true`, the default; or `tls`, which then requires client certificates")
 }
 
 fn is_loopback(address: &str) -> bool {
     address == "localhost" || address.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unprotected_redis_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in estate.of(Kind::Redis) {
         let closed = ["requirepass", "aclfile", "user", "tls-port", "include"];
         let alone = word(file, "port").is_some_and(|(_, port)| port == "0");
@@ -95,21 +96,20 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let (entry, why) = match (open, shared) {
             (Some((entry, _)), _) => (
                 entry,
-                "whoever reaches the port reads and deletes everything, and may change its configuration (R-RD-18)",
+                "anyone who reaches the port can read and delete everything, and change the configuration (R-RD-18)",
             ),
             (None, Some((entry, _))) => (
                 entry,
-                "the nodes of a cluster have to reach each other, and protected mode, which is on, answers nobody from another \
-                 host: with it the cluster cannot form, and without it whoever reaches the port reads and deletes everything \
-                 (R-RD-18)",
+                "protected mode is on and rejects other hosts, so the cluster cannot form; if you turn it off, anyone who \
+                 reaches the port can read and delete everything (R-RD-18)",
             ),
             (None, None) => continue,
         };
         findings.push(
-            RULE.finding(Place::Span(entry.key_span), "Redis asks nobody who they are")
+            RULE.finding(Place::Span(entry.key_span), "Redis does not authenticate clients")
                 .label("no password, no ACL and no TLS in this file")
                 .because(why)
-                .fix("name an `aclfile`, and `tls-port` with its certificates"),
+                .fix("configure an `aclfile`, and `tls-port` with its certificates"),
         );
     }
 }

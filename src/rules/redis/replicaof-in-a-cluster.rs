@@ -1,11 +1,11 @@
-//! A node of a Redis Cluster is told by its file whom to follow.
+//! A Redis Cluster node has a `replicaof` directive.
 //!
 //! # What it finds
 //! `replicaof` (or `slaveof`) beside `cluster-enabled yes` in one redis.conf.
 //!
 //! # Why it matters
-//! Redis refuses to start: "replicaof directive not allowed in cluster mode". In a cluster the nodes agree among
-//! themselves who replicates whom.
+//! Redis refuses to start: "replicaof directive not allowed in cluster mode". In a cluster the nodes manage replication
+//! themselves.
 //!
 //! # Example
 //! ```text
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave it out, and add the replica with `redis-cli --cluster add-node … --cluster-slave`, or `CLUSTER REPLICATE`.
+//! Remove the directive, and add the replica with `redis-cli --cluster add-node … --cluster-slave`, or `CLUSTER REPLICATE`.
 //!
 //! # Source
 //! facts.md F-RD-12 (measured with 7.0.15).
@@ -29,10 +29,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_replicaof_in_cluster_mode),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_replicaof_in_cluster_mode(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in estate.of(Kind::Redis).filter(|file| is_on(file, "cluster-enabled")) {
         let follows = ["replicaof", "slaveof"].into_iter().filter_map(|name| directive(file, name));
         for (entry, _) in follows.filter(|(_, words)| !words.eq_ignore_ascii_case("no one")) {
@@ -43,8 +43,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
             findings.push(
                 finding
-                    .because("in a cluster the nodes agree who replicates whom; the directive is fatal there (F-RD-12)")
-                    .fix("leave it out, and make the replica with `redis-cli --cluster add-node … --cluster-slave`"),
+                    .because(
+                        "cluster nodes manage replication themselves, so this directive is a fatal error (F-RD-12)",
+                    )
+                    .fix("remove it, and add the replica with `redis-cli --cluster add-node … --cluster-slave`"),
             );
         }
     }

@@ -1,11 +1,11 @@
-//! Several copies of Redis know nothing of each other, and clients are answered by any of them.
+//! Several Redis pods serve the same clients without replication.
 //!
 //! # What it finds
-//! A Deployment with two replicas or more of a plain `redis-server` (the official image of Redis or Valkey), or a StatefulSet behind
-//! a Service that leads to any of its pods, without `replicaof`, `cluster-enabled` or a sentinel: neither in its arguments nor in a
-//! redis.conf that it mounts. A configuration that is not among the files, and a script that starts Redis, are unknown.
-//! Where pods of a StatefulSet are only reached by their names, clients may share the keys out: an info.
-//! So is a Redis beside a program that names `localhost`: a cache for each pod may be meant.
+//! A Deployment with two replicas or more of a plain `redis-server` (the official image of Redis or Valkey), or a StatefulSet
+//! behind a Service that routes to any of its pods, without `replicaof`, `cluster-enabled` or a sentinel: neither in its
+//! arguments nor in a redis.conf that it mounts. The rule cannot check a configuration outside the files, or a script that starts
+//! Redis. Where pods of a StatefulSet are only reached by their names, clients may shard the keys, so the level is info. The same
+//! applies to a Redis beside a program that names `localhost`, which may be a per-pod cache.
 //!
 //! # Why it matters
 //! Each pod has data of its own. A client writes to one and reads from another: sessions are gone, locks are held twice, and with
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! One replica; or a primary with replicas (`--replicaof`) and sentinels, or a Redis Cluster.
+//! Run one pod. Or run a primary with replicas (`--replicaof`) and sentinels, or a Redis Cluster.
 //!
 //! # Source
 //! Redis documentation, replication.
@@ -39,13 +39,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unreplicated_pods),
 };
 
 /// What a pod speaks of whose Redis knows others, or is told of them when it starts.
 const OTHERS: [&str; 6] = ["replicaof", "slaveof", "cluster-enabled", "sentinel", "redis-cli", ".sh"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unreplicated_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for object in objects(estate).filter(|object| matches!(object.kind(), "Deployment" | "StatefulSet")) {
         let Some(count) = int_at(object.node, &["spec", "replicas"]).filter(|count| *count > 1) else { continue };
         let Some(template) = object.template() else { continue };
@@ -70,10 +70,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 RULE.id,
                 level,
                 place,
-                format!("{count} copies of Redis know nothing of each other: `{}`", object.name().escape_debug()),
+                format!("{count} Redis pods run without replication: `{}`", object.name().escape_debug()),
             )
             .label("each has data of its own")
-            .because("no `replicaof` and no cluster: what a client writes to one pod the next one does not have")
+            .because("without `replicaof` or cluster mode, data written to one pod is missing on the others")
             .fix("write `replicas: 1`; for more, a primary with replicas and sentinels, or a Redis Cluster"),
         );
     }

@@ -1,13 +1,13 @@
-//! A failover of Redis may lose more than its recovery point objective, though `minReplicasToWrite` would bound it.
+//! Without `minReplicasToWrite`, a Redis failover may lose more than the RPO.
 //!
 //! # What it finds
-//! Sessions or queued work with an RPO below `11 × nodeTimeout`, two replicas per shard or more, and no `minReplicasToWrite`.
-//! With one replica it stays silent: there the setting stops writes after every failover (BP061). With a longer RPO it stays
-//! silent as well: hagen then renders a `cluster-replica-validity-factor` that follows the RPO. RPO 0 is for RD010.
+//! Sessions or queued work with an RPO below `11 × nodeTimeout`, two replicas per shard or more, and no `minReplicasToWrite`. The
+//! rule skips shards with one replica, where the setting stops writes after every failover (BP061). It also skips a longer RPO,
+//! because hagen then renders a `cluster-replica-validity-factor` that follows the RPO. RD010 covers an RPO of 0.
 //!
 //! # Why it matters
-//! Replication is asynchronous. A primary whose replicas have lost their link goes on acknowledging writes, and a replica may
-//! still be promoted while its data is up to `11 × nodeTimeout + 10 s` old: everything behind is lost.
+//! Replication is asynchronous. A primary whose replicas have lost their link keeps acknowledging writes. A replica may still be
+//! promoted while its data is up to `11 × nodeTimeout + 10 s` old. All later writes are lost.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! `minReplicasToWrite: 1`: a write is refused unless one replica answered within the last 10 s.
+//! Write `minReplicasToWrite: 1`. A write is then refused unless one replica answered within the last 10 s.
 //!
 //! # Source
 //! facts.md X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
@@ -42,13 +42,13 @@ pub static RULE: Rule = Rule {
         "redis.*.nodeTimeout",
         "redis.*.objectives.rpo",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unbounded_replication_loss),
 };
 
 /// How far a replica may be behind to count for `min-replicas-to-write` (`min-replicas-max-lag`).
 const LAG: Duration = Duration::from_secs(10);
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && kept(redis).is_some()) {
         if redis.spec.replicas_per_shard < 2 || redis.spec.min_replicas_to_write > 0 {
             continue;
@@ -71,7 +71,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.clone()),
                 format!("a failover of `{}` may lose more than {}", redis.name, rpo.value),
             )
-            .label("a primary without any replica goes on taking writes")
+            .label("a primary without any replica keeps accepting writes")
             .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
             .because(format!(
                 "a replica may take over with data that is {timeout} × (10 + 1) + 10s = {oldest} old (F-RD-08, X-RD-4)"

@@ -1,12 +1,12 @@
-//! A sentinel watches 127.0.0.1, which is another Redis for every sentinel.
+//! A sentinel monitors a loopback address.
 //!
 //! # What it finds
-//! `sentinel monitor` of a loopback address, with a quorum above 1. The example that Redis is delivered with is left
-//! alone, and so are several sentinels with ports of their own: those are a trial on one machine.
+//! `sentinel monitor` has a loopback address and a quorum above 1. The rule skips the example file that ships with Redis. It also
+//! skips several sentinels with different ports, which are a test setup on one host.
 //!
 //! # Why it matters
-//! Sentinels tell each other and the clients the address of the primary as it is written. On another host it leads to another
-//! Redis, or to none: the sentinels never agree, and clients connect to themselves.
+//! Sentinels announce the configured address of the primary to each other and to clients. On another host, a loopback address
+//! points to a different Redis or to none. The sentinels never agree, and clients connect to their own host.
 //!
 //! # Example
 //! ```text
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! The address of the primary as all hosts reach it.
+//! Use an address of the primary that all hosts can reach.
 //!
 //! # Source
 //! Redis documentation, Sentinel.
@@ -32,13 +32,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_loopback_monitors),
 };
 
 /// What the file begins with that Redis is delivered with.
 const EXAMPLE: &str = "# Example sentinel.conf";
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_loopback_monitors(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let ports: BTreeSet<&str> =
         estate.of(Kind::Sentinel).filter_map(|file| word(file, "port")).map(|(_, port)| port).collect();
     // Three sentinels with three ports are a trial on one machine.
@@ -57,10 +57,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
             findings.push(
             RULE
-                .finding(Place::Span(entry.value.span), format!("`{}` is another Redis for every sentinel", name.escape_debug()))
+                .finding(Place::Span(entry.value.span), format!("`{}` is a different Redis for every sentinel", name.escape_debug()))
                 .label(format!("{host} is the sentinel's own host"))
-                .because("sentinels tell each other and the clients this address: elsewhere it leads to another Redis or to none")
-                .fix("write the address of the primary as all hosts reach it"));
+                .because("sentinels announce this address to each other and to clients; on other hosts it points to a different Redis or to none")
+                .fix("write an address of the primary that all hosts can reach"));
         }
     }
 }

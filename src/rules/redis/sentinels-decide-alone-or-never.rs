@@ -1,14 +1,14 @@
-//! One sentinel alone can start a failover, or all of them together cannot.
+//! The Sentinel quorum is too low or cannot be reached.
 //!
 //! # What it finds
-//! `sentinel monitor` of one master in two or more files (or in one that knows others, `known-sentinel`), with a
-//! quorum of 1, or with one above the number of sentinels; and two sentinels, whatever their quorum is (a warning, for a third one may
-//! stand elsewhere). In which zones they run no file tells.
+//! `sentinel monitor` of one master in two or more files (or in one that knows others, `known-sentinel`), with a quorum of 1, or
+//! with one above the number of sentinels. The rule also reports two sentinels with any quorum (a warning, because a third may
+//! run elsewhere). Files do not show their zones.
 //!
 //! # Why it matters
-//! With a quorum of 1 a sentinel that is merely cut off declares a healthy master dead, and asks the others to vote
-//! for a failover. With a quorum that is never reached nobody does, ever. A failover also needs the votes of a majority, and of
-//! two that is both: when the machine of the primary is lost with its sentinel, the other one is never elected.
+//! With a quorum of 1, an isolated sentinel declares a healthy master dead and asks the others to vote for a failover. With an
+//! unreachable quorum, no failover ever starts. A failover also needs the votes of a majority, which is both of two sentinels. If
+//! the primary's host fails together with its sentinel, the other sentinel is never elected.
 //!
 //! # Example
 //! ```text
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Three sentinels in three zones, and a quorum of 2.
+//! Run three sentinels in three zones, with a quorum of 2.
 //!
 //! # Source
 //! facts.md F-RD-18: Redis documentation, Sentinel.
@@ -35,7 +35,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unsafe_sentinel_quorums),
 };
 
 /// What the sentinels say about a master.
@@ -46,7 +46,7 @@ struct Master<'a> {
     known: usize,
 }
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unsafe_sentinel_quorums(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (name, master) in masters(estate) {
         let files: BTreeSet<u32> = master.monitors.iter().map(|(entry, _)| entry.key_span.file).collect();
         let sentinels = files.len().max(master.known + 1);
@@ -55,11 +55,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         for (entry, quorum) in master.monitors {
             let (title, why) = if quorum == 1 {
-                ("a single sentinel can declare it dead", "one that is cut off starts a failover of a healthy master")
+                ("a single sentinel can declare it dead", "an isolated sentinel starts a failover of a healthy master")
             } else if quorum > sentinels {
                 ("no failover can ever start", "the quorum is above the number of sentinels")
             } else if sentinels == 2 {
-                ("no failover when a machine is lost", "a majority of two sentinels is both of them")
+                ("no failover is possible when a host is lost", "a majority of two sentinels is both of them")
             } else {
                 continue;
             };

@@ -1,14 +1,14 @@
-//! A shard of Redis has all of its copies in one zone, or only one copy of what exists nowhere else.
+//! A Redis shard has all its copies in one zone, or has no replica.
 //!
 //! # What it finds
-//! On hosts, a shard whose primary and replicas all lie in one zone of several: there are more hosts in a zone than shards, so
-//! that no layout separates them. On both platforms, `replicasPerShard: 0` for sessions or queued work. On Kubernetes hagen puts
-//! the copies of a shard into different zones; a cache without replicas is a decision, and is not reported; nor is a region of
-//! one zone, whose loss is that of the region.
+//! On hosts, a shard whose primary and replicas all run in one of several zones. That zone has more hosts than there are shards,
+//! so no layout separates them. On both platforms, `replicasPerShard: 0` for sessions or queued work. On Kubernetes hagen puts
+//! the copies of a shard into different zones. The rule accepts a cache without replicas. It skips a region with one zone, where
+//! losing the zone means losing the region.
 //!
 //! # Why it matters
-//! The slots of that shard are gone with the zone: a third of the keys with three shards, until the zone is back. Nothing can be
-//! promoted in its place.
+//! When the zone fails, the slots of that shard are unavailable until it returns. With three shards, that is a third of the keys.
+//! No replica is left to promote.
 //!
 //! # Example
 //! ```yaml
@@ -25,7 +25,7 @@
 //! ```
 //!
 //! # Fix
-//! At most as many hosts in a zone as there are shards, and one replica or more.
+//! Put no more hosts in a zone than there are shards, and use at least one replica.
 //!
 //! # Source
 //! facts.md X-RD-5 (second half: for each shard some copy is outside of the zone).
@@ -42,10 +42,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["redis.*.hosts", "redis.*.replicasPerShard", "redis.*.use", "regions.*.zones"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_single_zone_shards),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
         if redis.spec.replicas_per_shard == 0 {
             findings.extend(alone(redis));
@@ -70,12 +70,12 @@ fn alone(redis: &Redis) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             Place::Value(at.key("replicasPerShard")),
-            format!("the loss of one node of `{}` takes a shard with it", redis.name),
+            format!("the loss of one node of `{}` makes a shard unavailable", redis.name),
         )
         .label("one copy of every key")
         .also(Place::Value(at.key("use")), format!("it holds {kept}"))
         .because(format!(
-            "with 0 replicas nothing is promoted: 1 of {shards} shards is neither read nor written until its node is back (X-RD-5)"
+            "with 0 replicas nothing is promoted: 1 of {shards} shards cannot be read or written until its node is back (X-RD-5)"
         ))
         .fix("write `replicasPerShard: 1`, in another zone")
         .edit(at.key("replicasPerShard"), 1),
@@ -92,7 +92,7 @@ fn together(redis: &Redis, nodes: &[Node], zone: &str, shards: &[u32]) -> Diagno
         .finding(
             Place::Key(at.clone()),
             format!(
-                "the loss of zone `{zone}` takes {} of {} shards of `{}`",
+                "the loss of zone `{zone}` takes down {} of {} shards of `{}`",
                 shards.len(),
                 redis.spec.shards(),
                 redis.name

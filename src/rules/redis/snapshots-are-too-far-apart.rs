@@ -1,14 +1,14 @@
-//! Snapshots of Redis are further apart than its recovery point objective allows.
+//! Redis snapshots are too infrequent for the region-loss RPO.
 //!
 //! # What it finds
-//! Sessions or queued work in several regions, with a backup whose longest time between two snapshots is not below the RPO
-//! for the loss of a region. How long a snapshot takes to make and to upload comes on top, so that an equal one is too long as
-//! well. Where the objective for damaged data is missed too BK003 says so, and this rule does not repeat it. RPO 0 is not for
-//! this rule; a cluster without a backup is for the rules of backups.
+//! A Redis holds sessions or queued work in several regions, and its longest snapshot interval is not below the RPO for the loss
+//! of a region. Creating and uploading a snapshot takes extra time, so an equal interval is also too long. If the objective for
+//! data corruption is missed too, only BK003 reports it. The rule skips an RPO of 0. The backup rules cover a cluster without a
+//! backup.
 //!
 //! # Why it matters
-//! Each region has a cluster of its own, and nothing copies one to another: when a region is lost, what came after its last
-//! snapshot is lost with it.
+//! Each region has its own cluster, and the clusters do not replicate to each other. When a region is lost, all writes since its
+//! last snapshot are lost.
 //!
 //! # Example
 //! ```yaml
@@ -20,10 +20,11 @@
 //! ```
 //!
 //! # Fix
-//! Snapshots as often as the RPO, or an RPO that the snapshots keep; an RPO of minutes needs another store.
+//! Make the snapshot interval shorter than the RPO, or declare an RPO that the snapshots meet. An RPO of minutes needs a
+//! different data store.
 //!
 //! # Source
-//! facts.md X-PG-2: loss of a periodic copy is the interval, the time that it takes, and that of its upload.
+//! facts.md X-PG-2: a periodic copy can lose its interval plus the time to create and upload it.
 
 use super::contents::{item, kept};
 use crate::blueprint::cron::Schedule;
@@ -38,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["redis.*.backup.snapshot", "redis.*.objectives.rpo", "redis.*.use", "objectives.scenarios"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_snapshot_gaps_above_rpo),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.regions.len() < 2 {
         return;
     }
@@ -62,13 +63,13 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
-                format!("{gap} of {kept} may be lost, and the RPO of `{}` is {}", redis.name, rpo.value),
+                format!("{gap} of {kept} may be lost, but the RPO of `{}` is {}", redis.name, rpo.value),
             )
-            .label(format!("up to {gap} from one to the next"))
+            .label(format!("up to {gap} between snapshots"))
             .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
             .because(format!(
-                "nothing copies it to another region: what came after the last snapshot is lost with its own, {gap} and the \
-                 time that the next one takes (X-PG-2)"
+                "the data is not replicated to another region, so all writes since the last snapshot are lost with the \
+                 region: {gap} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
                 "take snapshots less than {} apart, or write an RPO for the loss of a region above {gap}",

@@ -1,13 +1,13 @@
-//! The loss of one zone stops a Redis Cluster: that zone holds half of the primaries or more.
+//! One zone holds at least half of the primaries of a Redis Cluster.
 //!
 //! # What it finds
-//! A zone without which fewer primaries are left than a majority, `⌊shards / 2⌋ + 1`; those that are lost count as well. With
-//! two zones that is always so, with three zones it is so for four shards, and on hosts it depends on their zones. Regions of
-//! one zone are left out: there the loss of the zone is that of the region.
+//! The loss of one zone leaves fewer primaries than a majority, `⌊shards / 2⌋ + 1`. The total includes the lost primaries. This
+//! always happens with two zones, and with four shards in three zones. On hosts it depends on their zones. The rule skips a
+//! region with one zone, where losing the zone means losing the region.
 //!
 //! # Why it matters
-//! A replica is promoted by the votes of a majority of all primaries. Without it nothing fails over, and the primaries that
-//! are left stop taking writes after `nodeTimeout` (F-RD-09): the whole cluster is down although most of its nodes are well.
+//! A replica is promoted by the votes of a majority of all primaries. Without it nothing fails over, and the primaries that are
+//! left stop accepting writes after `nodeTimeout` (F-RD-09). The whole cluster is down although most of its nodes are healthy.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! Three zones, and 3, 5 or more shards; on hosts, no zone with half of the primaries.
+//! Use three zones and 3, 5 or more shards. On hosts, keep fewer than half of the primaries in each zone.
 //!
 //! # Source
 //! facts.md X-RD-5, F-RD-07: Redis Cluster specification, replica election.
@@ -36,10 +36,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["redis.*.shards", "redis.*.hosts", "regions.*.zones"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_zones_with_too_many_primaries),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.spec.topology == Topology::Cluster)
     {
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
@@ -65,7 +65,8 @@ fn finding(redis: &Redis, worst: &ZoneLoss, (region, zones): (&str, usize)) -> D
         .label(format!("{} of {shards} primaries are in that zone", worst.primaries_lost))
         .also(Place::Key(path!["regions", region, "zones"]), format!("{zones} zones"))
         .because(format!(
-            "a failover needs the votes of {} of {shards} primaries, the lost ones counted; {left} are left (X-RD-5, F-RD-07)",
+            "a failover needs the votes of {} of {shards} primaries, including the lost ones in the total; {left} are left \
+             (X-RD-5, F-RD-07)",
             worst.majority
         ))
         .fix(fix(redis, zones))
