@@ -1,13 +1,12 @@
-//! The alarm about a region is lost with it.
+//! The loss of a region also stops the alerts about it.
 //!
 //! # What it finds
-//! Several regions, and no Prometheus outside reads one of them (`monitoring.prometheus.endpoints`), nor does a dead-man's
-//! switch tell outside that it is silent. Or the Prometheus above the regions sends to Alertmanagers of one region only:
-//! those whose names hold its name as a part (`alertmanager.us-east-1.example.com`). Names that tell no region are not
-//! judged.
+//! The blueprint has several regions. One of them is not scraped by an outside Prometheus (`monitoring.prometheus.endpoints`),
+//! and there is no dead man's switch. Or the global Prometheus sends only to Alertmanagers in one region. The rule takes the
+//! region from the host name (`alertmanager.us-east-1.example.com`) and skips names that contain no region.
 //!
 //! # Why it matters
-//! Each region's Prometheus looks at its own region. When the region is lost, so is everything that could have paged.
+//! Each region's Prometheus monitors its own region. When the region is lost, nothing is left to send the page.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Name every region in `endpoints`, and an Alertmanager in each of two regions.
+//! List every region in `endpoints`, and use Alertmanagers in two regions.
 //!
 //! # Source
 //! facts.md R-AL-13.
@@ -32,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["monitoring.prometheus.endpoints", "monitoring.exporters.alertmanagers", "operations.deadMan"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_unmonitored_region_loss),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_region_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = blueprint.spec.monitoring.as_ref().filter(|_| blueprint.regions.len() > 1) else { return };
     let endpoints = &monitoring.prometheus.endpoints;
     if blueprint.spec.operations.dead_man.is_none() {
@@ -45,10 +44,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Key(path!["monitoring", "prometheus", "endpoints"]),
-                    format!("nobody outside of {} notices its loss", unread.join(" and ")),
+                    format!("no outside monitoring detects the loss of {}", unread.join(" and ")),
                 )
                 .also(Place::Key(path!["regions", first]), "its Prometheus is lost with it")
-                .because("a region that is lost can page nobody; another place has to look at it (R-AL-13)")
+                .because("a lost region cannot send a page, so it must be monitored from elsewhere (R-AL-13)")
                 .fix(
                     "name each region's Prometheus in `monitoring.prometheus.endpoints`, or write `operations.deadMan`",
                 ),
@@ -74,11 +73,11 @@ fn told_in_one_region(blueprint: &Blueprint, monitoring: &Monitoring) -> Option<
     Some(
         RULE.finding(
             Place::Value(path!["monitoring", "exporters", "alertmanagers"].index(0)),
-            format!("when {} is lost, the Prometheus above the regions can tell nobody", region.name),
+            format!("when {} is lost, the global Prometheus cannot send alerts", region.name),
         )
         .label("all are in one region")
         .also(Place::Key(path!["regions", region.name]), "lost with it")
-        .because("it sees the loss, and what it would send it to is lost as well (R-AL-13)")
-        .fix("name an Alertmanager in another region, too"),
+        .because("it detects the loss, but all its Alertmanagers are lost too (R-AL-13)")
+        .fix("add an Alertmanager in another region"),
     )
 }

@@ -1,13 +1,12 @@
-//! The text of an alert shows its value in another unit than the expression has.
+//! An alert annotation shows the value in the wrong unit.
 //!
 //! # What it finds
 //! An annotation that prints `$value` with `humanizePercentage`, while the expression is `rate()`, `irate()` or `increase()`
-//! without any division: events a second, or a number of them. And one that prints `$value` with `humanizeDuration`, while the
-//! metric is one of bytes. Read in hand-written rule files and PrometheusRule objects.
+//! without any division, which gives a rate or a count. The rule also reports an annotation that prints `$value` with
+//! `humanizeDuration`, while the metric is in bytes. The rule reads hand-written rule files and PrometheusRule objects.
 //!
 //! # Why it matters
-//! Five errors a second are shown as 500 %. Whoever is woken by it looks for the wrong thing, or believes nothing of it any
-//! more.
+//! Five errors per second appear as 500 %. The on-call engineer looks for the wrong problem, or stops trusting the alert.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Make the expression a share (AL003), or print `{{ $value | humanize }}` with its unit: `errors/s`.
+//! Make the expression a ratio (AL003), or print `{{ $value | humanize }}` with its unit: `errors/s`.
 //!
 //! # Source
 //! facts.md R-AL-04.
@@ -32,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_wrong_annotation_units),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_wrong_annotation_units(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         for annotation in alert.node.get("annotations").and_then(|node| node.map()).unwrap_or_default() {
             let Some(text) = annotation.value.scalar().map(|scalar| &*scalar.text) else { continue };
@@ -43,12 +42,12 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(annotation.value.span),
-                    format!("`{}` shows its value as {shown}, and it is {is}", alert.name),
+                    format!("`{}` shows its value as {shown}, but it is {is}", alert.name),
                 )
                 .label(format!("as {shown}"))
                 .also(alert.place(), is)
-                .because("the value that people read is another than what was measured (R-AL-04)")
-                .fix("print it with `humanize` and its unit, or let the expression be what the text says"),
+                .because("the displayed value differs from the measured value (R-AL-04)")
+                .fix("print it with `humanize` and its unit, or change the expression to match the text"),
             );
         }
     }
@@ -67,7 +66,7 @@ fn fault(alert: &Alert<'_>, text: &str) -> Option<(&'static str, &'static str)> 
     match () {
         () if shown("humanizePercentage") && counts && !expression.has("/") && !of_time && !recorded => Some((
             "a percentage",
-            if expression.calls(&["increase"]) { "a number of events" } else { "events a second" },
+            if expression.calls(&["increase"]) { "a number of events" } else { "events per second" },
         )),
         () if shown("humanizeDuration") && !expression.has("/") && !counts => {
             let bytes = expression.series().next().is_some_and(|series| series.name.ends_with("_bytes"));

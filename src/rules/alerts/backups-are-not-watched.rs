@@ -1,14 +1,14 @@
-//! Backups whose age or failure nobody would notice.
+//! No alert detects failed or overdue backups.
 //!
 //! # What it finds
-//! An override turns off an alert about the WAL archive or the age of backups; or a Redis is backed up and no Pushgateway is
-//! named that its job could tell its success to. PostgreSQL tells its age by pgbackrest_exporter, which may be there without
-//! being named. Without `monitoring` nothing is said. In files: WAL is archived (`archive_mode` in postgresql.conf or Patroni's
-//! parameters), pgBackRest has a repository, or a CronJob is called a backup, and among the files are alerting rules, none of
-//! which looks at an archive, a backup or the last success of a CronJob.
+//! An override disables an alert on the WAL archive or on backup age. Or a Redis has a backup, but no Pushgateway is configured
+//! to receive the job's result. PostgreSQL reports backup age through pgbackrest_exporter, which may run without being declared.
+//! The rule skips a blueprint without `monitoring`. In files: WAL is archived (`archive_mode` in postgresql.conf or Patroni's
+//! parameters), pgBackRest has a repository, or a CronJob's name indicates a backup. The files contain alerting rules, but none
+//! monitors an archive, a backup or the last success of a CronJob.
 //!
 //! # Why it matters
-//! Backups fail in silence: a key has expired, a bucket is full, a job is suspended. It is noticed at the restore.
+//! Backups fail silently when a key expires, a bucket is full or a job is suspended. You notice only when you need to restore.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave the override out; where it is noise, mend the threshold with `above`. Name `monitoring.exporters.pushgateway`.
+//! Remove the override. If the alert is noisy, adjust its threshold with `above`. Set `monitoring.exporters.pushgateway`.
 //!
 //! # Source
 //! facts.md F-PG-12, F-PG-16.
@@ -35,14 +35,14 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["monitoring.alerts.*.enabled", "monitoring.exporters.pushgateway", "redis.*.backup"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unmonitored_backups, find_unmonitored_backups_in_files),
 };
 
 /// The alerts, and what is not noticed without each.
 const WATCHED: [(&str, &str); 8] = [
-    ("BackupRepositoryStale", "that a repository gets no backups any more"),
-    ("PostgresArchiveFailing", "that the archive fails"),
-    ("PostgresArchiveStopped", "that the archive stands still"),
+    ("BackupRepositoryStale", "that a repository no longer receives backups"),
+    ("PostgresArchiveFailing", "that archiving fails"),
+    ("PostgresArchiveStopped", "that archiving has stopped"),
     ("PostgresBackupRepositoryBad", "that a repository cannot be read"),
     ("PostgresDifferentialBackupOverdue", "that backups are overdue"),
     ("PostgresFullBackupOverdue", "that backups are overdue"),
@@ -50,17 +50,19 @@ const WATCHED: [(&str, &str); 8] = [
     ("RedisSnapshotOverdue", "that snapshots are overdue"),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     for (name, _) in monitoring.alerts.iter().filter(|(_, own)| own.enabled == Some(false)) {
         let Some((_, what)) = WATCHED.iter().find(|(known, _)| known == name) else { continue };
         findings.push(
             RULE.finding(
                 Place::Value(path!["monitoring", "alerts", name, "enabled"]),
-                format!("nobody notices {what}"),
+                format!("no alert reports {what}"),
             )
             .label("turned off")
-            .because("a backup that is not there is found at the restore (F-PG-12, F-PG-16)")
+            .because(
+                "without the alert, you discover a missing backup only when you need to restore (F-PG-12, F-PG-16)",
+            )
             .fix("leave `enabled` out"),
         );
     }
@@ -71,17 +73,17 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Key(path!["redis", redis.name, "backup"]),
-                format!("nobody notices that the snapshots of Redis `{}` are overdue", redis.name),
+                format!("no alert reports that the snapshots of Redis `{}` are overdue", redis.name),
             )
-            .label("its job has nobody to tell")
-            .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is named")
-            .because("the job ends with its pod; only what it pushes is there to be asked for its age (F-PG-16)")
+            .label("its job cannot report its result")
+            .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is configured")
+            .because("the job's pod exits, so only pushed metrics can show the age of the backup (F-PG-16)")
             .fix("name `monitoring.exporters.pushgateway: HOST:PORT`"),
         );
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_backups_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let words = ["archiv", "backup", "backrest", "barman", "wal_g", "walg", "velero"];
     if !says_nothing_of(estate, &words) {
         return;
@@ -90,12 +92,12 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         of_kind(estate, "CronJob").find(|job| job.name().contains("backup")).map(|job| (job.place(), "a backup"));
     let jobs = jobs.filter(|_| says_nothing_of(estate, &["kube_cronjob_status_last_successful_time", "kube_job_"]));
     let archived = archive_mode(estate).map(|entry| (Place::Span(entry.value.span), "WAL is archived"));
-    let stored = repository(estate).map(|entry| (Place::Span(entry.key_span), "a repository of backups"));
+    let stored = repository(estate).map(|entry| (Place::Span(entry.key_span), "a backup repository"));
     for (place, what) in [archived, stored, jobs].into_iter().flatten() {
         findings.push(
-            RULE.finding(place, "nobody notices when backups fail or stop")
+            RULE.finding(place, "no alert fires when backups fail or stop")
                 .label(what)
-                .because("no alerting rule among these files looks at their age or at failures of the archive (R-AL-09)")
+                .because("no alerting rule in these files monitors backup age or archiving failures (R-AL-09)")
                 .fix("add alerts on `pg_stat_archiver_failed_count`, on the age of the last archived WAL and on the age of the last backup"),
         );
     }

@@ -1,13 +1,14 @@
-//! Critical alerts go to a mailbox or a chat channel, and wake nobody.
+//! Critical alerts do not reach a pager.
 //!
 //! # What it finds
-//! `monitoring`, and no contact of `operations.escalation` has a pager (`pagerduty`), while mail or chat are there. Where
-//! not even these are, BP221 says so. In Alertmanager's configuration: a route for `severity` critical or page, or the only
-//! route, whose receiver has mail or chat only, or nothing at all. A webhook may lead to a pager and is left alone.
-//! Where no receiver sends anything yet, it is an info.
+//! The blueprint has `monitoring`, and `operations.escalation` has mail or chat but no contact with a pager (`pagerduty`). If
+//! mail and chat are missing too, BP221 reports it. In Alertmanager's configuration: the route for `severity` critical or page,
+//! or the only route, has a receiver with only mail or chat, or with nothing. A webhook is accepted, because it may lead to a
+//! pager. If no receiver sends anything yet, the level is info.
 //!
 //! # Why it matters
-//! At night a message is read in the morning. Every recovery that needs people then has no bound, whatever is promised.
+//! A message sent at night is not read until the morning. A recovery that needs an operator can then take any time, regardless of
+//! the objective.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +18,8 @@
 //! ```
 //!
 //! # Fix
-//! `pagerduty: {secret: NAME, key: KEY}` for the first contact; chat stays beside it. A mail address that pages is waived
-//! with that reason.
+//! Add `pagerduty: {secret: NAME, key: KEY}` to the first contact, and keep the chat. If a mail address triggers a page, add a
+//! waiver with that reason.
 //!
 //! # Source
 //! facts.md X-HU-1.
@@ -37,10 +38,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["operations.escalation", "operations.contacts.*.pagerduty", "operations.smtp", "operations.slack"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_critical_alerts_without_pager, find_critical_alerts_without_pager_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_critical_alerts_without_pager(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
     let contacts = || operations.escalation.iter().filter_map(|name| operations.contacts.get(name));
     if blueprint.spec.monitoring.is_none() || contacts().any(|contact| contact.pagerduty.is_some()) {
@@ -57,14 +58,14 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let at = path!["operations", "escalation"];
     let place = if operations.escalation.is_empty() { Place::Key(at) } else { Place::Value(at.index(0)) };
     findings.push(
-        RULE.finding(place, "critical alerts wake nobody")
-            .label("nobody here has a pager")
-            .because(format!("they go to {way}, which is read in the morning: until then nothing is decided (X-HU-1)"))
+        RULE.finding(place, "critical alerts do not reach a pager")
+            .label("no contact has a pager")
+            .because(format!("they go to {way}, so an alert at night waits until the morning (X-HU-1)"))
             .fix("give the first contact `pagerduty: {secret: NAME, key: KEY}`"),
     );
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_critical_alerts_without_pager_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in estate.of(Kind::Alertmanager).filter(|file| !estate.places().is_sample(file.span.file)) {
         let receivers: BTreeMap<&str, &Node> = list_at(file, &["receivers"])
             .filter_map(|receiver| Some((text_at(receiver, &["name"])?, receiver)))
@@ -76,11 +77,11 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         for named in critical(file, &quiet) {
             let Some(receiver) = quiet(named) else { continue };
             findings.push(
-                Diagnostic::new(RULE.id, level_of_advice(file), Place::Span(named.span), "critical alerts wake nobody")
+                Diagnostic::new(RULE.id, level_of_advice(file), Place::Span(named.span), "critical alerts do not reach a pager")
                     .label("gets the critical alerts")
                     .also(Place::Span(receiver.span), "has no pager")
-                    .because("at night a message is read in the morning, and the recovery that waits for people has no bound (X-HU-1)")
-                    .fix("give the receiver a pager (pagerduty_configs, opsgenie_configs, …) beside the chat"),
+                    .because("a message sent at night is not read until the morning, which delays every recovery that needs an operator (X-HU-1)")
+                    .fix("give the receiver a pager (pagerduty_configs, opsgenie_configs, …) in addition to the chat"),
             );
         }
     }

@@ -1,15 +1,15 @@
-//! An alert about errors counts them, instead of asking what share of the requests fails.
+//! An alert uses the number of errors instead of the error ratio.
 //!
 //! # What it finds
 //! An alert that compares `rate()`, `irate()` or `increase()` of requests that failed with a number above 0, without dividing by
-//! all requests. Failed requests are series whose metric's name has `request` or `response` in it and that a matcher picks by
-//! status, or whose name says `error` or `fail` as well. Comparisons with 0 are right for jobs and archivers, and are left
-//! alone; so is a number that `and` joins to a share with a threshold (the least traffic that counts), and the status 429
-//! alone, which says that the client asked too often. Read in hand-written rule files and PrometheusRule objects.
+//! all requests. Failed requests are series whose metric's name has `request` or `response` in it and that a matcher selects by
+//! status, or whose name says `error` or `fail` as well. Comparisons with 0 are correct for jobs and archivers, and are skipped.
+//! The rule also skips a number that `and` joins to a ratio with a threshold (a minimum traffic condition), and the status 429
+//! alone, which means that the client sent too many requests. The rule reads hand-written rule files and PrometheusRule objects.
 //!
 //! # Why it matters
-//! The same number is nothing of much and everything of little. 0.05 errors a second are 0.006 % of 1000 requests a second,
-//! and it fires; at night, with 0.03 requests a second, every one may fail, and it stays silent.
+//! A fixed number does not suit both high and low traffic. At 1000 requests per second, a threshold of 0.05 errors per second
+//! fires when only 0.006 % fail. At night, with 0.03 requests per second, it does not fire even if all fail.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `sum(rate(http_requests_total{status=~"5.."}[5m])) / sum(rate(http_requests_total[5m])) > 0.05`; better the burn rate of an
-//! objective (AL008).
+//! Write `sum(rate(http_requests_total{status=~"5.."}[5m])) / sum(rate(http_requests_total[5m])) > 0.05`. Better still, alert on
+//! the burn rate of an objective (AL008).
 //!
 //! # Source
 //! facts.md R-AL-03 (tried with promtool).
@@ -33,16 +33,16 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_absolute_error_thresholds),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_absolute_error_thresholds(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         let Some((series, number)) = counted(&alert.expression) else { continue };
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` counts errors, not their share", alert.name))
-                .label(format!("{number} of however many requests"))
-                .because("it fires at a tiny share of much traffic, and stays silent when all of little traffic fails (R-AL-03)")
+            RULE.finding(alert.place(), format!("`{}` uses the number of errors, not the error ratio", alert.name))
+                .label(format!("{number}, regardless of traffic"))
+                .because("it fires on a tiny error ratio at high traffic, and misses a total failure at low traffic (R-AL-03)")
                 .fix(instead(&series.name)),
         );
     }
@@ -53,7 +53,7 @@ fn instead(name: &str) -> String {
     let counts_them_alone = ["fail", "error"].iter().any(|word| name.contains(word));
     let name = name.escape_debug();
     if counts_them_alone {
-        format!("divide `rate({name}[5m])` by that of all requests, and compare the share: `> 0.05`")
+        format!("divide `rate({name}[5m])` by the rate of all requests, and compare the ratio: `> 0.05`")
     } else {
         format!("divide by all requests: `sum(rate({name}{{…}}[5m])) / sum(rate({name}[5m])) > 0.05`")
     }

@@ -1,16 +1,16 @@
-//! When an exporter is gone, its alerts are silent, and silence looks like health.
+//! No alert fires when an exporter is down.
 //!
 //! # What it finds
-//! Alerts on the metrics of a known exporter, when no rule among the files notices that it is gone: none has `absent()`,
-//! `absent_over_time()` or `vector()` over one of its metrics, and none compares `up` (with AL001's `absent()`, best) for all jobs
-//! or for one whose name has a word of the exporter's in it. The first such alert of each exporter is pointed at. Nothing is said beside
-//! kube-prometheus-stack, which brings such alerts. Read in
-//! hand-written rule files and PrometheusRule objects. Known are the exporters of PostgreSQL, Patroni, PgBouncer, Redis,
-//! etcd, nodes, kube-state-metrics, HAProxy, blackbox and pgBackRest.
+//! Alerts on the metrics of a known exporter, when no rule among the files detects that the exporter is down: none has
+//! `absent()`, `absent_over_time()` or `vector()` over one of its metrics, and none compares `up` (ideally with `absent()`, see
+//! AL001) for all jobs or for one whose name shares a word with the exporter's name. The finding points to the first such alert
+//! of each exporter. Nothing is reported with kube-prometheus-stack, which includes such alerts. The rule reads hand-written rule
+//! files and PrometheusRule objects. It knows the exporters of PostgreSQL, Patroni, PgBouncer, Redis, etcd, nodes,
+//! kube-state-metrics, HAProxy, blackbox and pgBackRest.
 //!
 //! # Why it matters
-//! An expression over series that do not exist is empty, and an alert that is empty does not fire. The exporter falls first when
-//! what it watches falls, or when its password is changed.
+//! An expression over missing series returns nothing, so the alert does not fire. An exporter is the first thing to fail when its
+//! target fails or its password changes.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! An alert beside it: `absent(pg_up)`, or `up{job="postgres"} == 0 or absent(up{job="postgres"})`.
+//! Add an alert on `absent(pg_up)`, or `up{job="postgres"} == 0 or absent(up{job="postgres"})`.
 //!
 //! # Source
 //! facts.md R-AL-21 (measured).
@@ -34,7 +34,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unmonitored_exporters),
 };
 
 /// An exporter.
@@ -71,7 +71,7 @@ const EXPORTERS: [Exporter; 10] = [
     exporter("pgbackrest_exporter", "pgbackrest_", "pgbackrest_exporter_status", &["backrest"]),
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Its chart has an alert on every target that is down.
     if estate.sources.iter().any(|source| source.text.contains("kube-prometheus-stack")) {
         return;
@@ -84,8 +84,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            RULE.finding(first.place(), format!("nothing fires when {} is gone", exporter.name))
-                .label("empty then, and silent")
+            RULE.finding(first.place(), format!("no alert fires when {} is down", exporter.name))
+                .label("returns nothing without the exporter")
                 .because("an alert over series that do not exist does not fire (R-AL-21)")
                 .fix(format!("add an alert on `absent({})`, or on `up` of its job", exporter.always)),
         );

@@ -1,13 +1,14 @@
-//! Nothing tells whether the next failover would work.
+//! No alert detects that the next failover would fail.
 //!
 //! # What it finds
-//! An override turns off an alert about what a failover needs: the leader, standbys that follow, the quorum of etcd, slots
-//! that keep WAL, the shards and primaries of Redis, the router that knows the primary. Alerts that hagen does not write for
-//! a blueprint cannot be turned off (BP090). In files: a configuration of Patroni, of etcd, of a Redis Cluster or of Sentinel, and
-//! among the files are alerting rules, none of which looks at a metric that tells of its leader, its members or its quorum.
+//! An override turns off an alert on a precondition of failover: the leader, standbys that follow, the quorum of etcd, slots that
+//! keep WAL, the shards and primaries of Redis, the router that knows the primary. Alerts that hagen does not render for a
+//! blueprint cannot be turned off (BP090). In files: a configuration of Patroni, of etcd, of a Redis Cluster or of Sentinel,
+//! together with alerting rules that do not monitor its leader, its members or its quorum.
 //!
 //! # Why it matters
-//! After the first failure everything still serves, with nothing left for the second. Only these alerts tell.
+//! After the first failure the system still serves requests, but it has no redundancy for a second one. Only these alerts show
+//! that.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +18,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave the override out; `for` and `severity` make an alert quieter without silencing it.
+//! Remove the override. Use `for` and `severity` to make an alert less noisy without disabling it.
 //!
 //! # Source
 //! facts.md R-AL-10, R-AL-20, R-AL-23.
@@ -32,42 +33,42 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["monitoring.alerts.*.enabled"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_unmonitored_failover, find_unmonitored_failover_in_files),
 };
 
 /// The alerts, and what nobody notices without each.
 const NEEDED: [(&str, &str); 17] = [
-    ("EtcdMemberMissing", "that etcd has no member to lose any more"),
+    ("EtcdMemberMissing", "that etcd cannot tolerate the loss of another member"),
     ("EtcdQuorumLost", "that etcd has lost its quorum"),
     ("HaproxyPrimaryMissing", "that the router knows no primary"),
     ("PatroniMemberMissing", "that a member is gone"),
     ("PostgresLeaderMissing", "that there is no leader"),
-    ("PostgresSlotInactive", "that a slot keeps WAL for nobody"),
-    ("PostgresSlotNearlyLost", "that a standby loses its WAL"),
-    ("PostgresStandbyBehind", "that no standby may take over"),
+    ("PostgresSlotInactive", "that an inactive slot retains WAL"),
+    ("PostgresSlotNearlyLost", "that a standby is about to lose the WAL it needs"),
+    ("PostgresStandbyBehind", "that no standby can take over"),
     ("PostgresStandbysMissing", "that standbys are missing"),
-    ("PostgresSynchronousStandbyMissing", "that no synchronous standby is there"),
-    ("PostgresWriterCount", "that two regions write"),
+    ("PostgresSynchronousStandbyMissing", "that the synchronous standby is missing"),
+    ("PostgresWriterCount", "that two regions accept writes"),
     ("RedisClusterDown", "that the cluster refuses commands"),
     ("RedisPrimaryCount", "that a primary is missing"),
     ("RedisReplicaMissing", "that a shard has no replica any more"),
     ("RedisSentinelQuorumLost", "that the sentinels could not fail over"),
     ("RedisSlotsNotServed", "that a shard is lost"),
-    ("StandbyRegionCutOff", "that the standby region gets nothing any more"),
+    ("StandbyRegionCutOff", "that the standby region no longer receives data"),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     for (name, _) in monitoring.alerts.iter().filter(|(_, own)| own.enabled == Some(false)) {
         let Some((_, what)) = NEEDED.iter().find(|(known, _)| known == name) else { continue };
         findings.push(
             RULE.finding(
                 Place::Value(path!["monitoring", "alerts", name, "enabled"]),
-                format!("nobody notices {what}"),
+                format!("no alert reports {what}"),
             )
             .label("turned off")
-            .because("what a failover needs is missed at the failover, unless an alert tells before (R-AL-10)")
-            .fix("leave `enabled` out, and write a longer `for` where it is too loud"),
+            .because("without the alert, you discover the problem only during a failover (R-AL-10)")
+            .fix("leave `enabled` out, and write a longer `for` if the alert is noisy"),
         );
     }
 }
@@ -90,7 +91,7 @@ const MECHANISMS: [(Kind, &str, &str, &[&str]); 4] = [
     (Kind::Sentinel, "Sentinel", "sentinel", &["redis_sentinel_"]),
 ];
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unmonitored_failover_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (kind, name, key, metrics) in MECHANISMS {
         let own = estate.of(kind).find_map(|file| file.entry(key));
         let Some(entry) = own.filter(|entry| kind != Kind::Redis || is_on(entry)) else { continue };
@@ -100,11 +101,11 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(entry.key_span),
-                format!("nobody notices when {name} could not fail over any more"),
+                format!("no alert fires when {name} can no longer fail over"),
             )
-            .label("no alerting rule among these files looks at it")
-            .because("after the first failure everything still serves, with nothing left for the second (R-AL-10)")
-            .fix(format!("add alerts on its leader, its members and what lags: on `{}…`", metrics[0])),
+            .label("no alerting rule among these files monitors it")
+            .because("after the first failure the system still serves requests, but has no redundancy for a second one (R-AL-10)")
+            .fix(format!("add alerts on its leader, its members and its lag, using `{}…`", metrics[0])),
         );
     }
 }

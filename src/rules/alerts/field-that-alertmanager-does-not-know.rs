@@ -1,12 +1,12 @@
-//! Alertmanager does not start, because of a field that it does not know.
+//! The Alertmanager configuration has an unknown field.
 //!
 //! # What it finds
-//! In Alertmanager's configuration, as a file or in a ConfigMap or Secret: a field that no release since 0.5 has, at the top, in `global`,
-//! in a route, an inhibition, a receiver or one of its notifications. What is filled in later is unknown, not wrong.
+//! In Alertmanager's configuration, as a file or in a ConfigMap or Secret: a field that no release since 0.5 has, at the top, in
+//! `global`, in a route, an inhibition, a receiver or one of its notifications. The rule skips template placeholders.
 //!
 //! # Why it matters
-//! Alertmanager reads strictly. With one unknown field it refuses the whole file: at a reload it keeps the old one, at the next
-//! start it does not come up, and no alert reaches anybody.
+//! Alertmanager rejects the whole file if one field is unknown. On a reload, it keeps the old configuration. On the next restart,
+//! it fails to start, and no alerts are delivered.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! The field's name as the documentation has it; `amtool check-config` reads the file before it is deployed.
+//! Use the field name from the documentation. Run `amtool check-config` before you deploy the file.
 //!
 //! # Source
 //! Alertmanager, configuration.
@@ -33,7 +33,7 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unknown_alertmanager_fields),
 };
 
 /// The fields of each part, of all releases since 0.5: the name of the part, then its fields.
@@ -42,7 +42,7 @@ const FIELDS: &str = include_str!("alertmanager.txt");
 /// The fields by the part that they are of.
 type Fields = BTreeMap<&'static str, Vec<&'static str>>;
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_alertmanager_fields(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut files = estate.of(Kind::Alertmanager).filter(|file| is_its_own(file)).peekable();
     if files.peek().is_none() {
         return;
@@ -96,8 +96,8 @@ fn unknown(node: &Node, part: &str, all: &Fields, findings: &mut Vec<Diagnostic>
                 Place::Span(entry.key_span),
                 format!("Alertmanager does not know `{}`", entry.key.escape_debug()),
             )
-            .label("refuses the whole file")
-            .because("at a reload the old configuration stays, at the next start Alertmanager does not come up")
+            .label("Alertmanager rejects the whole file")
+            .because("a reload keeps the old configuration, and the next restart of Alertmanager fails")
             .fix(fix),
         );
     }
@@ -115,8 +115,8 @@ fn instead(field: &str, part: &str, all: &Fields) -> String {
     if let Some(near) = all.get(part).and_then(|fields| nearest(field, fields.iter().copied())) {
         format!("write `{near}`")
     } else if let Some(other) = ["global", "route", "receivers", "inhibit_rules"].iter().find(|part| has(part)) {
-        format!("it is a field of `{other}`: write it there, or take it out")
+        format!("it is a field of `{other}`: move it there, or remove it")
     } else {
-        "take it out; `amtool check-config` reads the file as Alertmanager does".to_owned()
+        "remove it, and validate the file with `amtool check-config`".to_owned()
     }
 }

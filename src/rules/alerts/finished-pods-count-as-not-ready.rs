@@ -1,12 +1,12 @@
-//! An alert about pods that are not ready fires for pods that are done.
+//! A pod readiness alert also fires for completed pods.
 //!
 //! # What it finds
 //! An alert on `kube_pod_status_ready` with `condition="false"`, or with `condition="true"` compared with 0, without
-//! `kube_pod_status_phase` in the same expression. Read in hand-written rule files and PrometheusRule objects.
+//! `kube_pod_status_phase` in the same expression. The rule reads hand-written rule files and PrometheusRule objects.
 //!
 //! # Why it matters
-//! The pod of a Job that has ended well is not ready, for as long as it is kept. Every backup and migration fires the alert, and
-//! nobody looks at it when a service fails.
+//! The pod of a successful Job stays not ready until it is deleted. Every backup and migration fires the alert, so people ignore
+//! it when a service really fails.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! `… and on (namespace, pod) kube_pod_status_phase{phase="Running"} == 1`.
+//! Write `… and on (namespace, pod) kube_pod_status_phase{phase="Running"} == 1`.
 //!
 //! # Source
 //! facts.md R-AL-07 (tried with promtool).
@@ -28,10 +28,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_alerts_on_completed_pods),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_alerts_on_completed_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         let unready =
             alert.series().any(|series| series.name == "kube_pod_status_ready" && series.is("condition", "false"));
@@ -45,9 +45,9 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` fires for every pod that is done", alert.name))
-                .label("also of Jobs that ended well")
-                .because("a pod that has ended is not ready, for as long as it is kept (R-AL-07)")
+            RULE.finding(alert.place(), format!("`{}` fires for every completed pod", alert.name))
+                .label("also matches pods of successful Jobs")
+                .because("a completed pod stays not ready until it is deleted (R-AL-07)")
                 .fix("add `and on (namespace, pod) kube_pod_status_phase{phase=\"Running\"} == 1`"),
         );
     }

@@ -1,12 +1,12 @@
-//! The text of an alert names a label that its expression has aggregated away.
+//! An alert's text uses a label that its expression drops.
 //!
 //! # What it finds
-//! `$labels.NAME` (or `.Labels.NAME`) in a label or annotation of an alert whose expression, beneath its comparisons with
-//! numbers, is an aggregation that does not keep `NAME`. Which labels a metric has is
-//! not in rule files: without an aggregation nothing is said. Read in hand-written rule files and PrometheusRule objects.
+//! `$labels.NAME` (or `.Labels.NAME`) in a label or annotation of an alert whose expression, apart from its comparisons with
+//! numbers, is an aggregation that does not keep `NAME`. Rule files do not show the labels of a metric, so expressions without an
+//! aggregation are skipped. The rule reads hand-written rule files and PrometheusRule objects.
 //!
 //! # Why it matters
-//! It is empty: "High error rate on " at night. Alertmanager cannot group or route by it either.
+//! The label is empty, so the message reads "High error rate on ". Alertmanager cannot group or route by it either.
 //!
 //! # Example
 //! ```yaml
@@ -32,10 +32,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_dropped_labels),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_dropped_labels(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         let Some((name, kept)) = aggregation(&alert.expression) else { continue };
         for text in texts(alert) {
@@ -43,11 +43,11 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(
                     Place::Span(text.span),
-                    format!("`{}` names the label `{gone}`, which is gone", alert.name),
+                    format!("`{}` uses the label `{gone}`, which its expression drops", alert.name),
                 )
                 .label("empty in every message")
                 .also(alert.place(), format!("`{name}` does not keep it"))
-                .because("an aggregation has the labels that it names, and no others (R-AL-17)")
+                .because("an aggregation keeps only the labels that it groups by (R-AL-17)")
                 .fix(match kept {
                     Kept::By(labels) if !labels.is_empty() => {
                         format!("write `{name} by ({}, {gone})`, or leave the label out of the text", labels.join(", "))

@@ -1,16 +1,17 @@
-//! An alert about replication lag fires when nothing is written.
+//! A replication lag alert fires when the primary is idle.
 //!
 //! # What it finds
-//! An alert on a lag that is now minus the last transaction that was replayed: `pg_replication_lag`, `pg_replication_lag_seconds`,
-//! `pg_replication_last_replay_seconds`, or `time()` minus a metric whose name has `last_replay` or `last_xact_replay` in it. Not
-//! where the same expression compares positions or slots (`…lsn…`, `…wal…`, `…slot…`), looks whether anything is written
-//! (`pg_stat_database_xact_commit` and its like), or takes a heartbeat. Read in hand-written rule files and PrometheusRule objects.
+//! An alert on a lag that is the time since the last replayed transaction: `pg_replication_lag`, `pg_replication_lag_seconds`,
+//! `pg_replication_last_replay_seconds`, or `time()` minus a metric whose name has `last_replay` or `last_xact_replay` in it. The
+//! rule skips an expression that also compares positions or slots (`…lsn…`, `…wal…`, `…slot…`), checks whether anything is
+//! written (`pg_stat_database_xact_commit` and similar), or uses a heartbeat. The rule reads hand-written rule files and
+//! PrometheusRule objects.
 //!
 //! # Why it matters
-//! On an idle primary there is nothing to replay, and this number grows with the clock: pages at night, for nothing.
-//! postgres_exporter measured `pg_replication_lag_seconds` so up to 0.13; later releases show 0 as soon as all that was
-//! received is replayed, and then a standby that is cut off is not seen (AL020). Which release it is stands in no rule file:
-//! where another rule among the files compares positions, nothing is said of it.
+//! An idle primary produces nothing to replay, so this value keeps growing and causes false pages at night. postgres_exporter up
+//! to 0.13 measured `pg_replication_lag_seconds` this way. Later releases show 0 once all received WAL is replayed, which hides a
+//! disconnected standby (AL020). Rule files do not show the release, so this metric is not reported if another rule in the files
+//! compares positions.
 //!
 //! # Example
 //! ```yaml
@@ -34,7 +35,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_lag_alerts_on_idle_primaries),
 };
 
 /// An age in some releases of the exporter, and none in others.
@@ -42,7 +43,7 @@ const RECENT: &str = "pg_replication_lag_seconds";
 
 const AGES: [&str; 3] = ["pg_replication_lag", RECENT, "pg_replication_last_replay_seconds"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_lag_alerts_on_idle_primaries(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let alerts = estate.alerts();
     let positions = alerts.iter().any(is_saved);
     for alert in alerts {
@@ -52,8 +53,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(
             RULE.finding(alert.place(), format!("`{}` may fire because nothing is written", alert.name))
-                .label(format!("`{}`: now minus the last replay", age.escape_debug()))
-                .because("on an idle primary nothing is replayed and this grows with the clock; postgres_exporter from 0.14 on shows 0 instead, also when the standby is cut off (R-AL-06)")
+                .label(format!("`{}`: the time since the last replay", age.escape_debug()))
+                .because("this value keeps growing while the primary is idle; postgres_exporter 0.14 and later shows 0 instead, even for a disconnected standby (R-AL-06)")
                 .fix("compare positions, such as `pg_replication_slots_pg_wal_lsn_diff` on the primary, or measure the age of a heartbeat row"),
         );
     }

@@ -1,12 +1,12 @@
-//! A node that is lost does not fire the alert about nodes that are not ready.
+//! A node readiness alert does not fire for an unreachable node.
 //!
 //! # What it finds
-//! An alert on `kube_node_status_condition` of `Ready` with `status="false"`, and none among the files that asks for
-//! `status="true"` or `status="unknown"`. Read in hand-written rule files and PrometheusRule objects.
+//! An alert on `kube_node_status_condition` of `Ready` with `status="false"`, and none among the files that matches
+//! `status="true"` or `status="unknown"`. The rule reads hand-written rule files and PrometheusRule objects.
 //!
 //! # Why it matters
-//! Kubernetes sets the condition of a node that does not answer any more to `Unknown`. Power cut, network cut, kernel hung: the
-//! worst losses are the ones that this misses. `false` is what a kubelet says that still runs.
+//! Kubernetes sets the condition of an unreachable node to `Unknown`. Only a running kubelet reports `false`. The alert therefore
+//! misses the worst failures: power loss, network loss and a hung kernel.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! `kube_node_status_condition{condition="Ready",status="true"} == 0`.
+//! Write `kube_node_status_condition{condition="Ready",status="true"} == 0`.
 //!
 //! # Source
 //! facts.md R-AL-22 (measured).
@@ -29,19 +29,19 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_alerts_missing_lost_nodes),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_alerts_missing_lost_nodes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let alerts = estate.alerts();
     if alerts.iter().flat_map(|alert| alert.series()).any(|series| is_ready(series) && !is_false(series)) {
         return;
     }
     for alert in alerts.iter().filter(|alert| alert.series().any(is_ready)) {
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not fire for a node that is lost", alert.name))
+            RULE.finding(alert.place(), format!("`{}` does not fire for an unreachable node", alert.name))
                 .label("`false` only")
-                .because("the condition of a node that does not answer any more is `unknown` (R-AL-22)")
+                .because("the condition of an unreachable node is `unknown` (R-AL-22)")
                 .fix("write `kube_node_status_condition{condition=\"Ready\",status=\"true\"} == 0`"),
         );
     }

@@ -1,13 +1,13 @@
-//! A lost shard of Redis fires no alert, because the cluster's state stays well.
+//! An alert on the Redis Cluster state does not fire for a lost shard.
 //!
 //! # What it finds
 //! An alert on `redis_cluster_state`, with no rule on `redis_cluster_slots_ok`, `redis_cluster_slots_fail` or
-//! `redis_cluster_slots_pfail` among the files, and a redis.conf there with `cluster-require-full-coverage no`. Read in
-//! hand-written rule files, PrometheusRule objects and redis.conf; a blueprint that turns RedisSlotsNotServed off is AL010's.
+//! `redis_cluster_slots_pfail` among the files, and a redis.conf there with `cluster-require-full-coverage no`. The rule reads
+//! hand-written rule files, PrometheusRule objects and redis.conf. AL010 reports a blueprint that disables RedisSlotsNotServed.
 //!
 //! # Why it matters
-//! Without full coverage the cluster goes on with the slots that are left, and says `cluster_state:ok`. The keys of a whole
-//! shard can be neither read nor written, and nothing fires.
+//! Without full coverage the cluster keeps serving the remaining slots and reports `cluster_state:ok`. The keys of a whole shard
+//! can be neither read nor written, and no alert fires.
 //!
 //! # Example
 //! ```yaml
@@ -15,7 +15,7 @@
 //! ```
 //!
 //! # Fix
-//! `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`.
+//! Add an alert on `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`.
 //!
 //! # Source
 //! facts.md R-AL-23 (measured).
@@ -29,10 +29,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_alerts_missing_lost_shards),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_alerts_missing_lost_shards(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let partial = estate.of(Kind::Redis).flat_map(|file| file.map().unwrap_or_default()).find(|entry| {
         let value = entry.value.scalar().and_then(|scalar| scalar.text.split_whitespace().next());
         entry.key.eq_ignore_ascii_case("cluster-require-full-coverage") && value == Some("no")
@@ -46,7 +46,7 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(alert.place(), format!("`{}` does not fire when a shard is lost", alert.name))
                 .label("stays ok")
-                .also(Place::Span(partial.value.span), "the cluster goes on with the slots that are left")
+                .also(Place::Span(partial.value.span), "the cluster keeps serving the remaining slots")
                 .because("without full coverage cluster_state is ok while the keys of a whole shard are gone (R-AL-23)")
                 .fix("add `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`"),
         );

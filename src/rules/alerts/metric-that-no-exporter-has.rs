@@ -1,16 +1,17 @@
-//! A rule rests on a metric that its exporter does not have.
+//! A Prometheus rule uses a metric that its exporter does not have.
 //!
 //! # What it finds
-//! A metric that begins as those of etcd, kube-state-metrics, Patroni or pgbouncer_exporter do, that none of the releases has
-//! that were looked at, and that no recording rule among the files makes. Those of etcd and kube-state-metrics are taken from
-//! their sources, for counters appear only after what they count. `old or new` is right where `new` is there. Not judged are exporters to which anybody can add metrics
-//! (postgres_exporter, node_exporter, redis_exporter), HAProxy, whose metrics two exporters name differently, one's own
-//! programs, `kube_customresource_…`, what kube-state-metrics says of itself, and what etcd itself calls
-//! debugging. Several exporters use the names of pgbouncer_exporter: its metrics are judged where files run its image. Read in hand-written rule files and PrometheusRule objects; for what hagen renders a test holds every
-//! metric against the catalogue in `tests/metrics`.
+//! A metric has the prefix of etcd, kube-state-metrics, Patroni or pgbouncer_exporter, but no examined release exports it and no
+//! recording rule in the files creates it. The lists for etcd and kube-state-metrics come from their source code, because
+//! counters appear only after their first event. `old or new` is accepted if `new` exists. The rule skips exporters that allow
+//! custom metrics (postgres_exporter, node_exporter, redis_exporter) and HAProxy, whose two exporters use different names. It
+//! also skips your own programs, `kube_customresource_…`, the self-metrics of kube-state-metrics and the debugging metrics of
+//! etcd. Several exporters share the names of pgbouncer_exporter, so its metrics are checked only if the files run its image. The
+//! rule reads hand-written rule files and PrometheusRule objects. For rendered rules, a test checks every metric against the
+//! catalogue in `tests/metrics`.
 //!
 //! # Why it matters
-//! The expression is empty for ever: an alert that cannot fire, and looks like one that need not.
+//! The expression is always empty. The alert can never fire, so the system looks healthy.
 //!
 //! # Example
 //! ```yaml
@@ -18,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! The metric's name of today, as the exporter's `/metrics` shows it.
+//! Use the current name of the metric, as the exporter's `/metrics` shows it.
 //!
 //! # Source
 //! facts.md R-AL-19 (measured).
@@ -38,7 +39,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unknown_metrics),
 };
 
 /// The metrics of the exporters below, sorted.
@@ -57,7 +58,7 @@ const OPEN: [&str; 5] = [
     "etcd_debugging_",
 ];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unknown_metrics(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<&str> = METRICS.lines().collect();
     let recorded: BTreeSet<&str> = rules(estate).filter_map(|rule| text_at(rule, &["record"])).collect();
     let others = others(estate);
@@ -78,8 +79,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let fix = fixes.entry(name.to_owned()).or_insert_with(|| instead(name, &known)).clone();
             findings.push(
                 RULE.finding(Place::Span(node.span), format!("{exporter} has no metric `{name}`"))
-                    .label("empty for ever")
-                    .because("no release that was looked at has it, and no recording rule makes it (R-AL-19)")
+                    .label("always empty")
+                    .because("no release known to hagen exports it, and no recording rule creates it (R-AL-19)")
                     .fix(fix),
             );
         }
@@ -97,8 +98,8 @@ fn instead(name: &str, known: &BTreeSet<&str>) -> String {
     let start = CLOSED.iter().map(|(start, _)| *start).find(|start| name.starts_with(start)).unwrap_or_default();
     let of_exporter = known.iter().copied().filter(|other| other.starts_with(start));
     nearest(name, of_exporter).map_or_else(
-        || "look for its name of today in what the exporter shows below /metrics".to_owned(),
-        |near| format!("is `{near}` meant?"),
+        || "look up its current name in the exporter's /metrics output".to_owned(),
+        |near| format!("did you mean `{near}`?"),
     )
 }
 

@@ -1,4 +1,4 @@
-//! Rules: alerts (facts.md §12.8).
+//! Rules for alerts.
 
 pub(super) mod written;
 

@@ -1,13 +1,13 @@
-//! Nothing outside notices when monitoring itself is gone.
+//! Monitoring has no dead man's switch.
 //!
 //! # What it finds
-//! `monitoring` without `operations.deadMan`: an alert that always fires is rendered, and nobody outside misses it. In files: a
-//! configuration of Alertmanager and alerting rules, of which none always fires (`vector(1)`).
-//! Where no receiver sends anything yet, it is an info.
+//! `monitoring` without `operations.deadMan`. hagen renders an alert that always fires, but no external service notices when it
+//! stops. In files: a configuration of Alertmanager and alerting rules, of which none always fires (`vector(1)`). Where no
+//! receiver sends anything yet, the level is info.
 //!
 //! # Why it matters
-//! A Prometheus that is down, full or cut off fires nothing, which looks like health. Only something outside that hears
-//! from it every minute, and alarms when it does not, tells the difference.
+//! A Prometheus that is down, full or disconnected fires no alerts, so the system looks healthy. To detect this, an external
+//! service must expect a heartbeat every minute and raise an alarm when it stops.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! `operations: {deadMan: {urlFile: FILE}}`: a file with the address of a heartbeat service that runs elsewhere.
+//! Write `operations: {deadMan: {urlFile: FILE}}`. The file holds the address of a heartbeat service that runs elsewhere.
 //!
 //! # Source
 //! facts.md R-AL-12 (practice of Prometheus).
@@ -31,24 +31,24 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["operations.deadMan", "monitoring"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_missing_dead_man_switch, find_missing_dead_man_switch_in_files),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_dead_man_switch(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     if blueprint.spec.monitoring.is_none() || blueprint.spec.operations.dead_man.is_some() {
         return;
     }
     findings.push(
-        RULE.finding(Place::Key(path!["monitoring"]), "nothing outside notices when monitoring is gone")
+        RULE.finding(Place::Key(path!["monitoring"]), "no external service detects a monitoring outage")
             .rests_on(path!["operations", "deadMan"])
-            .because("a Prometheus that is down fires nothing, and silence looks like health (R-AL-12)")
+            .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
             .fix(
                 "write `operations: {deadMan: {urlFile: FILE}}`, a file that holds the address of a heartbeat service",
             ),
     );
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_missing_dead_man_switch_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if !says_nothing_of(estate, &["vector(1)", "vector( 1 )"]) {
         return;
     }
@@ -60,10 +60,10 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             RULE.id,
             level_of_advice(file),
             Place::Span(route.key_span),
-            "nothing outside notices when monitoring is gone",
+            "no external service detects a monitoring outage",
         )
-        .label("no alert always fires")
-        .because("a Prometheus that is down fires nothing, and silence looks like health (R-AL-12)")
+        .label("there is no always-firing alert")
+        .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
         .fix("add an alert with `expr: vector(1)`, and route it to a heartbeat service that runs elsewhere"),
     );
 }

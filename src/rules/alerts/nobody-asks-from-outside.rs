@@ -1,12 +1,12 @@
-//! Nobody asks the public hosts from outside.
+//! Public hosts are not probed from outside.
 //!
 //! # What it finds
-//! `monitoring`, something public on Kubernetes or DNS records, and no blackbox_exporter (`monitoring.exporters.blackbox`):
-//! no probe goes the way of a client. Without `monitoring` nothing is said.
+//! The blueprint has `monitoring`, and has DNS records or a public service on Kubernetes. It has no blackbox_exporter
+//! (`monitoring.exporters.blackbox`), so no probe follows the path of a client. The rule skips a blueprint without `monitoring`.
 //!
 //! # Why it matters
-//! Metrics of services tell of requests that arrive. When DNS, the certificate, the balancer or the Gateway is what fails,
-//! none arrive, and the outage is learnt from users or from a provider's status page, which tells late.
+//! Service metrics count only requests that arrive. If DNS, the certificate, the load balancer or the Gateway fails, none arrive.
+//! You then learn of the outage late, from users or a provider's status page.
 //!
 //! # Example
 //! ```yaml
@@ -16,8 +16,8 @@
 //! ```
 //!
 //! # Fix
-//! `monitoring: {exporters: {blackbox: blackbox-exporter.monitoring:9115}}`: every public host is asked, by its name and at
-//! each region's balancer.
+//! Write `monitoring: {exporters: {blackbox: blackbox-exporter.monitoring:9115}}`. Every public host is then probed by its name
+//! and at each region's load balancer.
 //!
 //! # Source
 //! facts.md R-AL-15.
@@ -31,10 +31,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["monitoring.exporters.blackbox", "services.*.exposure", "dns.records"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_missing_external_probes),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_missing_external_probes(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     if monitoring.exporters.blackbox.is_some() {
         return;
@@ -47,10 +47,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         (None, None) => return,
     };
     findings.push(
-        RULE.finding(place, "nobody asks what is public from outside")
-            .also(Place::Key(path!["monitoring", "exporters", "blackbox"]), "no blackbox_exporter is named")
+        RULE.finding(place, "public hosts are not probed from outside")
+            .also(Place::Key(path!["monitoring", "exporters", "blackbox"]), "no blackbox_exporter is configured")
             .because(
-                "when DNS, a certificate or a balancer fails, no request arrives that a metric could count (R-AL-15)",
+                "when DNS, a certificate or a load balancer fails, requests do not arrive, so no metric counts them (R-AL-15)",
             )
             .fix("name `monitoring.exporters.blackbox: HOST:PORT`"),
     );

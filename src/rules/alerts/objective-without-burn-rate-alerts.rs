@@ -1,12 +1,13 @@
-//! An availability objective that nothing alerts on.
+//! An availability objective has no burn rate alerts.
 //!
 //! # What it finds
-//! A service on Kubernetes has an availability objective, and nobody counts its requests: `metrics.requests` is not written
-//! and there is no mesh. (With a mesh that does not see them BP133 says so.) Or an override turns off one of
-//! the alerts on the burn rate of the error budget. Without `monitoring` nothing is said: it may be elsewhere.
+//! A service on Kubernetes has an availability objective, but its requests are not counted: `metrics.requests` is not set and
+//! there is no mesh. (BP133 reports a mesh that does not see them.) Or an override turns off one of the alerts on the burn rate
+//! of the error budget. Without `monitoring` nothing is reported, because monitoring may be configured elsewhere.
 //!
 //! # Why it matters
-//! The objective is then a number in a file. A slow leak of errors fires nothing, and whether the month was kept is not known.
+//! Nothing measures the objective. A low but steady error rate fires no alert, and you cannot tell whether the monthly objective
+//! was met.
 //!
 //! # Example
 //! ```yaml
@@ -16,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! `metrics: {requests: http_requests_total, code: status}`, the counter that the service exposes.
+//! Write `metrics: {requests: http_requests_total, code: status}`, with the counter that the service exposes.
 //!
 //! # Source
 //! facts.md F-PR-06: the SRE workbook, Alerting on SLOs.
@@ -30,13 +31,13 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["services.*.metrics.requests", "edge.mesh", "objectives.availability", "monitoring.alerts.*.enabled"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_objectives_without_alerts),
 };
 
 /// The alerts of which none may be missing: two pages, and the ticket for the slowest leak.
 const BURNS: [&str; 3] = ["ErrorBudgetBurn14x", "ErrorBudgetBurn6x", "ErrorBudgetBurn1x"];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     for (name, own) in monitoring.alerts.iter().filter(|(name, _)| BURNS.contains(&name.as_str())) {
         if own.enabled != Some(false) {
@@ -44,8 +45,8 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         let at = path!["monitoring", "alerts", name, "enabled"];
         findings.push(
-            RULE.finding(Place::Value(at), format!("without `{name}` no objective is watched at that rate"))
-                .because("each of the burn rates sees another leak: the fast one an outage, the slow one the last of the budget (F-PR-06)")
+            RULE.finding(Place::Value(at), format!("without `{name}`, no objective is monitored at that burn rate"))
+                .because("each burn rate detects a different problem: the fast one an outage, the slow one a gradual loss of the error budget (F-PR-06)")
                 .fix("leave `enabled` out"),
         );
     }
@@ -61,11 +62,11 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Key(at),
-                format!("nothing alerts on the objective of {availability} of `{}`", service.name),
+                format!("no alert monitors the {availability} objective of `{}`", service.name),
             )
-            .label("nobody counts its requests")
+            .label("its requests are not counted")
             .because(
-                "the burn rate is errors by requests; there is no counter of them, and no mesh that has one (F-PR-06)",
+                "the burn rate needs errors divided by requests, but neither the service nor a mesh provides a counter (F-PR-06)",
             )
             .fix("write `metrics: {requests: COUNTER, code: LABEL}` as the service exposes them"),
         );

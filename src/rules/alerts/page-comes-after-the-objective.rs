@@ -1,16 +1,16 @@
-//! The page about lagging replication comes when the recovery point objective is lost already.
+//! The replication lag alert pages only after the RPO is exceeded.
 //!
 //! # What it finds
-//! For a PostgreSQL cluster whose RPO rests on the lag of a standby (asynchronous replication, or a copy in another region),
-//! an alert that cannot keep it: the override of `ReplicationLag` or `CrossRegionReplicationLag` turns it off, gives it
-//! another severity than critical, or a threshold with which `above + page ≥ RPO`; or the page alone takes as long as the
-//! RPO. A page takes two intervals, the hold in whole intervals, 10 s of grouping and 30 s of delivery. Without an override
-//! hagen derives the threshold, and it fits wherever it can. An RPO of 0 is PG006's and PG038's. The archive's alerts are
-//! not judged here: their remarks in the rule files say what they keep.
+//! The RPO of a PostgreSQL cluster depends on the lag of a standby (asynchronous replication, or a copy in another region), and
+//! the alert cannot protect it. An override of `ReplicationLag` or `CrossRegionReplicationLag` disables the alert, sets a
+//! severity other than critical, or sets a threshold with `above + page ≥ RPO`. Or paging alone takes as long as the RPO. Paging
+//! takes two intervals, the `for` duration in whole intervals, 10 s of grouping and 30 s of delivery. Without an override, hagen
+//! derives a threshold that fits if one exists. PG006 and PG038 cover an RPO of 0. The rule skips the archive alerts, whose
+//! comments in the rule files state what they guarantee.
 //!
 //! # Why it matters
-//! Replication that waits for nobody has no bound but people. An alert that comes too late leaves none: what was not copied
-//! when the region is lost is lost.
+//! Only an operator can limit the lag of asynchronous replication. If the alert is late, the lag can exceed the RPO. Unreplicated
+//! data is then lost with the region.
 //!
 //! # Example
 //! ```yaml
@@ -39,10 +39,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &["monitoring.alerts", "monitoring.interval", "postgres.*.replication", "postgres.*.crossRegion"],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_late_lag_pages),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_late_lag_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     for (alert, scenario) in
         [("ReplicationLag", Scenario::PrimaryLoss), ("CrossRegionReplicationLag", Scenario::RegionLoss)]
@@ -78,7 +78,7 @@ fn judge(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster: &Postgres
         if alert == "ReplicationLag" { postgres.key("replication") } else { postgres.key("crossRegion").key("mode") };
     let on = Place::Value(rests.clone());
     let finding = |place: Place, title: String| {
-        let why = format!("the RPO of {rpo} rests on its lag");
+        let why = format!("the RPO of {rpo} depends on its lag");
         // One label for one place.
         if place == on {
             RULE.finding(place, title).label(why)
@@ -89,16 +89,18 @@ fn judge(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster: &Postgres
     if own.enabled == Some(false) {
         let place = Place::Value(at.key("enabled"));
         return Some(
-            finding(place, format!("nothing tells that `{}` lags beyond its RPO", cluster.name))
-                .because("without the alert the lag has no bound (R-PG-33)")
+            finding(place, format!("no alert fires when `{}` lags beyond its RPO", cluster.name))
+                .because("without the alert the lag can grow without limit (R-PG-33)")
                 .fix("leave `enabled` out"),
         );
     }
     if own.severity.is_some_and(|severity| severity != Severity::Critical) {
         let place = Place::Value(at.key("severity"));
         return Some(
-            finding(place, format!("nobody is paged before `{}` lags beyond its RPO", cluster.name))
-                .because("a warning is read in the morning; until then the lag has no bound (R-AL-05)")
+            finding(place, format!("no alert pages before `{}` lags beyond its RPO", cluster.name))
+                .because(
+                    "a warning is not read until the morning, and the lag can grow without limit meanwhile (R-AL-05)",
+                )
                 .fix("leave `severity` out")
                 .edit(at.key("severity"), "critical"),
         );
@@ -116,14 +118,14 @@ fn judge(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster: &Postgres
         _ => Place::Value(rests),
     };
     let left = rpo.millis().saturating_sub(latency.millis() + 1000) / 1000;
-    let finding = finding(place, format!("the page about the lag of `{}` comes after its RPO", cluster.name))
-        .also(Place::Value(path!["monitoring", "interval"]), format!("{} between two looks", monitoring.interval))
+    let finding = finding(place, format!("the lag alert of `{}` pages only after its RPO is exceeded", cluster.name))
+        .also(Place::Value(path!["monitoring", "interval"]), format!("{} between scrapes", monitoring.interval))
         .because(format!("{above} of lag + {latency} until the page = {sum} ≥ {rpo} (X-PR-1)"));
     Some(if left > 0 {
         finding.fix(format!("write `above: {}` or less, or leave it out", Duration::from_secs(left)))
     } else {
         finding.fix(format!(
-            "look more often, or hold for less than {hold}: the page alone takes {latency}; or declare a longer RPO"
+            "scrape more often, set `for` below {hold}, or declare a longer RPO: paging alone takes {latency}"
         ))
     })
 }

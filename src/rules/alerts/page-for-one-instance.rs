@@ -1,16 +1,16 @@
-//! An alert about a single instance wakes somebody, although the others carry on.
+//! An alert pages when only one of several instances fails.
 //!
 //! # What it finds
-//! An override in `monitoring.alerts` that makes one of the alerts `critical` that tell of one pod, node, member or replica
-//! of several: `PodNotReady`, `NodeNotReady`, `TargetDown`, `RedisNodeDown` and their like. In hand-written rule files and
-//! PrometheusRule objects: an alert with `severity: critical` or `page` that compares `up`, or one of an exporter such as
-//! `redis_up` or `pg_up`, with 0 for each instance: without an aggregation over them and without a matcher of one `instance`;
-//! where the rules say that there are several: the alert calls it a node, member or replica, or another alert counts them.
+//! An override in `monitoring.alerts` that sets `critical` on an alert about one pod, node, member or replica of several:
+//! `PodNotReady`, `NodeNotReady`, `TargetDown`, `RedisNodeDown` and similar alerts. In hand-written rule files and PrometheusRule
+//! objects: an alert with `severity: critical` or `page` that compares `up`, or an exporter metric such as `redis_up` or `pg_up`,
+//! with 0 for each instance, without an aggregation over them and without a matcher of one `instance`. This applies only if the
+//! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
 //!
 //! # Why it matters
-//! Replicas are there so that one may fail at night. Pages for what heals by itself are ignored first, and with them the one
-//! that tells of an outage. What users notice has alerts of its own: `ServiceDown`, `ErrorBudgetBurn14x`,
-//! `PostgresLeaderMissing`, `RedisSlotsNotServed`.
+//! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
+//! miss a real outage. User-visible failures have their own alerts: `ServiceDown`, `ErrorBudgetBurn14x`, `PostgresLeaderMissing`,
+//! `RedisSlotsNotServed`.
 //!
 //! # Example
 //! ```yaml
@@ -20,7 +20,7 @@
 //! ```
 //!
 //! # Fix
-//! Leave `severity` out: these are warnings. Page on the alerts about the whole.
+//! Remove `severity`, so that these alerts are warnings. Page on alerts about the whole service or cluster.
 //!
 //! # Source
 //! facts.md R-AL-02: the SRE workbook, Alerting on SLOs.
@@ -37,7 +37,7 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &["monitoring.alerts.*.severity"],
-    check: Check::Both(check, files),
+    check: Check::Both(find_single_instance_pages, find_single_instance_pages_in_files),
 };
 
 /// Alerts about one of several, and what each is about.
@@ -55,7 +55,7 @@ const OF_ONE: [(&str, &str); 11] = [
     ("TargetDown", "a target"),
 ];
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
     for (name, own) in &monitoring.alerts {
         let Some((_, what)) = OF_ONE.iter().find(|(known, _)| known == name) else { continue };
@@ -64,10 +64,10 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         }
         let at = path!["monitoring", "alerts", name, "severity"];
         findings.push(
-            RULE.finding(Place::Value(at.clone()), format!("`{name}` wakes somebody for {what} of several"))
+            RULE.finding(Place::Value(at.clone()), format!("`{name}` pages for {what} that is one of several"))
                 .label("pages")
                 .because(format!(
-                    "{what} may fail without anybody noticing; what users notice pages by itself (R-AL-02)"
+                    "{what} can fail without affecting users, and user-visible failures have their own alerts (R-AL-02)"
                 ))
                 .fix("leave `severity` out, or write `warning`")
                 .edit(at, "warning"),
@@ -75,7 +75,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         let Some(severity) = alert.pages() else { continue };
         let Some(up) = each_instance(alert).filter(|up| is_one_of_several(alert, up, estate.alerts())) else {
@@ -84,12 +84,12 @@ fn files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             RULE.finding(
                 Place::Span(severity.span),
-                format!("`{}` wakes somebody for one instance of several", alert.name),
+                format!("`{}` pages for one instance of several", alert.name),
             )
             .label("pages")
             .also(alert.place(), format!("one alert for each `{}` that is 0", up.escape_debug()))
-            .because("one of several may fail without anybody noticing; what users notice pages by itself (R-AL-02)")
-            .fix("write `severity: warning`, and page on how many are left or on the burn rate of an objective"),
+            .because("one instance can fail without affecting users, and user-visible failures have their own alerts (R-AL-02)")
+            .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective"),
         );
     }
 }

@@ -1,14 +1,14 @@
-//! Until people have answered and decided, the recovery time objective is over.
+//! Response and decision times use up the whole RTO.
 //!
 //! # What it finds
-//! Where people are on the way of a recovery, `page + respondWithin + decision ≥ RTO` (X-HU-3 leaves nothing for the work):
-//! for the loss of a region, where a standby must be promoted by people or a record is gated; and for wrong data, which has
-//! to be restored from a backup. The first contact of the escalation counts; the page takes two intervals, two minutes of
-//! hold, 10 s of grouping and 30 s of delivery, and for wrong data, which no alert sees, nothing. Where one of the times
-//! is not written, nothing is said (RB001).
+//! A recovery needs an operator, and `page + respondWithin + decision ≥ RTO`, which leaves no time for the work (X-HU-3). The
+//! rule checks the loss of a region if a standby must be promoted manually or a record is gated. It also checks data corruption,
+//! which needs a restore from a backup. It uses the first contact of the escalation. Paging takes two intervals, two minutes of
+//! `for`, 10 s of grouping and 30 s of delivery. No alert detects data corruption, so its paging time counts as 0. The rule
+//! reports nothing if one of the times is not set (RB001).
 //!
 //! # Why it matters
-//! No configuration can make up for it: the objective is lost before the first command is typed.
+//! The objective is missed before the operator types the first command. No configuration can compensate for that.
 //!
 //! # Example
 //! ```yaml
@@ -19,7 +19,7 @@
 //! ```
 //!
 //! # Fix
-//! A longer RTO for that scenario (`objectives.scenarios`), people who answer sooner, or a recovery without them.
+//! Declare a longer RTO for that scenario (`objectives.scenarios`), shorten the response time, or automate the recovery.
 //!
 //! # Source
 //! facts.md X-HU-1, X-HU-3, X-PR-1.
@@ -46,10 +46,10 @@ pub static RULE: Rule = Rule {
         "objectives.rto",
         "objectives.scenarios",
     ],
-    check: Check::Blueprint(check),
+    check: Check::Blueprint(find_response_times_above_rto),
 };
 
-fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+fn find_response_times_above_rto(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let operations = &blueprint.spec.operations;
     let Some(first) = operations.escalation.first() else { return };
     let respond = operations.contacts.get(first).and_then(|contact| contact.respond_within);
@@ -68,7 +68,7 @@ fn check(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         && let Some(rto) = tightest(corruption(blueprint))
     {
         let none = Duration::from_secs(0);
-        findings.extend(judge("wrong data", none, &respond, (decide, decision.key("restore")), rto));
+        findings.extend(judge("data corruption", none, &respond, (decide, decision.key("restore")), rto));
     }
 }
 
@@ -113,14 +113,19 @@ fn judge(what: &str, page: Duration, respond: &Timed, decide: Timed, rto: Timed)
     }
     let paged = if page.millis() > 0 { format!("{page} until the page + ") } else { String::new() };
     Some(
-        RULE.finding(Place::Value(decide.1), format!("after {what} people take all of the RTO of {}", rto.0))
-            .label(format!("{} to decide", decide.0))
-            .also(Place::Value(respond.1.clone()), format!("{} to answer", respond.0))
-            .also(Place::Value(rto.1), format!("the objective: {}", rto.0))
-            .because(format!(
-                "{paged}{} to answer + {} to decide = {sum} ≥ {}: nothing is left for the work itself (X-HU-3)",
-                respond.0, decide.0, rto.0
-            ))
-            .fix(format!("declare an RTO above {sum} for it in `objectives.scenarios`, with the time of the work; or decide sooner")),
+        RULE.finding(
+            Place::Value(decide.1),
+            format!("after {what}, responding and deciding use up the RTO of {}", rto.0),
+        )
+        .label(format!("{} to decide", decide.0))
+        .also(Place::Value(respond.1.clone()), format!("{} to respond", respond.0))
+        .also(Place::Value(rto.1), format!("the objective: {}", rto.0))
+        .because(format!(
+            "{paged}{} to respond + {} to decide = {sum} ≥ {}: no time is left for the recovery itself (X-HU-3)",
+            respond.0, decide.0, rto.0
+        ))
+        .fix(format!(
+            "declare an RTO above {sum} for it in `objectives.scenarios`, including the recovery work; or decide sooner"
+        )),
     )
 }

@@ -1,12 +1,12 @@
-//! A quantile is that of all requests since the process began, not of those of now.
+//! A quantile covers all requests since the process started.
 //!
 //! # What it finds
 //! `histogram_quantile` over the buckets of a histogram (`…_bucket`) without `rate` or `increase`, in rule files of Prometheus and in
 //! PrometheusRule objects.
 //!
 //! # Why it matters
-//! Buckets only grow. After a week of good answers an hour of bad ones does not move the quantile: the alert comes much too late,
-//! or never, and stays long after everything is well.
+//! Bucket counters only grow. After a week of fast responses, an hour of slow ones does not move the quantile. The alert fires
+//! far too late or never, and keeps firing long after the recovery.
 //!
 //! # Example
 //! ```yaml
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! # Fix
-//! `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket[5m])))`.
+//! Write `histogram_quantile(0.99, sum by (le) (rate(http_request_duration_seconds_bucket[5m])))`.
 //!
 //! # Source
 //! Prometheus documentation, histograms and summaries; functions (`histogram_quantile`).
@@ -29,22 +29,25 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_quantiles_without_rate),
 };
 
 /// What makes of a counter how much it grew of late.
 const GROWTH: [&str; 5] = ["rate", "irate", "increase", "delta", "idelta"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_quantiles_without_rate(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let written = estate.written();
     let alerts = written.alerts.iter().map(|alert| (alert.at, &alert.expression));
     for (node, expression) in alerts.chain(written.others.iter().map(|(at, expression)| (*at, expression))) {
         let Some(series) = expression.all().find_map(since_the_start) else { continue };
         findings.push(
-            RULE.finding(Place::Span(node.span), format!("the quantile of `{series}` is one since the process began"))
-                .label("no `rate`")
-                .because("buckets only grow: what is slow now is lost among all requests before")
-                .fix(format!("write `rate({series}[5m])` in it")),
+            RULE.finding(
+                Place::Span(node.span),
+                format!("the quantile of `{series}` covers all requests since the process started"),
+            )
+            .label("no `rate`")
+            .because("bucket counters only grow, so earlier requests hide the current slow ones")
+            .fix(format!("write `rate({series}[5m])` inside the quantile")),
         );
     }
 }

@@ -1,14 +1,14 @@
-//! Prometheus refuses a whole rule file, because of one line in it.
+//! One invalid line makes Prometheus reject a whole rule file.
 //!
 //! # What it finds
-//! An `expr` that is empty or no PromQL, such as one with a bracket too few or `rate()` without a range, and a `for`,
-//! `keep_firing_for`, `interval` or `query_offset` that is no duration of Prometheus (`5m`, `1h30m`). What is filled in later
-//! (`{{ … }}`, `$…`) and functions of other releases are unknown, not wrong. Read in hand-written rule files and PrometheusRule
+//! An `expr` that is empty or not valid PromQL, such as one with a missing bracket or `rate()` without a range, and a `for`,
+//! `keep_firing_for`, `interval` or `query_offset` that is not a Prometheus duration (`5m`, `1h30m`). Template placeholders
+//! (`{{ … }}`, `$…`) and functions of other releases are skipped. The rule reads hand-written rule files and PrometheusRule
 //! objects.
 //!
 //! # Why it matters
-//! Prometheus loads a rule file as a whole or not at all. With one faulty line none of its alerts exists: at a reload it keeps
-//! the old ones, at the next start it does not come up.
+//! Prometheus loads a rule file as a whole or not at all. With one faulty line none of its alerts exists. On a reload, Prometheus
+//! keeps the old rules. On the next restart, it fails to start.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! Mend the line, and have `promtool check rules` read every rule file before it is deployed.
+//! Correct the line. Run `promtool check rules` on every rule file before you deploy it.
 //!
 //! # Source
 //! Prometheus documentation, recording rules (syntax-checking rules) and configuration (`<duration>`).
@@ -35,10 +35,10 @@ pub static RULE: Rule = Rule {
     level: Level::Error,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_invalid_rule_files),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_invalid_rule_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in groups(estate) {
         durations(group, &["interval", "query_offset"], findings);
         for rule in list_at(group, &["rules"]) {
@@ -52,8 +52,8 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
             let place = if text.trim().is_empty() { entry.key_span } else { entry.value.span };
             findings.push(
-                found(Place::Span(place), "an expression is no PromQL")
-                    .fix("mend the expression; `promtool check rules` says at which character it ends"),
+                found(Place::Span(place), "the expression is not valid PromQL")
+                    .fix("correct the expression; `promtool check rules` shows the position of the error"),
             );
         }
     }
@@ -67,7 +67,7 @@ fn durations(node: &Node, keys: &[&str], findings: &mut Vec<Diagnostic>) {
             continue;
         }
         findings.push(
-            found(Place::Span(entry.value.span), &format!("`{}` is no duration of Prometheus", text.escape_debug()))
+            found(Place::Span(entry.value.span), &format!("`{}` is not a Prometheus duration", text.escape_debug()))
                 .fix(format!("write `{}` as `5m` or `1h30m`", entry.key.escape_debug())),
         );
     }
@@ -75,8 +75,8 @@ fn durations(node: &Node, keys: &[&str], findings: &mut Vec<Diagnostic>) {
 
 fn found(place: Place, title: &str) -> Diagnostic {
     RULE.finding(place, title)
-        .label("Prometheus does not read this")
-        .because("a rule file is loaded as a whole or not at all: none of its alerts exists")
+        .label("Prometheus cannot parse this")
+        .because("Prometheus rejects the whole rule file, so none of its alerts is loaded")
 }
 
 /// Whether a template makes something of a text before Prometheus sees it.

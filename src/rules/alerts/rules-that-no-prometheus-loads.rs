@@ -1,11 +1,11 @@
-//! A PrometheusRule is accepted by the cluster, and no Prometheus loads it.
+//! A PrometheusRule is not selected by any Prometheus.
 //!
 //! # What it finds
-//! A PrometheusRule whose labels the `ruleSelector` of no Prometheus or ThanosRuler among the files selects. Nothing is said where
-//! there is none of those, where one of them selects all, and where a Kustomization gives labels to what it builds.
+//! The labels of a PrometheusRule do not match the `ruleSelector` of any Prometheus or ThanosRuler in the files. The rule reports
+//! nothing if the files contain neither, if one of them selects everything, or if a Kustomization adds labels.
 //!
 //! # Why it matters
-//! The object is there and looks well. None of its alerts exists.
+//! The cluster accepts the object, but none of its alerts is loaded.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! The labels that the `ruleSelector` asks for.
+//! Add the labels that the `ruleSelector` requires.
 //!
 //! # Source
 //! Prometheus operator, troubleshooting; API reference, `ruleSelector`.
@@ -33,10 +33,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unselected_rules),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unselected_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let loading: Vec<Object<'_>> = of_kind(estate, "Prometheus").chain(of_kind(estate, "ThanosRuler")).collect();
     let relabels = |object: Object<'_>| ["commonLabels", "labels"].iter().any(|key| object.node.get(key).is_some());
     if loading.is_empty() || of_kind(estate, "Kustomization").any(relabels) {
@@ -62,10 +62,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 place.map_or_else(|| rules.place(), |entry| Place::Span(entry.key_span)),
                 format!("no Prometheus loads the rules of `{}`", rules.name().escape_debug()),
             )
-            .label("not the labels that are asked for")
-            .also(Place::Span(selector.span), "what is loaded")
-            .because("the object is accepted, and none of its alerts exists")
-            .fix("give it the labels that `ruleSelector` asks for"),
+            .label("the labels do not match the selector")
+            .also(Place::Span(selector.span), "this selects the rules to load")
+            .because("the cluster accepts the object, but none of its alerts is loaded")
+            .fix("add the labels that `ruleSelector` requires"),
         );
     }
 }

@@ -1,8 +1,9 @@
-//! An alert rests on a series that no recording rule makes.
+//! An alert uses a series that no recording rule creates.
 //!
 //! # What it finds
-//! A series with the name of a recording rule (`slo:errors:ratio30m`) that no rule among the files records, where one of the same name
-//! for another window is recorded (`slo:errors:ratio5m`). Where none of them is, they may stand elsewhere.
+//! A series with the name of a recording rule (`slo:errors:ratio30m`) that no rule among the files records, where one of the same
+//! name for another window is recorded (`slo:errors:ratio5m`). If no window is recorded, nothing is reported, because the
+//! recording rules may be elsewhere.
 //!
 //! # Why it matters
 //! The expression is valid and has no result. An alert that needs both windows never fires.
@@ -16,7 +17,7 @@
 //! ```
 //!
 //! # Fix
-//! The recording rule for that window.
+//! Add the recording rule for that window.
 //!
 //! # Source
 //! Prometheus documentation, recording rules.
@@ -35,10 +36,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_unrecorded_series),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_unrecorded_series(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut recorded: BTreeSet<&str> = BTreeSet::new();
     let mut families: BTreeMap<&str, &Node> = BTreeMap::new();
     for rule in rules(estate) {
@@ -59,12 +60,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         for name in missing {
             let Some(other) = without_window(name).and_then(|family| families.get(family)) else { continue };
             findings.push(
-                RULE.finding(Place::Span(node.span), format!("nobody records `{name}`"))
-                    .label("empty for ever")
+                RULE.finding(Place::Span(node.span), format!("no rule records `{name}`"))
+                    .label("always empty")
                     .also(Place::Span(other.span), "recorded for another window")
-                    .because(
-                        "an expression that needs a series which is not there has no result, and its alert never fires",
-                    )
+                    .because("an expression over a missing series has no result, so its alert never fires")
                     .fix(format!("add a rule with `record: {name}`")),
             );
         }

@@ -1,15 +1,15 @@
-//! A standby that is cut off looks as if it were in step.
+//! Replication lag alerts do not detect a disconnected standby.
 //!
 //! # What it finds
-//! Alerts about replication lag that rest only on `pg_replication_lag_seconds`, `pg_replication_lag` or `pg_stat_replication_*`,
+//! Alerts about replication lag that use only `pg_replication_lag_seconds`, `pg_replication_lag` or `pg_stat_replication_*`,
 //! where no rule among the files looks at the WAL that is kept for a slot (`pg_replication_slot…`), at Patroni's positions
 //! (`patroni_xlog_…`), or at how many standbys there are (`count()` of `pg_stat_replication_*`, `absent()` of it, or
-//! `pg_stat_wal_receiver…`). Read in hand-written rule files and PrometheusRule objects; a blueprint that turns such alerts off
-//! is AL010's.
+//! `pg_stat_wal_receiver…`). The rule reads hand-written rule files and PrometheusRule objects. AL010 reports a blueprint that
+//! disables such alerts.
 //!
 //! # Why it matters
-//! Measured with 84 MB missing: the standby has replayed all that it has received, and shows a lag of 0; the primary has no row
-//! for it any more, so there is nothing to compare. The copy gets older by the hour, unseen, until it is needed.
+//! A disconnected standby has replayed all that it received, so it shows a lag of 0 (measured with 84 MB missing). The primary no
+//! longer has a row for it, so there is nothing to compare. The copy falls further behind, unnoticed until you need it.
 //!
 //! # Example
 //! ```yaml
@@ -17,7 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! On the primary `pg_replication_slots_pg_wal_lsn_diff > …`, and `count(pg_stat_replication_pg_wal_lsn_diff) < N or absent(…)`.
+//! On the primary, alert on `pg_replication_slots_pg_wal_lsn_diff > …`, and
+//! `count(pg_stat_replication_pg_wal_lsn_diff) < N or absent(…)`.
 //!
 //! # Source
 //! facts.md R-AL-20 (measured).
@@ -33,10 +34,10 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_alerts_missing_disconnected_standbys),
 };
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_alerts_missing_disconnected_standbys(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let alerts = estate.alerts();
     if alerts.iter().any(sees_it) {
         return;
@@ -44,10 +45,10 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in alerts {
         let Some(lag) = alert.series().map(|series| &*series.name).find(|name| is_lag(name)) else { continue };
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not see a standby that is cut off", alert.name))
-                .label(format!("`{}` is then 0, or there is none", lag.escape_debug()))
-                .because("measured with 84 MB missing: all that was received is replayed, and the primary has no row for the standby (R-AL-20)")
-                .fix("add alerts on `pg_replication_slots_pg_wal_lsn_diff` and on how many standbys the primary counts"),
+            RULE.finding(alert.place(), format!("`{}` does not detect a disconnected standby", alert.name))
+                .label(format!("`{}` is then 0 or absent", lag.escape_debug()))
+                .because("the standby has replayed all that it received, and the primary has no row for it; measured with 84 MB missing (R-AL-20)")
+                .fix("add alerts on `pg_replication_slots_pg_wal_lsn_diff` and on the number of standbys connected to the primary"),
         );
     }
 }

@@ -1,14 +1,14 @@
-//! A target that is gone altogether is not missed.
+//! An alert on `up` does not fire when the target disappears.
 //!
 //! # What it finds
-//! An alert that compares `up` with 0 or 1, and no rule among the files that looks whether there is such a series at all:
-//! `absent()`, `absent_over_time()` or `count()` of `up`, for the same `job` or for all. Read in hand-written rule files and
-//! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Nothing is said of all targets together, of which
-//! some are always there, nor where a prometheus.yml among the files names every target of the job itself: those stay.
+//! An alert that compares `up` with 0 or 1, and no rule among the files that checks whether the series exists: `absent()`,
+//! `absent_over_time()` or `count()` of `up`, for the same `job` or for all. The rule reads hand-written rule files and
+//! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Alerts on all targets together are skipped,
+//! because some targets always exist. So are jobs whose targets are all static in a prometheus.yml among the files.
 //!
 //! # Why it matters
 //! `up` is 0 for a target that does not answer. When the target is removed, because its pods, its Service or a label are gone,
-//! there is no `up` any more, and a comparison of nothing is nothing: silence, in the worst case.
+//! its `up` series disappears. The comparison returns nothing, so the alert misses the worst failure.
 //!
 //! # Example
 //! ```yaml
@@ -17,8 +17,8 @@
 //! ```
 //!
 //! # Fix
-//! `up{job="api"} == 0 or absent(up{job="api"})`, or `count(up{job="api"} == 1) < 3 or absent(up{job="api"})` with the
-//! number of instances that must be there.
+//! Write `up{job="api"} == 0 or absent(up{job="api"})`, or `count(up{job="api"} == 1) < 3 or absent(up{job="api"})` with the
+//! required number of instances.
 //!
 //! # Source
 //! facts.md F-PR-03, F-PR-04 (tried with promtool).
@@ -33,13 +33,13 @@ pub static RULE: Rule = Rule {
     level: Level::Warning,
     security: false,
     fields: &[],
-    check: Check::Files(check),
+    check: Check::Files(find_up_alerts_without_absent),
 };
 
 /// What notices that there are too few series, or none.
 const COUNTS: [&str; 4] = ["absent", "absent_over_time", "count", "vector"];
 
-fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     if is_fixed(estate) {
         return;
     }
@@ -63,10 +63,12 @@ fn check(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .collect();
         let selector = format!("up{{{}}}", asked.join(","));
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` is silent when the target is gone", alert.name))
-                .label("nothing to compare then")
-                .because("a target that is removed has no `up`, and a comparison of nothing returns nothing (F-PR-03, F-PR-04)")
-                .fix(format!("add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`")),
+            RULE.finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
+                .label("returns nothing without the target")
+                .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
+                .fix(format!(
+                    "add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"
+                )),
         );
     }
 }
