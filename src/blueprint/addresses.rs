@@ -1,4 +1,4 @@
-//! Variables of a service that tell it where a data store is: known by their names, as drivers and frameworks read them.
+//! Recognises the environment variables that hold a data store's address, by the names that drivers and frameworks use.
 
 use super::{NeedTarget, names};
 

@@ -1,4 +1,4 @@
-//! The types of PostgreSQL's backups: each is a field of the blueprint and a word of pgBackRest, and larger ones replace it.
+//! PostgreSQL backup types. Each is a blueprint field and a pgBackRest type; a larger backup replaces a smaller one.
 
 use super::raw::{Cron, PostgresBackup};
 

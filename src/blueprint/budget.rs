@@ -1,4 +1,4 @@
-//! The connections that a PostgreSQL cluster may be asked for, added up once (X-PG-6, R-PG-32): the check and `explain` read it here.
+//! Adds up the connections that a PostgreSQL cluster may receive, for validation and for `explain` (X-PG-6, R-PG-32).
 
 use super::{NeedTarget, Postgres, Region, Service, raw};
 

@@ -1,7 +1,7 @@
-//! What looks like a credential, and what stands for something that was never filled in.
+//! Detects credentials and unfilled placeholders.
 //!
-//! One detector for what is read (BP014, BP150) and for what is rendered (`verify`), so that a value which is accepted at its
-//! line is never refused in a file that nobody wrote by hand.
+//! Input validation (BP014, BP150) and `verify` share this detector, so a value that is accepted in the blueprint is never rejected
+//! later in a rendered file.
 
 use std::sync::LazyLock;
 

@@ -33,7 +33,7 @@ impl Schedule {
     pub fn parse(text: &str) -> Result<Self, String> {
         let words: Vec<&str> = text.split_whitespace().collect();
         if words.len() != FIELDS.len() {
-            return Err(format!("a cron time has five fields, this one has {}", words.len()));
+            return Err(format!("a cron schedule needs five fields, but this one has {}", words.len()));
         }
         let mut sets: TimeBox = Default::default();
         for (at, (word, (name, low, high))) in words.iter().zip(FIELDS).enumerate() {
@@ -134,20 +134,24 @@ fn difference(times: &TimeBox, taken: &TimeBox) -> Vec<TimeBox> {
 /// One field: lists, ranges and steps.
 fn field(word: &str, low: u8, high: u8) -> Result<BTreeSet<u8>, String> {
     let number = |text: &str| -> Result<u8, String> {
-        let value: u8 = text.parse().map_err(|_| format!("`{text}` is no number from {low} to {high}"))?;
-        if (low..=high).contains(&value) { Ok(value) } else { Err(format!("{value} is not from {low} to {high}")) }
+        let value: u8 = text.parse().map_err(|_| format!("`{text}` is not a number from {low} to {high}"))?;
+        if (low..=high).contains(&value) {
+            Ok(value)
+        } else {
+            Err(format!("{value} is outside the range {low} to {high}"))
+        }
     };
     let mut set = BTreeSet::new();
     for part in word.split(',') {
         let (range, step) = match part.split_once('/') {
             Some((range, step)) => {
-                let step: u8 = step.parse().map_err(|_| format!("`{step}` is no step"))?;
+                let step: u8 = step.parse().map_err(|_| format!("`{step}` is not a valid step"))?;
                 (range, step)
             }
             None => (part, 1),
         };
         if step == 0 {
-            return Err("a step of 0 never comes".to_owned());
+            return Err("the step must not be 0".to_owned());
         }
         let (from, to) = match range.split_once('-') {
             _ if range == "*" => (low, high),

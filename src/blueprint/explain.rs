@@ -22,21 +22,21 @@ pub struct Unknown {
 /// a list `[]` or a number.
 pub fn explain(path: &str) -> Result<String, Unknown> {
     if let Some(check) = registry::find(path) {
-        return Ok(format!("{}\n    {}\n\nto do:    {}\n", check.id, check.meaning, check.fix));
+        return Ok(format!("{}\n    {}\n\nfix:      {}\n", check.id, check.meaning, check.fix));
     }
     if facts::is_id(path) {
         return facts::find(path).map(|fact| fact.describe()).ok_or_else(|| Unknown {
-            message: format!("no fact, formula or rule is called `{path}`"),
-            fix: "docs/facts.md lists them".to_owned(),
+            message: format!("there is no fact, formula or rule `{path}`"),
+            fix: "see docs/facts.md for the list".to_owned(),
         });
     }
     let looks_like_id =
         path.len() == 5 && path[..2].eq_ignore_ascii_case("BP") && path[2..].bytes().all(|b| b.is_ascii_digit());
     if looks_like_id {
-        let message = format!("no check is called `{path}`");
+        let message = format!("there is no check `{path}`");
         return Err(Unknown {
             message,
-            fix: "ids stand in brackets in front of every finding: `error[BP007]`".to_owned(),
+            fix: "use the id in brackets at the start of a finding: `error[BP007]`".to_owned(),
         });
     }
     let steps = steps(path)?;
@@ -62,7 +62,7 @@ pub fn explain(path: &str) -> Result<String, Unknown> {
     }
     let text = describe(&walked, outer, required, above);
     Ok(match of_patch {
-        Some(patch) => format!("in `{patch}`, what differs from the base:\n\n{text}"),
+        Some(patch) => format!("`{patch}` overrides this field of the base:\n\n{text}"),
         None => text,
     })
 }
@@ -77,7 +77,7 @@ fn description(outer: &Value) -> &str {
 fn steps(path: &str) -> Result<Vec<String>, Unknown> {
     let path: Path =
         path.trim_matches('.').replace("[*]", ".*").replace("[]", "[0]").parse().map_err(|error| Unknown {
-            message: format!("`{}` is no path: {error}", path.escape_debug()),
+            message: format!("`{}` is not a valid path: {error}", path.escape_debug()),
             fix: "write it as messages print it: `services.*.replicas.min`".to_owned(),
         })?;
     let mut steps: Vec<String> = Vec::new();
@@ -120,18 +120,16 @@ fn child<'a>(outer: &'a Value, schema: &'a Value, step: &str) -> Option<&'a Valu
 
 fn unknown(outer: &Value, schema: &Value, walked: &[String], step: &str, rest: &[String]) -> Unknown {
     let place = if walked.is_empty() { "a blueprint".to_owned() } else { format!("`{}`", walked.join(".")) };
+    let full: Vec<&str> = walked.iter().map(String::as_str).chain([step]).collect();
+    let not_a_field = format!("`{}` is not a field", full.join(".").escape_debug());
     let names: Vec<&str> =
         object(outer, schema, "properties").into_iter().flat_map(|p| p.keys().map(String::as_str)).collect();
     let values = outer.get("enum").or_else(|| schema.get("enum")).and_then(Value::as_array);
     if let Some(values) = values {
         let values: Vec<&str> = values.iter().filter_map(Value::as_str).collect();
-        let message = if values.contains(&step) {
-            format!("`{step}` is a value of {place}, and no field")
-        } else {
-            format!("{place} has no field `{}`", step.escape_debug())
-        };
-        let fix =
-            format!("it is one of: {}; `hagen explain {}` says what each means", values.join(", "), walked.join("."));
+        let message =
+            if values.contains(&step) { format!("`{step}` is a value of {place}, not a field") } else { not_a_field };
+        let fix = format!("the values are: {}; `hagen explain {}` describes them", values.join(", "), walked.join("."));
         return Unknown { message, fix };
     }
     let elsewhere = || {
@@ -150,10 +148,10 @@ fn unknown(outer: &Value, schema: &Value, walked: &[String], step: &str, rest: &
             let all: Vec<String> = elsewhere().iter().take(5).map(|path| format!("`{path}`")).collect();
             format!("did you mean {}?", all.join(" or "))
         }
-        None if names.is_empty() => "it has no fields".to_owned(),
-        None => format!("it has: {}", names.join(", ")),
+        None if names.is_empty() => format!("{place} has no fields"),
+        None => format!("use one of: {}", names.join(", ")),
     };
-    Unknown { message: format!("{place} has no field `{}`", step.escape_debug()), fix }
+    Unknown { message: not_a_field, fix }
 }
 
 /// Every path that ends in a name.
@@ -184,7 +182,7 @@ fn describe(walked: &[String], outer: &Value, required: bool, above: &str) -> St
     let mut words = get("description").and_then(Value::as_str).unwrap_or("").to_owned();
     if words.is_empty() && !above.is_empty() {
         // What stands in a map has often no words but those of the map.
-        words = format!("One of: {above}");
+        words = format!("An entry of: {above}");
     }
     for line in words.lines() {
         let _ = writeln!(out, "{}", format!("    {line}").trim_end());
@@ -305,7 +303,7 @@ fn type_name(outer: &Value) -> String {
             "boolean" => "true or false".to_owned(),
             _ => "text".to_owned(),
         },
-        _ => "text, number or boolean, passed on as it is written".to_owned(),
+        _ => "string, number or boolean, passed on unchanged".to_owned(),
     }
 }
 

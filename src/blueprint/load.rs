@@ -143,9 +143,10 @@ fn not_utf8(source: &Source, file: u32, at: usize, wide: bool) -> Diagnostic {
     let span = Span { file, start: at as u32, end: end as u32 };
     let problem = |title: &str| Diagnostic::error("BP001", Place::Span(span), title).fix("save the file as UTF-8");
     if wide {
-        problem("the file is not UTF-16 from here on").because("its byte-order mark says that it is")
+        problem("the file is not UTF-16 from here on").because("its byte-order mark declares UTF-16")
     } else {
-        problem("the file is not UTF-8 from here on").because("YAML is Unicode text; this byte is of another encoding")
+        problem("the file is not UTF-8 from here on")
+            .because("YAML must be Unicode text, but this byte is in another encoding")
     }
 }
 
@@ -153,9 +154,7 @@ fn not_utf8(source: &Source, file: u32, at: usize, wide: bool) -> Diagnostic {
 fn overlay_version(overlay: &Node) -> Option<Diagnostic> {
     let problem = match overlay.get("apiVersion") {
         Some(node) if node.scalar().is_some_and(|version| &*version.text == "hagen.dev/v1") => return None,
-        Some(node) => {
-            Diagnostic::error("BP017", Place::Span(node.span), "this is no version of the language that hagen knows")
-        }
+        Some(node) => Diagnostic::error("BP017", Place::Span(node.span), "this `apiVersion` is not supported"),
         None => {
             let start = Span { end: overlay.span.start, ..overlay.span };
             Diagnostic::error("BP008", Place::Span(start), "`apiVersion` is missing in this overlay")
@@ -169,10 +168,10 @@ fn unclear_kind(node: &Node) -> Diagnostic {
     let start = Span { end: node.span.start, ..node.span };
     let (place, title) = match node.get("kind") {
         Some(kind) => (kind.span, "this file is neither a blueprint nor an overlay"),
-        None => (start, "this file does not say what it is"),
+        None => (start, "this file has no `kind`"),
     };
     Diagnostic::error("BP169", Place::Span(place), title)
-        .because("a base was named too, so it can only be a patch for that")
+        .because("a base blueprint was also given, so this file must be an overlay")
         .fix("write `kind: Overlay`")
 }
 
@@ -224,8 +223,8 @@ impl Files {
                 .map(|(node, _)| node.get("kind").map_or(node.span, |kind| kind.span))
                 .unwrap_or_default();
             problems.push(
-                Diagnostic::error("BP023", Place::Span(span), "an overlay alone is no blueprint")
-                    .fix("name the base before it: `base.yaml overlay.yaml`"),
+                Diagnostic::error("BP023", Place::Span(span), "an overlay needs a base blueprint")
+                    .fix("pass the base first: `base.yaml overlay.yaml`"),
             );
         }
         let mut target = None;
@@ -291,9 +290,9 @@ fn typed(document: &Document, environment: Option<&str>) -> (Option<Blueprint>, 
             let problem = Diagnostic::error(
                 "BP099",
                 place,
-                format!("the value fits the schema but not its type: {}", error.message),
+                format!("the value matches the schema but not its type: {}", error.message),
             )
-            .because("this is a fault of hagen")
+            .because("this is a bug in hagen")
             .fix("please report it with this part of the blueprint");
             (None, vec![problem])
         }
@@ -308,8 +307,8 @@ fn nothing(blueprint: &Blueprint) -> Option<Diagnostic> {
         Diagnostic::warning("BP136", Place::Key(Path::root().key("regions")), "nothing runs in these regions");
     empty.then(|| {
         problem
-            .because("without `services`, `postgres` and `redis` there is next to nothing to render")
-            .fix("write what runs, such as `services: {api: {…}}`; `hagen init --from one-service` writes an example")
+            .because("the blueprint has no `services`, `postgres` or `redis`, so there is almost nothing to render")
+            .fix("add a service or data store, such as `services: {api: {…}}`; `hagen init --from one-service` writes an example")
     })
 }
 

@@ -183,8 +183,8 @@ impl Blueprint {
         self.redis.iter().find(|r| r.name == name)
     }
 
-    /// The targets of an item in a scenario, or in general: the first that is written of its own, its tier's for the
-    /// scenario, the global one for the scenario, its tier's, the global one (decision 4).
+    /// The targets of an item, for a scenario or in general. The most specific one that is set applies: the item's own, its tier's
+    /// for the scenario, the global one for the scenario, its tier's, the global one.
     pub fn targets(&self, own: &raw::Tier, tier: Option<&raw::Name>, scenario: Option<raw::Scenario>) -> Targets {
         let objectives = &self.spec.objectives;
         let tier = tier.and_then(|name| objectives.tiers.get(name));

@@ -1,7 +1,7 @@
-//! The names of everything that is rendered: one place, so that what refers and what is referred to agree.
+//! The names of all rendered objects, in one place so that references match their targets.
 //!
-//! Services keep their names; other objects are `postgres-NAME`, `redis-NAME`; what is unique in a whole
-//! cluster carries the namespace as prefix (decision 9). Names are at most 40 characters, so suffixes fit.
+//! Services keep their names; other objects are `postgres-NAME` or `redis-NAME`. Cluster-wide objects have the namespace as a
+//! prefix, so that two systems in one cluster do not collide. Names are at most 40 characters, so suffixes fit.
 
 /// The label that says which system an object belongs to.
 pub const PART_OF: &str = "app.kubernetes.io/part-of";

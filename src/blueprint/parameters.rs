@@ -1,4 +1,4 @@
-//! PostgreSQL parameters whose value hagen can judge: where a number belongs, no word will start the server.
+//! PostgreSQL parameters that hagen validates, because an invalid value stops the server from starting.
 //!
 //! Units and their spelling are PostgreSQL's own (documentation, "Parameter Names and Values"): memory in `B`, `kB`, `MB`, `GB`,
 //! `TB`, time in `us`, `ms`, `s`, `min`, `h`, `d`, all case-sensitive. A parameter that is not listed passes as it is written.
@@ -69,17 +69,20 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
         return match text {
             "replica" | "logical" => Ok(()),
             "minimal" => error(
-                "Patroni replicates, and `minimal` writes too little WAL for any standby or archive",
+                "Patroni needs replication, and `minimal` writes too little WAL for a standby or an archive",
                 "write `replica`, or `logical` for subscribers".to_owned(),
             ),
-            _ => error("PostgreSQL knows `replica` and `logical`", "write `replica` or `logical`".to_owned()),
+            _ => error(
+                "PostgreSQL under Patroni accepts `replica` and `logical`",
+                "write `replica` or `logical`".to_owned(),
+            ),
         };
     }
     let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '-' || c == '+')).unwrap_or(text.len());
     let (number, unit) = (&text[..end], text[end..].trim_start());
     let is_number = number.parse::<f64>().is_ok();
     if COUNTS.contains(&name) && !(is_number && unit.is_empty()) {
-        return error("PostgreSQL wants a whole number here", "write digits only: `100`".to_owned());
+        return error("PostgreSQL requires a whole number here", "write digits only: `100`".to_owned());
     }
     if SIZES.contains(&name) && !(is_number && matches!(unit, "" | "B" | "kB" | "MB" | "GB" | "TB")) {
         let near = match unit.to_ascii_lowercase().trim_end_matches('b') {
@@ -92,12 +95,12 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
         let fix = near
             .filter(|_| is_number)
             .map_or_else(|| "write an amount as `256MB` or `4GB`".to_owned(), |unit| format!("write `{number}{unit}`"));
-        return error("PostgreSQL reads B, kB, MB, GB and TB only, in these very letters", fix);
+        return error("PostgreSQL accepts only the units B, kB, MB, GB and TB, which are case-sensitive", fix);
     }
     if TIMES.contains(&name) && !(is_number && matches!(unit, "" | "us" | "ms" | "s" | "min" | "h" | "d")) {
         let near = matches!(unit, "m" | "minute" | "minutes").then(|| format!("write `{number}min`"));
         return error(
-            "PostgreSQL reads us, ms, s, min, h and d only",
+            "PostgreSQL accepts only the units us, ms, s, min, h and d",
             near.unwrap_or_else(|| "write a time as `30s`, `5min` or `1h`".to_owned()),
         );
     }

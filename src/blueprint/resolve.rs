@@ -1,7 +1,7 @@
-//! From what was written to the resolved model: references, derived defaults, and what contradicts itself.
+//! Builds the resolved model: looks up references, derives defaults and finds contradictions.
 //!
-//! All problems of a blueprint are collected. Whether a combination is wise is not judged here but by the rules
-//! of `check`; what stands here makes rendering impossible or its meaning unclear.
+//! All problems of a blueprint are collected. This stage reports those that prevent rendering or make the meaning unclear. The
+//! rules of `check` report reliability risks.
 
 mod contradictions;
 mod datastores;

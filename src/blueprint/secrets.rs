@@ -1,7 +1,7 @@
-//! Credentials in excerpts: what is printed may end up in a log that others read, whatever the finding is about.
+//! Hides credentials in excerpts, because any finding may be printed to a shared log.
 //!
-//! Goes by lines, for a file may be of any kind and need not even be readable: `name: value`, `name = value`, `name value` of
-//! Redis, a password in an address, the value of a variable whose name stands above it, all values of a Secret.
+//! It works line by line, since a file may have any format or fail to parse. It covers `name: value`, `name = value`, Redis' `name
+//! value`, a password in a URL, the value of a variable named on the line above, and all values of a Secret.
 
 use std::ops::Range;
 use std::sync::LazyLock;

@@ -44,9 +44,9 @@ pub struct Service {
     pub needs: Vec<Need>,
     /// The longest request that it has to finish when it is told to stop.
     pub longest_request: Duration,
-    /// terminationGracePeriodSeconds: drain + longest request + 5 s (decision 14, X-K8-9).
+    /// terminationGracePeriodSeconds: drain + longest request + 5 s, so that requests in flight can finish (X-K8-9).
     pub grace: Duration,
-    /// tolerationSeconds for `not-ready` and `unreachable`: min(60 s, what the node RTO leaves) (decision 14, R-K8-22).
+    /// tolerationSeconds for `not-ready` and `unreachable`: at most 60 s, less if the node RTO needs earlier replacement (R-K8-22).
     pub toleration: Duration,
     /// The host name of its route, when it is public.
     pub host: Option<String>,
@@ -101,7 +101,7 @@ impl Service {
         self.spec.exposure == raw::Exposure::Public
     }
 
-    /// The least and the most pods in a region: `warm` rounds up, to at least 2; 0 % is none at all (decision 8).
+    /// The minimum and maximum pods in a region. `warm` rounds up to at least 2, so that one pod can fail; 0 % means none.
     pub fn replicas(&self, region: &Region) -> (u32, u32) {
         let max = self.max();
         let warm = region.warm();

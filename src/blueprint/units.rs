@@ -177,7 +177,7 @@ impl std::str::FromStr for Duration {
             );
         }
         if let Some(meant) = near_duration(text) {
-            return error(format!("`{text}` is no duration"), format!("write `{meant}`"));
+            return error(format!("`{text}` is not a valid duration"), format!("write `{meant}`"));
         }
         let (mut rest, mut total, mut last) = (text, 0u64, u64::MAX);
         while !rest.is_empty() {
@@ -185,7 +185,7 @@ impl std::str::FromStr for Duration {
             let end = tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len());
             let (unit, after) = tail.split_at(end);
             let Some((_, size)) = DURATION_UNITS.iter().find(|(name, _)| *name == unit) else {
-                return error(format!("`{text}` is no duration"), FIX);
+                return error(format!("`{text}` is not a valid duration"), FIX);
             };
             let amount =
                 digits.parse::<u64>().ok().and_then(|n| n.checked_mul(*size)).and_then(|n| n.checked_add(total));
@@ -194,12 +194,12 @@ impl std::str::FromStr for Duration {
                 Some(_) if *size < last => {
                     return error(format!("`{text}` is longer than a century"), FIX);
                 }
-                _ => return error(format!("`{text}` is no duration"), FIX),
+                _ => return error(format!("`{text}` is not a valid duration"), FIX),
             }
             last = *size;
             rest = after;
         }
-        if text.is_empty() { error("an empty text is no duration", FIX) } else { Ok(Self(total)) }
+        if text.is_empty() { error("the duration is empty", FIX) } else { Ok(Self(total)) }
     }
 }
 
@@ -248,15 +248,15 @@ fn bytes_of(text: &str) -> Result<u64, UnitError> {
     }
     let bare = unit.strip_suffix('B').unwrap_or(unit);
     if let Some(name) = near_bytes(unit).filter(|_| decimal(digits, 1000).is_some()) {
-        return error(format!("`{text}` is no amount of bytes"), format!("write `{digits}{name}`"));
+        return error(format!("`{text}` is not a valid size"), format!("write `{digits}{name}`"));
     }
     let Some((_, size)) = BYTE_UNITS.iter().find(|(name, _)| *name == bare) else {
-        return error(format!("`{text}` is no amount of bytes"), FIX);
+        return error(format!("`{text}` is not a valid size"), FIX);
     };
     // Thousandths first, so that `1.5Gi` stays exact.
     match decimal(digits, 1000).and_then(|n| n.checked_mul(*size)) {
         Some(n) if n % 1000 == 0 => Ok(n / 1000),
-        _ => error(format!("`{text}` is no whole number of bytes"), FIX),
+        _ => error(format!("`{text}` is not a whole number of bytes"), FIX),
     }
 }
 
@@ -352,7 +352,7 @@ impl std::str::FromStr for Throughput {
         let (amount, factor) = match (text.strip_suffix("/s"), text.strip_suffix("/h")) {
             (Some(amount), _) => (amount, 3600),
             (_, Some(amount)) => (amount, 1),
-            _ => return error(format!("`{text}` says no time"), FIX),
+            _ => return error(format!("`{text}` has no time unit"), FIX),
         };
         match bytes_of(amount)?.checked_mul(factor) {
             Some(n) => Ok(Self(n)),
@@ -385,7 +385,7 @@ impl std::str::FromStr for Cpu {
         match decimal(digits, scale) {
             Some(n) if n > 0 && n <= 10_000_000 => Ok(Self(n)),
             _ => error(
-                format!("`{text}` is no amount of CPU"),
+                format!("`{text}` is not a valid amount of CPU"),
                 "write thousandths of a core (`250m`) or cores (`2`, `0.5`)",
             ),
         }
@@ -443,7 +443,7 @@ impl std::str::FromStr for Percent {
                 // Between 0 and 1 a share is meant more often than less than one percent.
                 match Self(parts * 100) {
                     share if parts > 0 && parts < Self::ONE => {
-                        format!("write `{share}`; or `{text}%`, if less than one percent is meant")
+                        format!("write `{share}`; or `{text}%` if you mean less than one percent")
                     }
                     _ => format!("write `{text}%`"),
                 }
@@ -454,7 +454,10 @@ impl std::str::FromStr for Percent {
         };
         match decimal(digits, Self::ONE) {
             Some(n) if n <= 1000 * Self::ONE => Ok(Self(n)),
-            _ => error(format!("`{text}` is no percentage"), "write it as `99.95%`, with at most six decimal places"),
+            _ => error(
+                format!("`{text}` is not a valid percentage"),
+                "write it as `99.95%`, with at most six decimal places",
+            ),
         }
     }
 }
@@ -484,13 +487,13 @@ impl std::str::FromStr for Rate {
             (Some(digits), _) => (digits, 60),
             (_, Some(digits)) => (digits, 1),
             _ if text.bytes().all(|b| b.is_ascii_digit()) && !text.is_empty() => {
-                return error(format!("`{text}` says no time"), format!("write `{text}/s`"));
+                return error(format!("`{text}` has no time unit"), format!("write `{text}/s`"));
             }
-            _ => return error(format!("`{text}` is no rate"), FIX),
+            _ => return error(format!("`{text}` is not a valid rate"), FIX),
         };
         match digits.parse::<u64>().ok().and_then(|n| n.checked_mul(factor)) {
             Some(n) if n > 0 => Ok(Self(n)),
-            _ => error(format!("`{text}` is no rate"), FIX),
+            _ => error(format!("`{text}` is not a valid rate"), FIX),
         }
     }
 }

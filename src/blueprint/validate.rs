@@ -89,7 +89,7 @@ impl Walker {
         if node.is_null() && field.get("type").is_some() {
             self.problems.push(
                 Diagnostic::error("BP003", Place::Span(key.unwrap_or(node.span)), format!("`{path}` has no value"))
-                    .because("`null` deletes, and only in overlays and environments")
+                    .because("`null` is allowed only in overlays and environments, where it deletes a value")
                     .fix("write a value, or leave the key out"),
             );
             return;
@@ -109,7 +109,7 @@ impl Walker {
             _ => node.describe().to_owned(),
         };
         let problem =
-            Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` wants {wanted} and got {got}"));
+            Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be {wanted}, not {got}"));
         let name = match path.steps().last() {
             Some(crate::document::Step::Key(key)) => format!("{key}: "),
             _ => String::new(),
@@ -158,10 +158,10 @@ impl Walker {
                 None if path.steps().last() == Some(&crate::document::Step::Key("needs".to_owned()))
                     && let Some(whole) = meant::reference(&entry.key, &entry.value) =>
                 {
-                    let title = format!("`{}` is half of a reference", entry.key);
+                    let title = format!("`{}` is an incomplete reference", entry.key);
                     self.problems.push(
                         Diagnostic::error("BP009", Place::Span(entry.key_span), title)
-                            .because("what a service needs is named by its path in the blueprint")
+                            .because("a dependency is identified by its full path in the blueprint")
                             .fix(format!("write `{whole}`")),
                     );
                 }
@@ -235,18 +235,16 @@ impl Walker {
     fn unknown(&mut self, entry: &Entry, properties: &Map<String, Value>, path: &Path) {
         let near = meant::meant(&entry.key, properties.keys().map(String::as_str));
         let known: Vec<&str> = properties.keys().map(String::as_str).collect();
-        let fix = near.map_or_else(
-            || format!("what may stand here: {}", known.join(", ")),
-            |near| format!("did you mean `{near}`?"),
-        );
-        let place = if path.steps().is_empty() { self.whole.to_owned() } else { format!("`{path}`") };
+        let fix =
+            near.map_or_else(|| format!("use one of: {}", known.join(", ")), |near| format!("did you mean `{near}`?"));
+        let of_file = if path.steps().is_empty() { format!(" of {}", self.whole) } else { String::new() };
         self.problems.push(
             Diagnostic::error(
                 "BP007",
                 Place::Span(entry.key_span),
-                format!("{place} has no field `{}`", entry.key.escape_debug()),
+                format!("`{}` is not a field{of_file}", path.key(&entry.key)),
             )
-            .because("an unknown field would be ignored, and what it promises with it")
+            .because("hagen rejects unknown fields, so that no setting is silently ignored")
             .fix(fix),
         );
     }
@@ -259,7 +257,7 @@ impl Walker {
                     || format!("use one of: {}", values.join(", ")),
                     |near| format!("did you mean `{near}`?"),
                 );
-                let title = format!("`{}` cannot stand in {path}", entry.key.escape_debug());
+                let title = format!("`{}` is not a valid key in {path}", entry.key.escape_debug());
                 self.problems.push(Diagnostic::error("BP007", Place::Span(entry.key_span), title).fix(fix));
             }
         }
@@ -276,7 +274,7 @@ impl Walker {
         let length = entry.key.chars().count();
         if length > MOST {
             let start: String = entry.key.chars().take(40).collect();
-            let title = format!("`{}…` cannot be a key of {path}", start.escape_debug());
+            let title = format!("`{}…` is not a valid key in {path}", start.escape_debug());
             self.problems.push(
                 Diagnostic::error("BP009", Place::Span(entry.key_span), title)
                     .because(format!("it has {length} characters"))
@@ -287,7 +285,7 @@ impl Walker {
 
     fn bad_key(&mut self, entry: &Entry, path: &Path, pattern: &str) {
         let (what, fix) = forms::form(pattern);
-        let title = format!("`{}` cannot be a key of {path}", entry.key.escape_debug());
+        let title = format!("`{}` is not a valid key in {path}", entry.key.escape_debug());
         self.problems.push(Diagnostic::error("BP009", Place::Span(entry.key_span), title).because(what).fix(fix));
     }
 
@@ -316,7 +314,7 @@ impl Walker {
                 Diagnostic::error(
                     "BP006",
                     Place::Span(node.span),
-                    format!("`{path}` wants a map and got {}", node.describe()),
+                    format!("`{path}` must be a map, not {}", node.describe()),
                 )
                 .fix("write the fields that differ: `objectives: {rto: 1h}`"),
             );

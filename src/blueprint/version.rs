@@ -13,13 +13,13 @@ pub fn problem(wanted: &str, place: Place) -> Option<Diagnostic> {
     match matches(wanted, VERSION) {
         Some(true) => None,
         Some(false) => Some(
-            Diagnostic::error("BP302", place, format!("this file wants hagen {shown}, and this is hagen {VERSION}"))
-                .because("another version may render other files and find other faults")
+            Diagnostic::error("BP302", place, format!("this file requires hagen {shown}, but this is hagen {VERSION}"))
+                .because("another version may render different files and report different findings")
                 .fix(format!("install hagen {shown}; or, to upgrade, write `{VERSION}` and render again")),
         ),
         None => Some(
-            Diagnostic::error("BP302", place, format!("`{shown}` is no version of hagen"))
-                .because("a version is three numbers, their beginning, or a range such as \">=0.2, <0.4\"")
+            Diagnostic::error("BP302", place, format!("`{shown}` is not a valid version of hagen"))
+                .because("a version is three numbers, a prefix of them, or a range such as \">=0.2, <0.4\"")
                 .fix(format!("write `{VERSION}`")),
         ),
     }

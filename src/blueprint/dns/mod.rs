@@ -1,7 +1,7 @@
-//! The public records as Route 53 will answer them: who is sent where, and which region takes over from which.
+//! The public records as Route 53 will answer them: which clients go to which region, and where each region fails over.
 //!
-//! This is the meaning of `dns.records` (decision 5), without a word about Route 53's own objects; the renderer turns
-//! it into record sets, `resolve` refuses what cannot be built, and the table of answers is computed from it (X-DN-4).
+//! This models `dns.records` independently of Route 53's objects. The renderer turns it into record sets, `resolve` rejects records
+//! that cannot be built, and the table of answers is computed from it (X-DN-4).
 
 pub mod countries;
 pub mod zones;
@@ -95,7 +95,8 @@ fn build<'a>(spec: &'a raw::Blueprint, regions: &'a [Region], label: &'a str, re
     if record.routing == Routing::Geolocation {
         for region in regions {
             let Some(geo) = &region.spec.geo else { continue };
-            // Geography steers only where every region serves; elsewhere all leaves lead to the primary (decision 5).
+            // Geolocation applies only if every region serves traffic. Otherwise all leaves point to the primary, which alone
+            // serves.
             let steers = spec.strategy == raw::Strategy::ActiveActive;
             let head = if steers { Some(region) } else { regions.first() };
             let Some(head) = head else { continue };
@@ -114,8 +115,8 @@ fn build<'a>(spec: &'a raw::Blueprint, regions: &'a [Region], label: &'a str, re
     Record { label, host, spec: record, failover, answers, dual_stack }
 }
 
-/// How a record fails over: as it says; else gated where people must first promote a data store behind it, and
-/// automatically where every region serves anyway (decision 5). A simple record never does.
+/// The failover mode of a record. By default it is gated if an operator must first promote a data store behind the record, and
+/// automatic if every region already serves traffic. A simple record never fails over.
 pub fn failover(spec: &raw::Blueprint, record: &raw::Record, host: &str) -> DnsFailover {
     if record.routing == Routing::Simple {
         return DnsFailover::None;

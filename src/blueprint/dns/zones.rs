@@ -1,7 +1,6 @@
-//! The canonical hosted zone ids of AWS load balancers, by region: what an alias record needs beside the name.
+//! The canonical hosted zone ids of AWS load balancers, by region. An alias record needs this id as well as the name (R-DN-03).
 //!
-//! Source: facts.md section 5, the table "ALB / NLB canonical hosted zone ids" (R-DN-03). Network load balancers of the
-//! regions that have none here must be given with `loadBalancer.hostedZoneId`.
+//! A network load balancer in a region without an entry needs `loadBalancer.hostedZoneId`.
 
 use crate::blueprint::raw::LoadBalancerKind;
 

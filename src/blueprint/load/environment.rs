@@ -1,4 +1,4 @@
-//! Environments: the patch of one, and whether it would land where the base lands.
+//! Applies an environment's patch, and checks whether the environment would be deployed over the base.
 
 use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Place, nearest};
@@ -72,14 +72,14 @@ pub fn shared(blueprint: &Blueprint, name: &str, base: &Target, own: &Target) ->
     let problem = Diagnostic::warning(
         "BP167",
         Place::Key(path!["environments", name]),
-        format!("`{name}` would be applied over the base"),
+        format!("applying `{name}` would overwrite the base"),
     )
     .because(format!(
-        "both are the namespace `{}`, and no `kubeContext` of its own says that it is another cluster",
+        "both use the namespace `{}`, and the environment has no `kubeContext` that selects another cluster",
         blueprint.namespace
     ));
     Some(problem.fix(format!(
-        "give it `platform: {{namespace: {}-{name}}}`, or its regions a `kubeContext` of their own",
+        "give it `platform: {{namespace: {}-{name}}}`, or give its regions their own `kubeContext`",
         blueprint.namespace
     )))
 }

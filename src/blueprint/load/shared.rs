@@ -1,5 +1,5 @@
-//! What two environments would take from each other although each has a cluster or a namespace of its own: public names,
-//! machines, backups, databases. A patch that names a cluster alone leaves all of these as the base has them.
+//! Finds resources that two environments share although each has its own cluster or namespace: public names, hosts, backups and
+//! databases. A patch that changes only the cluster inherits all of these from the base.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,20 +41,21 @@ impl Kind {
     /// What both do, and why that hurts.
     const fn words(self) -> (&'static str, &'static str) {
         match self {
-            Self::Record => ("would write the same DNS records", "whichever is applied last gets the clients of both"),
+            Self::Record => {
+                ("would write the same DNS records", "the one that is applied last receives the traffic of both")
+            }
             Self::Host => (
                 "would serve the same public hosts",
-                "a name leads to one of them, and what makes records of routes gives it to whichever came last",
+                "a name points to only one of them; a controller that creates DNS records from routes picks the one applied last",
             ),
-            Self::Machine => (
-                "would run on the same machines",
-                "the files and data directories of one would take the place of the other's",
-            ),
+            Self::Machine => {
+                ("would run on the same machines", "they would overwrite each other's files and data directories")
+            }
             Self::Backup => (
-                "would keep their backups in one place",
-                "the archive of one cluster takes no WAL of another, and a restore would bring the other's data",
+                "would store their backups in the same location",
+                "one cluster's archive rejects the WAL of another, and a restore would return the other's data",
             ),
-            Self::Database => ("would use the same database", "what one of them changes or deletes, the other loses"),
+            Self::Database => ("would use the same database", "each can change or delete the other's data"),
         }
     }
 }
@@ -89,14 +90,16 @@ pub fn between(own: &Loaded, other: &Loaded) -> Vec<Diagnostic> {
         let here = own.document.span(&Place::Value(first.at.clone()));
         let there = other.document.span(&Place::Value(others.at.clone()));
         problem = if here == there {
-            problem.also(Place::Span(here), "both have it from here")
+            problem.also(Place::Span(here), "both inherit this value")
         } else {
-            problem.also(Place::Span(here), format!("of `{name}`")).also(Place::Span(there), format!("of {whom}"))
+            problem
+                .also(Place::Span(here), format!("used by `{name}`"))
+                .also(Place::Span(there), format!("used by {whom}"))
         };
         let instead: BTreeSet<&str> = all.iter().map(|(held, _)| held.instead.as_str()).collect();
         let instead = instead.into_iter().next().unwrap_or_default();
         Some(problem.because(why).fix(format!(
-            "write in `environments.{name}` something like `{instead}`; where it is meant so, waive BP285 at `environments.{name}`"
+            "write something like `{instead}` in `environments.{name}`; if the sharing is intended, waive BP285 at `environments.{name}`"
         )))
     };
     both.into_iter().filter_map(say).collect()
@@ -262,7 +265,7 @@ fn secret_addresses(blueprint: &Blueprint, all: &mut Holdings) {
                 continue;
             }
             for region in &blueprint.regions {
-                let what = format!("what {}/{} of the store {store} names", entry.secret, entry.key);
+                let what = format!("the one named by {}/{} in the store {store}", entry.secret, entry.key);
                 let key = (Kind::Database, format!("{what} {:?}", region.spec.kube_context));
                 let at = path!["services", &service.name, "secrets", variable];
                 let instead = format!("platform: {{secrets: {{store: {store}-{}}}}}", own_name(blueprint));

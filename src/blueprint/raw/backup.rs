@@ -41,12 +41,12 @@ impl Destination {
     }
 }
 
-/// A place that backups go to.
+/// A backup destination.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"kind": "s3", "bucket": "my-backups", "region": "us-east-1"}]))]
 pub struct Destination {
-    /// What it is.
+    /// The type of storage.
     pub kind: DestinationKind,
     /// The bucket, with `s3` and `gcs`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -63,25 +63,26 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9]{3,24}$"))]
     #[schemars(extend("examples" = ["mybackups"]))]
     pub account: Option<String>,
-    /// The provider's region that it lies in.
+    /// The provider's region that holds the destination.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
     pub region: Option<String>,
-    /// The address of the store, where it is not the provider's own.
+    /// The address of the object store, if it is not the provider's default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["s3.internal.example.com"]))]
     pub endpoint: Option<Host>,
-    /// The directory, with `directory`; in a bucket, the path below which everything lies.
+    /// The directory, with `directory`; the path prefix in a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/shop"]))]
     pub path: Option<AbsolutePath>,
-    /// The region that the provider copies it to.
+    /// The region that the provider replicates the destination to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["eu-west-1"]))]
     pub replicate_to: Option<String>,
-    /// The bucket there. Clusters in that region read and write it, so that the loss of the other region costs no archive.
+    /// The bucket in the `replicateTo` region.
+    /// Clusters in that region read and write it, so they keep their archive if the other region fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$"))]
     #[schemars(extend("examples" = ["my-backups-eu-west-1"]))]
@@ -93,30 +94,30 @@ pub struct Destination {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "backup", "key": "passphrase"}]))]
     pub passphrase: Option<SecretRef>,
-    /// For how long what is written can be neither changed nor deleted.
+    /// How long stored backups are protected from changes and deletion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30d"]))]
     pub immutable: Option<Duration>,
-    /// The identity that jobs get on Kubernetes (an AWS role ARN or the like), as the annotation of their ServiceAccount.
+    /// The cloud identity of jobs on Kubernetes, such as an AWS role ARN. It becomes an annotation of their ServiceAccount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["arn:aws:iam::123456789012:role/shop-backup"]))]
     pub workload_identity: Option<String>,
-    /// The access key, where there is no workload identity: its id, or the account's shared key with `azure-blob`.
+    /// The access key id, or the account's shared key with `azure-blob`. Use it if there is no workload identity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "backup", "key": "access-key"}]))]
     pub access_key: Option<SecretRef>,
-    /// The secret half of the access key, with `s3`.
+    /// The secret access key, with `s3`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "backup", "key": "secret-key"}]))]
     pub secret_key: Option<SecretRef>,
 }
 
-/// What kind of place a destination is.
+/// The type of storage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DestinationKind {
-    /// Amazon S3 or something that speaks its protocol.
+    /// Amazon S3 or a compatible store.
     S3,
     /// Azure Blob Storage.
     AzureBlob,
@@ -130,13 +131,13 @@ pub enum DestinationKind {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Encryption {
-    /// By the provider, with a managed key.
+    /// The provider encrypts with a managed key.
     #[default]
     Kms,
-    /// By the backup tool itself, with a passphrase.
+    /// The backup tool encrypts with a passphrase.
     #[serde(rename = "aes-256-cbc")]
     Aes256Cbc,
-    /// Not at all.
+    /// No encryption.
     None,
 }
 
@@ -145,20 +146,20 @@ pub enum Encryption {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"full": "0 2 * * *", "to": ["backup.store"]}]))]
 pub struct PostgresBackup {
-    /// pgBackRest.
+    /// The backup tool.
     #[serde(default)]
     pub tool: BackupTool,
-    /// When a full backup is made.
+    /// The schedule of full backups.
     pub full: Cron,
-    /// When a differential backup is made.
+    /// The schedule of differential backups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 14 * * *"]))]
     pub differential: Option<Cron>,
-    /// When an incremental backup is made; where it meets a full one, the full one replaces it.
+    /// The schedule of incremental backups. A full backup at the same time replaces the incremental one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 * * * *"]))]
     pub incremental: Option<Cron>,
-    /// The longest that written data waits to be archived: the loss when everything but the archive is gone (X-PG-1).
+    /// The maximum time before written data is archived. You lose this much data if only the archive survives (X-PG-1).
     #[serde(default = "seconds::<60>")]
     pub archive_timeout: Duration,
     /// How long backups and their WAL are kept.
@@ -168,12 +169,13 @@ pub struct PostgresBackup {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
-    /// When a backup is restored for a test.
+    /// The schedule of test restores.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 4 1 * *"]))]
     pub verify: Option<Cron>,
-    /// Whose files are read. Not given: a standby's, where the cluster has one; on hosts also with `tls` only, since members read
-    /// each other's files through pgBackRest's server, which takes nobody without a certificate. Without any of this: the primary's.
+    /// The member that backups read from.
+    /// Default: a standby if the cluster has one, otherwise the primary. On hosts, reading from a standby also needs `tls`, because
+    /// members read each other's files through the pgBackRest server, which requires a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<BackupSource>,
 }
@@ -182,18 +184,17 @@ fn default_retention() -> Duration {
     Duration::from_secs(30 * 86_400)
 }
 
-/// Whose files a backup reads.
+/// The member that backups read from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupSource {
-    /// A standby that streams; the primary only starts and ends the backup. While no standby can be read, the primary's own
-    /// files: a backup that is there comes first.
+    /// A streaming standby; the primary only starts and ends the backup. Falls back to the primary if no standby is readable.
     Standby,
     /// The primary.
     Primary,
 }
 
-/// What makes backups of PostgreSQL.
+/// The backup tool.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupTool {

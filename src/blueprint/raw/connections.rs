@@ -17,15 +17,15 @@ pub struct Pool {
     /// PgBouncer, or none.
     #[serde(default)]
     pub kind: PoolKind,
-    /// When a server connection is given back.
+    /// When a server connection returns to the pool.
     #[serde(default)]
     pub mode: PoolMode,
     /// How many pools run on Kubernetes.
     #[serde(default = "three")]
     #[schemars(range(min = 1, max = 100))]
     pub replicas: u32,
-    /// How many server connections each pool opens: the pools of all regions together must fit `max_connections` (X-PG-6).
-    /// Not given: 25, or fewer where only so many fit.
+    /// The number of server connections per pool. Default: 25, or fewer if 25 do not fit.
+    /// The pools of all regions together must fit `max_connections` (X-PG-6).
     #[serde(default, serialize_with = "size_or_default")]
     #[schemars(with = "u32", range(min = 1, max = 10_000))]
     pub size: Option<u32>,
@@ -33,8 +33,8 @@ pub struct Pool {
     #[serde(default = "default_clients")]
     #[schemars(range(min = 1, max = 1_000_000))]
     pub clients: u32,
-    /// How many prepared statements of each connection a pool in transaction mode keeps. PgBouncer knows them since 1.21, and
-    /// does not start with this before; 0 leaves it out. Not given: 200 on Kubernetes, left out on hosts.
+    /// The number of prepared statements that a pool in transaction mode keeps per connection.
+    /// PgBouncer before 1.21 does not start with this setting; 0 omits it. Default: 200 on Kubernetes, omitted on hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 100_000))]
     #[schemars(extend("examples" = [200]))]
@@ -98,54 +98,55 @@ pub enum PoolKind {
     None,
 }
 
-/// When a pool takes a server connection back.
+/// When a server connection returns to the pool.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PoolMode {
     /// After each transaction.
     #[default]
     Transaction,
-    /// When the client leaves.
+    /// When the client disconnects.
     Session,
 }
 
-/// What leads clients to the primary.
+/// The router that sends clients to the primary.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"interval": "2s"}]))]
 pub struct Router {
-    /// HAProxy.
+    /// The kind of router.
     #[serde(default)]
     pub kind: RouterKind,
-    /// The image of HAProxy on Kubernetes; required with `consensus: {kind: etcd}`. With `kind: kubernetes` and no image the Services select the role that Patroni writes into its pods' labels.
+    /// The HAProxy image on Kubernetes; required with `consensus: {kind: etcd}`.
+    /// With `kind: kubernetes` and no image, the Services select pods by the role label that Patroni sets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
-    /// The port that leads to the primary on hosts; on Kubernetes its Service has the port of PostgreSQL.
+    /// The port for the primary, on hosts. On Kubernetes the Service uses the PostgreSQL port.
     #[serde(default = "port::<5000>")]
     #[schemars(range(min = 1))]
     pub port: u16,
-    /// The port that leads to the replicas on hosts; on Kubernetes they have a Service of their own.
+    /// The port for the replicas, on hosts. On Kubernetes the replicas have their own Service.
     #[serde(default = "port::<5001>")]
     #[schemars(range(min = 1))]
     pub replica_port: u16,
-    /// The port that leads to the standbys that confirm commits, on hosts and in the synchronous modes: what is read there is
-    /// at most a moment old, and never lost by a failover.
+    /// The port for the synchronous standbys, on hosts and in the synchronous modes.
+    /// Data read there lags only briefly and is never lost in a failover.
     #[serde(default = "port::<5002>")]
     #[schemars(range(min = 1))]
     pub sync_port: u16,
-    /// The port of its metrics.
+    /// The metrics port.
     #[serde(default = "port::<8405>")]
     #[schemars(range(min = 1))]
     pub metrics_port: u16,
-    /// The address that it and the pool listen on; its host's own when not given.
+    /// The address that the router and the pool listen on. Default: the host's address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10.0.1.31"]))]
     pub bind: Option<Host>,
-    /// Hosts that router and pool run on; the PostgreSQL hosts when not given.
+    /// The hosts that run the router and the pool. Default: the PostgreSQL hosts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"router-1": {"address": "10.0.1.31", "zone": "zone-a"}}]))]
     pub hosts: BTreeMap<Name, RouterHost>,
-    /// The time from one check of a member to the next.
+    /// The interval between health checks of a member.
     #[serde(default = "seconds::<2>")]
     pub interval: Duration,
 }
@@ -175,7 +176,7 @@ pub enum RouterKind {
     Haproxy,
 }
 
-/// A host that router and pool run on.
+/// A host that runs the router and the pool.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"address": "10.0.1.31", "zone": "zone-a"}]))]
@@ -187,7 +188,7 @@ pub struct RouterHost {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["zone-a"]))]
     pub zone: Option<String>,
-    /// Its directories of configuration, sockets and logs, where they differ.
+    /// Overrides the configuration, socket and log directories for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub directories: Option<PostgresDirectories>,
 }

@@ -20,31 +20,33 @@ pub struct Dns {
     #[schemars(regex(pattern = r"^Z[A-Z0-9]{5,31}$"))]
     #[schemars(extend("examples" = ["Z0931127EXAMPLE"]))]
     pub hosted_zone_id: String,
-    /// The records, by the label in front of the zone's name; `@` is the zone itself.
+    /// The records, by the label before the zone name; `@` is the zone itself.
     #[serde(default)]
     #[schemars(extend("propertyNames" = {"pattern": r"^(@|[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9])?([.][a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9])?)*)$"}))]
     #[schemars(extend("examples" = [{"api": {"routing": "simple"}}]))]
     pub records: BTreeMap<String, Record>,
 }
 
-/// A record that leads to the regions' load balancers.
+/// A record that points to the regions' load balancers.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"routing": "simple"}]))]
 pub struct Record {
-    /// How the answer is chosen.
+    /// How Route 53 chooses the region for a client.
     #[serde(default)]
     pub routing: Routing,
-    /// How a region that fails is taken out; decided by `strategy` when not given (decision 5).
+    /// How a failed region is removed from DNS.
+    /// Default: `gated` if `strategy` is not `active-active` and a service behind the record writes to PostgreSQL, which an
+    /// operator must promote first. Otherwise `automatic`. A record with `routing: simple` never fails over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failover: Option<DnsFailover>,
-    /// How long resolvers may keep the answer; aliases to load balancers have 60 s in any case (F-DN-08).
+    /// How long resolvers may cache the answer. Aliases to load balancers always use 60 s (F-DN-08).
     #[serde(default = "default_ttl")]
     pub ttl: Duration,
-    /// How a region is seen to be alive.
+    /// The Route 53 health check of each region.
     #[serde(default)]
     pub health: HealthCheck,
-    /// With `failover: gated`: the object whose removal lets the secondary in.
+    /// The object that you delete to allow failover to the secondary region, with `failover: gated`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gate: Option<Gate>,
 }
@@ -53,51 +55,51 @@ fn default_ttl() -> Duration {
     Duration::from_secs(60)
 }
 
-/// How an answer is chosen.
+/// How Route 53 chooses the region for a client.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Routing {
-    /// By where the client is (`regions.*.geo`).
+    /// By the client's location (`regions.*.geo`).
     #[default]
     Geolocation,
-    /// The primary region, or the secondary when it fails.
+    /// The primary region, or the secondary if the primary fails.
     Failover,
     /// The primary region only.
     Simple,
 }
 
-/// How a region that fails is taken out of DNS.
+/// How a failed region is removed from DNS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DnsFailover {
-    /// By its health checks alone.
+    /// As soon as its health checks fail.
     Automatic,
-    /// By its health checks, and only once people have opened the gate.
+    /// When its health checks fail and an operator has opened the gate.
     Gated,
     /// Never.
     None,
 }
 
-/// How Route 53 sees that a region is alive.
+/// The Route 53 health check of each region.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"path": "/health/ready", "interval": "10s"}]))]
 pub struct HealthCheck {
-    /// The path that is asked for.
+    /// The path to probe.
     #[serde(default = "default_path")]
     pub path: UrlPath,
     /// HTTPS or HTTP.
     #[serde(default)]
     pub protocol: HealthProtocol,
-    /// The port; 443 or 80 when not given.
+    /// The port to probe. Default: 443 for HTTPS, 80 for HTTP.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [443]))]
     pub port: Option<u16>,
-    /// 10 s or 30 s (F-DN-01).
+    /// The interval between probes: 10 s or 30 s (F-DN-01).
     #[serde(default = "ten_seconds")]
     pub interval: Duration,
-    /// So many failures in a row count.
+    /// The number of consecutive failures that mark the region as unhealthy.
     #[serde(default = "three")]
     #[schemars(range(min = 1, max = 10))]
     pub failures: u32,
@@ -136,14 +138,14 @@ pub enum HealthProtocol {
     Http,
 }
 
-/// The object whose removal lets a secondary region in: while it is there the secondary is held back.
+/// An object that blocks failover to the secondary region until you delete it.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Gate {
-    /// The host that serves it; it must lie outside the primary region.
+    /// The host that serves the object. It must be outside the primary region.
     #[schemars(extend("examples" = ["gate.example.org"]))]
     pub host: DomainName,
-    /// Its path.
+    /// The URL path of the object.
     #[schemars(extend("examples" = ["/open"]))]
     pub path: UrlPath,
 }

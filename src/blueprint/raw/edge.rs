@@ -13,13 +13,13 @@ pub struct Edge {
     /// How public hosts get their certificate.
     #[serde(default)]
     pub tls: EdgeTls,
-    /// What takes requests in from the outside.
+    /// The ingress that receives external requests.
     #[serde(default)]
     pub ingress: Ingress,
     /// The Gateway that routes attach to, with `ingress: gateway-api`.
     #[serde(default)]
     pub gateway: Gateway,
-    /// The namespace that the ingress controller or gateway runs in; NetworkPolicies let it in.
+    /// The namespace of the ingress controller or gateway. NetworkPolicies allow traffic from it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["istio-ingress"]))]
     pub namespace: Option<Name>,
@@ -62,14 +62,14 @@ impl Edge {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"issuer": "letsencrypt-prod"}]))]
 pub struct EdgeTls {
-    /// The cert-manager ClusterIssuer; without it the Secret must be there.
+    /// The cert-manager ClusterIssuer. Without it, you must create the certificate's Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["letsencrypt-prod"]))]
     pub issuer: Option<ObjectName>,
-    /// The oldest TLS version that is accepted, as far as the ingress can be told.
+    /// The minimum TLS version, if the ingress supports this setting.
     #[serde(default)]
     pub minimum: TlsVersion,
-    /// The Secret that holds the certificate; `NAME-tls` when not given.
+    /// The Secret that holds the certificate. Default: `NAME-tls`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop-tls"]))]
     pub secret: Option<ObjectName>,
@@ -87,7 +87,7 @@ pub enum TlsVersion {
     Tls13,
 }
 
-/// What takes requests in from the outside.
+/// The ingress that receives external requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Ingress {
@@ -98,7 +98,7 @@ pub enum Ingress {
     Nginx,
     /// The AWS load balancer controller.
     Alb,
-    /// Nothing.
+    /// No ingress.
     None,
 }
 
@@ -149,10 +149,10 @@ impl Default for Gateway {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Mesh {
-    /// Istio.
+    /// The kind of mesh.
     #[serde(default)]
     pub kind: MeshKind,
-    /// How pods join it.
+    /// How pods join the mesh.
     #[serde(default)]
     pub data_plane: DataPlane,
 }
@@ -173,6 +173,6 @@ pub enum DataPlane {
     /// Without sidecars.
     #[default]
     Ambient,
-    /// With sidecars, the network set up by the CNI plugin.
+    /// With sidecars; the CNI plugin sets up the network.
     Cni,
 }

@@ -1,8 +1,8 @@
-//! What may be written in a blueprint: the types that the JSON Schema, the reading and the reference of fields come from.
+//! The fields of a blueprint. The JSON Schema, the parser and the field reference all come from these types.
 //!
-//! Nothing here computes. A default that is a constant stands on its field; one that depends on other
-//! fields is `Option` here and filled in `resolve`. Every field's doc comment is what editors and
-//! `hagen explain` show, so it says what the field means and what it renders into.
+//! A constant default is declared on its field. A field whose default depends on other fields is an `Option` that `resolve` fills
+//! in. Editors and `hagen explain` show the doc comments, and field lists show only the first line, so end that line with a
+//! complete sentence.
 
 mod backup;
 mod connections;
@@ -39,11 +39,11 @@ pub use text::*;
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Blueprint {
-    /// The version of the language.
+    /// The version of the blueprint language.
     pub api_version: ApiVersion,
-    /// `Blueprint` is a base, `Overlay` a patch for one.
+    /// The kind of file: `Blueprint` for a base, `Overlay` for a patch to a base.
     pub kind: Kind,
-    /// What this system is called and who owns it.
+    /// The name and owner of the system.
     pub metadata: Metadata,
     /// The targets: availability, RTO and RPO, globally, by tier and by scenario.
     #[serde(default)]
@@ -55,7 +55,7 @@ pub struct Blueprint {
     #[schemars(extend("minProperties" = 1, "propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$"}))]
     #[schemars(extend("examples" = [{"home": {"role": "primary", "zones": ["zone-a", "zone-b", "zone-c"]}}]))]
     pub regions: BTreeMap<String, Region>,
-    /// What all regions run on: Kubernetes, secrets, monitoring access.
+    /// Platform settings for all regions: Kubernetes, secrets and monitoring access.
     #[serde(default)]
     pub platform: Platform,
     /// The services, by name.
@@ -70,11 +70,11 @@ pub struct Blueprint {
     #[serde(default)]
     #[schemars(extend("examples" = [{"cache": {"image": "registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "memory": "1Gi"}}]))]
     pub redis: BTreeMap<Name, Redis>,
-    /// Services of others that this system calls, by name.
+    /// The external services that this system calls, by name.
     #[serde(default)]
     #[schemars(extend("examples" = [{"payments": {"url": "https://api.example.com"}}]))]
     pub external: BTreeMap<Name, External>,
-    /// Where backups go, by name.
+    /// The backup destinations, by name.
     #[serde(default)]
     #[schemars(extend("examples" = [{"store": {"kind": "s3", "bucket": "my-backups", "region": "us-east-1"}}]))]
     pub backup: BTreeMap<Name, Destination>,
@@ -87,20 +87,20 @@ pub struct Blueprint {
     /// Prometheus, SLOs and alerts; without it no alert files are rendered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
-    /// People: contacts, escalation, decisions, drills.
+    /// Incident response: contacts, escalation, decision times and drills.
     #[serde(default)]
     pub operations: Operations,
-    /// How strict the policy check is, and what is waived.
+    /// Rule levels and waivers for `hagen check`.
     #[serde(default)]
     pub policy: Policy,
-    /// Environments, by name: each a patch (RFC 7386) on this blueprint, chosen with `--environment`. What it does not name it has
-    /// from the blueprint: DNS records, machines and places of backups, too (BP285).
+    /// The environments, by name. Each is a patch (RFC 7386) to this blueprint, selected with `--environment`.
+    /// An environment inherits everything that it does not override, including DNS records, hosts and backup locations (BP285).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"staging": {"objectives": {"availability": "99.5%"}}}]))]
     pub environments: BTreeMap<Name, Patch>,
 }
 
-/// The version of the language.
+/// The version of the blueprint language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ApiVersion {
     /// The first version.
@@ -108,7 +108,7 @@ pub enum ApiVersion {
     V1,
 }
 
-/// What a file is.
+/// The kind of file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum Kind {
     /// A whole blueprint.
@@ -117,7 +117,7 @@ pub enum Kind {
     Overlay,
 }
 
-/// What a system is called and who owns it.
+/// The name and owner of the system.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"name": "shop", "owner": "shop-team"}]))]
@@ -130,13 +130,13 @@ pub struct Metadata {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop-team"]))]
     pub owner: Option<String>,
-    /// One sentence for readers; it becomes an annotation of the namespace.
+    /// A one-sentence description. It becomes an annotation of the namespace.
     #[schemars(regex(pattern = text::LINE))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["The shop of example.com."]))]
     pub description: Option<String>,
-    /// The version of hagen that this blueprint wants; any other one refuses it. `0.2.0` is that version, `"0.2"` any that begins
-    /// so, `">=0.2, <0.4"` a range.
+    /// The hagen version that this blueprint requires; other versions reject the blueprint.
+    /// `0.2.0` is an exact version, `"0.2"` is a prefix, and `">=0.2, <0.4"` is a range.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [">=0.2"]))]
     pub hagen_version: Option<String>,
@@ -146,7 +146,7 @@ pub struct Metadata {
     pub labels: BTreeMap<LabelKey, LabelValue>,
 }
 
-/// How strict the policy check is, and what is waived.
+/// Rule levels and waivers for `hagen check`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"failOn": "warning"}]))]
@@ -154,33 +154,33 @@ pub struct Policy {
     /// The lowest level that fails `hagen check`.
     #[serde(default)]
     pub fail_on: PolicyLevel,
-    /// Levels that differ from a rule's default, by rule id or by group (`backup: warning`); an id wins over its group. The
-    /// rules of your own are `rego.PACKAGE.RULE`, and all of a package or all at all its beginning (`rego.main`, `rego`).
+    /// Overrides rule levels, by rule id or by group (`backup: warning`). An id takes precedence over its group.
+    /// Your Rego rules have the id `rego.PACKAGE.RULE`. Use a prefix for a whole package (`rego.main`) or for all of them (`rego`).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"pattern": r"^([A-Z]{2}|K8)[0-9]{3}$|^[a-z]+$|^rego(\.[A-Za-z0-9_-]+)+$"}))]
     #[schemars(extend("examples" = [{"RD006": "warning"}]))]
     pub levels: BTreeMap<String, PolicyLevel>,
-    /// Findings that are accepted for a time, each with its reason.
+    /// Waivers: findings that you accept for a limited time, each with a reason.
     ///
-    /// The same can be a comment, in the blueprint and in files that are written by hand:
+    /// You can also write a waiver as a comment, in the blueprint or in a hand-written file:
     /// `# hagen: waive K8012 reason="the peak is known" owner=shop-team until=2027-06-30`.
-    /// A comment on the line of a field holds for that field and all below it, so that one on `services:` holds for all services;
-    /// one on a line of its own is for the next line that is none.
+    /// A comment on a field's line covers that field and all below it, so a comment on `services:` covers all services.
+    /// A comment on its own line covers the next line that is not a comment.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waive: Vec<Waiver>,
 }
 
-/// A level of the policy check.
+/// The level of a rule.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PolicyLevel {
     /// Not reported.
     Off,
-    /// Worth knowing.
+    /// For information.
     Info,
-    /// Likely to hurt.
+    /// Likely to cause problems.
     Warning,
-    /// Refutes a target or fails in the real system.
+    /// A target cannot be met, or the real system fails.
     #[default]
     Error,
 }
@@ -192,28 +192,28 @@ impl Waiver {
     }
 }
 
-/// A finding that is accepted for a time. No part may be missing.
+/// A waiver accepts a finding for a limited time. All fields are required.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"rule": "PG032", "at": "postgres.main.pool", "reason": "the pools are never full at once", "owner": "shop-team", "until": "2027-06-30"}]))]
 pub struct Waiver {
-    /// The rule's id; that of a rule of your own is `rego.PACKAGE.RULE`.
+    /// The rule id. For your Rego rules it is `rego.PACKAGE.RULE`.
     #[schemars(regex(pattern = r"^[A-Z]{2}[0-9]{3}$|^K8[0-9]{3}$|^rego(\.[A-Za-z0-9_-]+){2,}$"))]
     #[schemars(extend("examples" = ["PG032"]))]
     pub rule: String,
-    /// The path in the blueprint that it holds for, with everything below it.
+    /// The blueprint path that the waiver covers, including everything below it.
     #[schemars(regex(pattern = text::LINE))]
     #[schemars(extend("examples" = ["postgres.main.pool"]))]
     pub at: String,
-    /// Why it is acceptable.
+    /// Why the finding is acceptable.
     #[schemars(regex(pattern = text::LINE))]
     #[schemars(extend("examples" = ["the pools are never full at once"]))]
     pub reason: String,
-    /// Who answers for it.
+    /// The person or team responsible for the waiver.
     #[schemars(regex(pattern = text::LINE))]
     #[schemars(extend("examples" = ["shop-team"]))]
     pub owner: String,
-    /// The last day on which it holds.
+    /// The last day on which the waiver is valid.
     #[schemars(regex(pattern = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}$"))]
     #[schemars(extend("examples" = ["2027-06-30"]))]
     pub until: String,

@@ -16,27 +16,27 @@ pub struct Monitoring {
     /// How Prometheus gets its rules.
     #[serde(default)]
     pub prometheus: Prometheus,
-    /// What sends the alerts out.
+    /// The Alertmanager that sends notifications.
     #[serde(default)]
     pub alertmanager: Alertmanager,
-    /// The time from one scrape and one evaluation to the next.
+    /// The scrape interval and the rule evaluation interval.
     #[serde(default = "thirty_seconds")]
     pub interval: Duration,
     /// Service level objectives.
     #[serde(default)]
     pub slo: Slo,
-    /// Whether dashboards are wanted. None are rendered yet: `true` is answered with a warning.
+    /// Whether to render dashboards. This is not supported yet: `true` gives a warning.
     #[serde(default)]
     pub dashboards: bool,
-    /// Where runbooks are read: every alert's `runbook_url` is this address, `/` and the alert's name.
+    /// The base URL of the runbooks. Each alert's `runbook_url` is this URL, `/` and the alert name.
     #[schemars(extend("examples" = ["https://runbooks.example.com"]))]
     pub runbooks: Url,
-    /// Alerts that differ from what hagen derives, by name.
+    /// Overrides for the alerts that hagen derives, by alert name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"pattern": "^[A-Z][A-Za-z0-9]*$"}))]
     #[schemars(extend("examples" = [{"ServiceDown": {"severity": "warning"}}]))]
     pub alerts: BTreeMap<String, AlertOverride>,
-    /// Where the exporters of what runs on Kubernetes come from.
+    /// The images and addresses of the exporters for workloads on Kubernetes.
     #[serde(default)]
     pub exporters: Exporters,
 }
@@ -49,11 +49,11 @@ fn thirty_seconds() -> Duration {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Prometheus {
-    /// By its operator, or as files.
+    /// Whether Prometheus gets its rules from the operator or from files.
     #[serde(default)]
     pub flavour: Flavour,
-    /// Where each region's Prometheus answers to the one that looks at all regions: `HOST:PORT`, by region. Without it the
-    /// rules over all regions are left out, for nothing would see what they ask for.
+    /// The address (`HOST:PORT`) at which the global Prometheus reaches each region's Prometheus, by region.
+    /// Without it, hagen omits the cross-region rules, because they would have no data.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("additionalProperties" = {"type": "string", "pattern": super::text::HOST_PORT}))]
     #[schemars(extend("examples" = [{"us-east-1": "prometheus.us-east-1.example.com:9090"}]))]
@@ -71,12 +71,13 @@ pub enum Flavour {
     Files,
 }
 
-/// What sends the alerts out.
+/// The Alertmanager that sends notifications.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Alertmanager {
-    /// Its version, in quotes; all from 0.28 on get the same configuration. 0.25 cannot read a webhook's address from a file,
-    /// 0.26 and 0.27 can, but end when what stands there answers with an error.
+    /// The Alertmanager version, in quotes.
+    /// 0.28 and later get the same configuration. 0.25 cannot read a webhook URL from a file. 0.26 and 0.27 can, but they exit if
+    /// that URL returns an error.
     #[serde(default = "default_alertmanager")]
     #[schemars(regex(pattern = r"^0\.(2[5-9]|[3-9][0-9])$"))]
     pub version: String,
@@ -103,10 +104,10 @@ impl Alertmanager {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Slo {
-    /// The window that the error budget is for.
+    /// The time window of the error budget.
     #[serde(default = "thirty_days")]
     pub window: Duration,
-    /// The burn rates that alert.
+    /// The burn rates that trigger alerts.
     #[serde(default)]
     pub burn_rates: BurnRates,
 }
@@ -121,76 +122,76 @@ impl Default for Slo {
     }
 }
 
-/// The burn rates that alert.
+/// The burn rates that trigger alerts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum BurnRates {
-    /// 14.4 over 1 h and 6 over 6 h page; 3 over 1 d and 1 over 3 d make a ticket (F-PR-06).
+    /// Pages at 14.4 over 1 h and 6 over 6 h; opens a ticket at 3 over 1 d and 1 over 3 d (F-PR-06).
     #[default]
     Standard,
 }
 
-/// An alert that differs from what hagen derives.
+/// Overrides for an alert that hagen derives.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"severity": "warning"}]))]
 pub struct AlertOverride {
-    /// How long the condition must hold.
+    /// How long the condition must hold before the alert fires.
     #[serde(rename = "for", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub hold: Option<Duration>,
-    /// The threshold, where the alert's is a time.
+    /// The threshold, for alerts whose threshold is a duration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["1m"]))]
     pub above: Option<Duration>,
-    /// How loud it is.
+    /// The severity of the alert.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub severity: Option<Severity>,
-    /// `false` leaves it out.
+    /// Set to `false` to omit the alert.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [false]))]
     pub enabled: Option<bool>,
 }
 
-/// How loud an alert is.
+/// The severity of the alert.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
-    /// Wakes somebody.
+    /// Pages the person on call.
     Critical,
-    /// A ticket for the working day.
+    /// Opens a ticket for working hours.
     Warning,
-    /// For the record.
+    /// For information only.
     Info,
 }
 
-/// Images of the exporters that run beside the data stores on Kubernetes; what has none is expected to be there already.
+/// The exporters that run beside the data stores on Kubernetes. If an image is not set, you must run that exporter yourself.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Exporters {
-    /// postgres_exporter, beside every PostgreSQL member; 0.16 or newer, but not 0.20.0, which fails to read how far standbys are.
+    /// The postgres_exporter image, for every PostgreSQL member. Use 0.16 or newer, except 0.20.0, which cannot read standby lag.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub postgres: Option<super::Image>,
-    /// pgbouncer_exporter, beside every pool.
+    /// The pgbouncer_exporter image, for every pool.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pgbouncer: Option<super::Image>,
-    /// redis_exporter, beside every Redis node.
+    /// The redis_exporter image, for every Redis node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redis: Option<super::Image>,
-    /// pgbackrest_exporter, beside every PostgreSQL member.
+    /// The pgbackrest_exporter image, for every PostgreSQL member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pgbackrest: Option<super::Image>,
-    /// Where blackbox_exporter answers: `blackbox-exporter.monitoring:9115`.
+    /// The address of blackbox_exporter: `blackbox-exporter.monitoring:9115`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::HOST_PORT))]
     #[schemars(extend("examples" = ["blackbox-exporter.monitoring:9115"]))]
     pub blackbox: Option<String>,
-    /// Where the Pushgateway answers that jobs push their results to: `pushgateway.monitoring:9091`.
+    /// The address of the Pushgateway that jobs push their results to: `pushgateway.monitoring:9091`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::HOST_PORT))]
     #[schemars(extend("examples" = ["pushgateway.monitoring:9091"]))]
     pub pushgateway: Option<String>,
-    /// Alertmanagers, with `flavour: files`: `HOST:PORT`.
+    /// The Alertmanager addresses (`HOST:PORT`), with `flavour: files`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(inner(regex(pattern = super::text::HOST_PORT)))]
     #[schemars(extend("examples" = [["alertmanager.monitoring:9093"]]))]

@@ -20,11 +20,11 @@ pub struct Objectives {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["15m"]))]
     pub rto: Option<Duration>,
-    /// Recovery point objective: how much data, in time, may be lost.
+    /// Recovery point objective: the longest period of data that may be lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub rpo: Option<Duration>,
-    /// Named classes of targets, for services and clusters to refer to.
+    /// Named sets of targets that services and clusters can refer to.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"critical": {"rto": "15m", "rpo": "5m"}}]))]
     pub tiers: BTreeMap<Name, Tier>,
@@ -36,7 +36,7 @@ pub struct Objectives {
     pub scenarios: BTreeMap<Scenario, Target>,
 }
 
-/// A class of targets.
+/// A named set of targets.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"rto": "15m", "rpo": "5m"}]))]
@@ -65,7 +65,7 @@ pub struct Tier {
     pub priority: Option<u32>,
 }
 
-/// One target.
+/// The recovery targets for one scenario.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"rto": "10m", "rpo": "0s"}]))]
@@ -86,21 +86,21 @@ pub struct Target {
 pub enum Scenario {
     /// A process or pod dies or hangs.
     PodLoss,
-    /// A machine is gone.
+    /// A machine fails.
     NodeLoss,
-    /// A whole zone is gone.
+    /// A whole zone fails.
     ZoneLoss,
-    /// A whole region is gone.
+    /// A whole region fails.
     RegionLoss,
-    /// The primary of a database cluster is gone.
+    /// The primary of a database cluster fails.
     PrimaryLoss,
     /// The consensus store (etcd) has lost its quorum.
     ConsensusLoss,
-    /// Data is wrong or deleted, and must come back from a backup.
+    /// Data is corrupted or deleted, and must be restored from a backup.
     DataCorruption,
-    /// Something that is called does not answer.
+    /// A dependency does not respond.
     DependencyLoss,
-    /// The network between the parts is split.
+    /// The network between components is partitioned.
     NetworkPartition,
 }
 
@@ -108,13 +108,13 @@ pub enum Scenario {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Strategy {
-    /// Every region serves; PostgreSQL has one writer.
+    /// Every region serves traffic; PostgreSQL has one writer.
     #[default]
     ActiveActive,
-    /// One region serves, the other runs and waits.
+    /// One region serves traffic; the other runs on standby.
     ActivePassive,
-    /// One region serves; in the other only the data stores run.
+    /// One region serves traffic; the other runs only the data stores.
     PilotLight,
-    /// One region serves; the other is rebuilt from backups.
+    /// One region serves traffic; the other is rebuilt from backups.
     BackupAndRestore,
 }

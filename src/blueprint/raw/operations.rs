@@ -8,18 +8,18 @@ use serde::{Deserialize, Serialize};
 use super::{AbsolutePath, Name, SecretRef, Url};
 use crate::blueprint::units::Duration;
 
-/// People: contacts, escalation, decisions, drills.
+/// Incident response: contacts, escalation, decision times and drills.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"decision": {"regionFailover": "5m"}}]))]
 pub struct Operations {
-    /// How long people take to decide; part of every manual RTO (X-HU-1).
+    /// How long operators take to decide. This counts towards the RTO of every manual recovery (X-HU-1).
     #[serde(default)]
     pub decision: Decision,
-    /// How long wrong or deleted data may go unnoticed, at most: backups must reach back further (X-PG-4).
+    /// The longest time that corrupted or deleted data may go unnoticed. Backups must be kept for longer (X-PG-4).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notice_corruption: Option<Duration>,
-    /// Who can be reached, by name.
+    /// The contacts, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"on-call": {"email": "on-call@example.com"}}]))]
     pub contacts: BTreeMap<Name, Contact>,
@@ -27,10 +27,10 @@ pub struct Operations {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["on-call"]]))]
     pub escalation: Vec<Name>,
-    /// Where people talk in an incident.
+    /// The communication channels for incidents.
     #[serde(default)]
     pub channels: Channels,
-    /// How often something is rehearsed: `weekly`, `monthly`, `quarterly`, `yearly`, `every 2 months`.
+    /// How often a drill takes place: `weekly`, `monthly`, `quarterly`, `yearly`, `every 2 months`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"restore": "monthly"}]))]
     pub drills: BTreeMap<Name, DrillInterval>,
@@ -40,10 +40,10 @@ pub struct Operations {
     /// How Alertmanager reaches Slack.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slack: Option<Slack>,
-    /// The address outside this system that misses the dead-man's switch when it stops.
+    /// The dead man's switch: an external service that notices when the heartbeat alert stops.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dead_man: Option<DeadMan>,
-    /// The directory that Alertmanager finds its secrets in, one file for each `SECRET/KEY`.
+    /// The directory with Alertmanager's secrets, one file for each `SECRET/KEY`.
     #[serde(default = "default_secrets_directory")]
     pub secrets_directory: AbsolutePath,
 }
@@ -69,51 +69,51 @@ impl Default for Operations {
     }
 }
 
-/// How long people take to decide.
+/// How long operators take to decide.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"regionFailover": "5m"}]))]
 pub struct Decision {
-    /// To give up a region.
+    /// The time to decide on a region failover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub region_failover: Option<Duration>,
-    /// To restore from a backup.
+    /// The time to decide on a restore from backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10m"]))]
     pub restore: Option<Duration>,
 }
 
-/// Somebody who can be reached.
+/// A contact for incidents.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"email": "on-call@example.com"}]))]
 pub struct Contact {
-    /// The routing key of PagerDuty.
+    /// The PagerDuty routing key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "pagerduty", "key": "routing-key"}]))]
     pub pagerduty: Option<SecretRef>,
-    /// A mail address.
+    /// An email address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::MAIL))]
     #[schemars(extend("examples" = ["on-call@example.com"]))]
     pub email: Option<String>,
-    /// A phone number; for runbooks, Alertmanager cannot call.
+    /// A phone number, for runbooks only. Alertmanager cannot make calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "contacts", "key": "on-call"}]))]
     pub phone: Option<SecretRef>,
-    /// How soon they answer.
+    /// The contact's response time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub respond_within: Option<Duration>,
 }
 
-/// Where people talk in an incident.
+/// The communication channels for incidents.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"incidents": "#incidents"}]))]
 pub struct Channels {
-    /// The chat channel of incidents, with its `#`.
+    /// The chat channel for incidents, including the `#`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^#[a-z0-9_-]{1,80}$"))]
     #[schemars(extend("examples" = ["#incidents"]))]
@@ -133,16 +133,16 @@ pub struct Smtp {
     #[schemars(regex(pattern = super::text::HOST_PORT))]
     #[schemars(extend("examples" = ["smtp.example.com:587"]))]
     pub host: String,
-    /// The sender.
+    /// The sender address.
     #[schemars(regex(pattern = super::text::MAIL))]
     #[schemars(extend("examples" = ["alertmanager@example.com"]))]
     pub from: String,
-    /// The account.
+    /// The SMTP user name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["alertmanager"]))]
     pub username: Option<String>,
-    /// Its password.
+    /// The SMTP password.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "smtp", "key": "password"}]))]
     pub password: Option<SecretRef>,
@@ -153,22 +153,22 @@ pub struct Smtp {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"urlFile": "/etc/alertmanager/secrets/slack/url"}]))]
 pub struct Slack {
-    /// The file that holds the webhook's address: the address is a credential.
+    /// The file that contains the webhook URL, which is a credential.
     #[schemars(extend("examples" = ["/etc/alertmanager/secrets/slack/url"]))]
     pub url_file: AbsolutePath,
 }
 
-/// The address outside this system that misses the dead-man's switch when it stops.
+/// The dead man's switch: an external service that notices when the heartbeat alert stops.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"urlFile": "/etc/alertmanager/secrets/dead-man/url"}]))]
 pub struct DeadMan {
-    /// The file that holds the address: it is a credential. A region of several that no Prometheus above them reads has an
-    /// address of its own, in the file of this name with `-REGION` behind it: one address for all would hear the others
-    /// when one is silent.
+    /// The file that contains the heartbeat URL, which is a credential.
+    /// With several regions, each region that no global Prometheus scrapes has its own URL, in a file of this name with the suffix
+    /// `-REGION`. With a shared URL, heartbeats from the other regions would hide a silent one.
     #[schemars(extend("examples" = ["/etc/alertmanager/secrets/dead-man/url"]))]
     pub url_file: AbsolutePath,
-    /// How often it is told that all is well.
+    /// The interval between heartbeats.
     #[serde(default = "one_minute")]
     pub interval: Duration,
 }
@@ -177,7 +177,7 @@ fn one_minute() -> Duration {
     Duration::from_secs(60)
 }
 
-/// How often something is rehearsed.
+/// How often a drill takes place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct DrillInterval(

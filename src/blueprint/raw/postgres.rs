@@ -16,7 +16,7 @@ use crate::blueprint::units::{Bytes, Duration, Throughput};
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"image": "registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "consensus": {"kind": "kubernetes"}, "pool": {"kind": "none"}, "storage": {"size": "100Gi"}}]))]
 pub struct Postgres {
-    /// The class of targets that it belongs to (`objectives.tiers`).
+    /// The tier whose targets apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
@@ -24,13 +24,14 @@ pub struct Postgres {
     #[serde(default = "default_version")]
     #[schemars(range(min = 13, max = 19))]
     pub version: u32,
-    /// Who runs it. Only `patroni` is rendered; of the others hagen writes what services need to reach them, and alerts where an exporter is there.
+    /// The system that manages the cluster. Only `patroni` is rendered.
+    /// For other managers, hagen renders connection settings for services, and alerts if there is an exporter.
     #[serde(default)]
     pub manager: Manager,
-    /// What it runs on.
+    /// The platform that the data store runs on.
     #[serde(default)]
     pub platform: StorePlatform,
-    /// How many members each region's cluster has on Kubernetes, three when not given; with `hosts` their number counts instead.
+    /// The number of members per region on Kubernetes. Default: 3. With `hosts`, each host is a member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 15))]
     #[schemars(extend("examples" = [3]))]
@@ -38,26 +39,26 @@ pub struct Postgres {
     /// The image of the members, with PostgreSQL, Patroni and pgBackRest; required on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
-    /// When a commit counts as done.
+    /// The replication mode, which determines when a commit is acknowledged.
     #[serde(default)]
     pub replication: Replication,
     /// How many standbys confirm a commit in the synchronous modes.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 14))]
     pub synchronous_nodes: u32,
-    /// The times that Patroni decides by.
+    /// Patroni's failover settings.
     #[serde(default)]
     pub failover: Failover,
-    /// Where Patroni keeps its leader key.
+    /// The consensus store that holds Patroni's leader key.
     #[serde(default)]
     pub consensus: Consensus,
-    /// The connection pool in front.
+    /// The connection pool in front of the cluster.
     #[serde(default)]
     pub pool: Pool,
-    /// What leads clients to the primary: on hosts, and on Kubernetes where it has an image.
+    /// The router that sends clients to the primary. It runs on hosts, and on Kubernetes if it has an image.
     #[serde(default)]
     pub router: Router,
-    /// The volume of each member; required on Kubernetes, without meaning on hosts.
+    /// The volume of each member; required on Kubernetes, ignored on hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<Storage>,
     /// CPU and memory of each member on Kubernetes.
@@ -72,30 +73,30 @@ pub struct Postgres {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop"]))]
     pub user: Option<SqlName>,
-    /// PostgreSQL parameters, passed on as they are written.
+    /// PostgreSQL parameters, passed on unchanged.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"max_connections": "200"}]))]
     pub parameters: BTreeMap<ParameterName, Verbatim>,
-    /// The passwords, by reference; on hosts the file `directories.config`/NAME.env holds them.
+    /// References to the passwords. On hosts, the passwords are in the file `directories.config`/NAME.env.
     #[serde(default)]
     pub credentials: PostgresCredentials,
     /// Copies in other regions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cross_region: Option<CrossRegion>,
-    /// Its own targets; they win over its tier and the global ones.
+    /// Targets that override those of the tier and the global ones.
     #[serde(default)]
     pub objectives: super::Tier,
-    /// How it is backed up.
+    /// How the cluster is backed up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<PostgresBackup>,
-    /// What restore times are computed from.
+    /// The data size and throughput, used to estimate restore times.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataFacts>,
     /// The members, with `platform: hosts`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"pg-1": {"address": "10.0.1.11", "zone": "zone-a"}}]))]
     pub hosts: BTreeMap<Name, PostgresHost>,
-    /// The ports of every member, unless a member says otherwise.
+    /// The ports of every member, unless a member overrides them.
     #[serde(default)]
     pub ports: PostgresPorts,
     /// The directories of every member on hosts.
@@ -105,7 +106,7 @@ pub struct Postgres {
     #[serde(default = "default_account")]
     #[schemars(regex(pattern = r"^[a-z_][-a-z0-9_]{0,31}$"))]
     pub account: String,
-    /// Encryption between clients, members and REST; without it they talk in clear text.
+    /// TLS for clients, members and the REST API. Without it, traffic is not encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<StoreTls>,
 }
@@ -134,7 +135,7 @@ impl Consensus {
     }
 }
 
-/// Who runs PostgreSQL.
+/// The system that manages the cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Manager {
@@ -149,14 +150,14 @@ pub enum Manager {
     Supabase,
 }
 
-/// What a data store runs on.
+/// The platform that the data store runs on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StorePlatform {
     /// Kubernetes.
     #[default]
     Kubernetes,
-    /// Virtual machines or metal.
+    /// Virtual machines or bare metal.
     Hosts,
     /// Google Memorystore (Redis only).
     Memorystore,
@@ -164,18 +165,18 @@ pub enum StorePlatform {
     Elasticache,
 }
 
-/// When a commit counts as done.
+/// The replication mode, which determines when a commit is acknowledged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Replication {
     /// As soon as the primary has it; a failover may lose the last transactions (X-PT-10).
     Asynchronous,
-    /// When a standby has it too; without any standby the primary goes on alone (X-PT-11).
+    /// When a standby also has it; if no standby is available, the primary continues alone (X-PT-11).
     #[default]
     Synchronous,
-    /// When a standby has it too; without any standby nothing is written (X-PT-12).
+    /// When a standby also has it; if no standby is available, writes stop (X-PT-12).
     SynchronousStrict,
-    /// When a quorum of standbys has it (X-PT-13); Patroni 4.
+    /// When a quorum of standbys has it; requires Patroni 4 (X-PT-13).
     Quorum,
 }
 
@@ -186,31 +187,32 @@ impl Replication {
     }
 }
 
-/// The times that Patroni decides by: `loopWait + 2 × retryTimeout ≤ ttl` (F-PT-02).
+/// Patroni's failover settings. The values must satisfy `loopWait + 2 × retryTimeout ≤ ttl`, or the leader key can expire while
+/// Patroni is still retrying (F-PT-02).
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"ttl": "20s", "loopWait": "5s", "retryTimeout": "5s"}]))]
 pub struct Failover {
-    /// How long the leader key lives without renewal; at least 20 s (F-PT-01).
+    /// How long the leader key stays valid without renewal; at least 20 s (F-PT-01).
     #[serde(default = "seconds::<20>")]
     pub ttl: Duration,
-    /// The time from one look of Patroni to the next.
+    /// The interval between runs of Patroni's control loop.
     #[serde(default = "seconds::<5>")]
     pub loop_wait: Duration,
-    /// How long Patroni and PostgreSQL operations are tried again.
+    /// How long Patroni and PostgreSQL operations are retried.
     #[serde(default = "seconds::<5>")]
     pub retry_timeout: Duration,
-    /// A replica further behind is no candidate (F-PT-05).
+    /// The maximum lag at which a replica can still be promoted (F-PT-05).
     #[serde(default = "default_lag")]
     pub maximum_lag: Bytes,
-    /// How long a crashed primary may recover in place before another one is tried (F-PT-03).
+    /// How long a crashed primary may try to recover before Patroni fails over (F-PT-03).
     #[serde(default = "seconds::<300>")]
     pub primary_start_timeout: Duration,
-    /// Whether the primary goes on without the consensus store while it reaches all members (F-PT-08).
+    /// Whether the primary keeps running without the consensus store, as long as it reaches all members (F-PT-08).
     #[serde(default = "yes")]
     pub failsafe: bool,
-    /// Whether the watchdog of a host resets it when Patroni hangs there, on hosts. Without one only the router keeps clients from
-    /// such a primary.
+    /// Whether a watchdog resets the host if Patroni hangs; on hosts only.
+    /// Without a watchdog, only the router keeps clients away from such a primary.
     #[serde(default)]
     pub watchdog: Watchdog,
 }
@@ -245,14 +247,14 @@ const fn yes() -> bool {
 pub enum Watchdog {
     /// Not used.
     Disabled,
-    /// Used where there is one.
+    /// Used if the host has one.
     #[default]
     Automatic,
-    /// Without one a member does not become primary.
+    /// A member without a watchdog cannot become primary.
     Required,
 }
 
-/// Where Patroni keeps its leader key.
+/// The consensus store that holds Patroni's leader key.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"kind": "kubernetes"}]))]
@@ -260,7 +262,7 @@ pub struct Consensus {
     /// etcd, or the Kubernetes API.
     #[serde(default)]
     pub kind: ConsensusKind,
-    /// How many etcd members each region has; three when not given.
+    /// The number of etcd members per region. Default: 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 7))]
     #[schemars(extend("examples" = [3]))]
@@ -268,18 +270,18 @@ pub struct Consensus {
     /// The image of etcd on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
-    /// The volume of each etcd member on Kubernetes; 4Gi when not given. Without meaning on hosts.
+    /// The volume of each etcd member on Kubernetes. Default: 4Gi. Ignored on hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"size": "8Gi"}]))]
     pub storage: Option<Storage>,
-    /// The etcd members, with `platform: hosts`; the PostgreSQL hosts themselves when not given.
+    /// The etcd members, with `platform: hosts`. Default: the PostgreSQL hosts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"etcd-1": {"address": "10.0.1.21", "zone": "zone-a"}}]))]
     pub hosts: BTreeMap<Name, EtcdHost>,
-    /// The ports of every etcd member, unless a member says otherwise.
+    /// The ports of every etcd member, unless a member overrides them.
     #[serde(default)]
     pub ports: EtcdPorts,
-    /// Where each etcd member keeps its data on hosts.
+    /// The data directory of each etcd member on hosts.
     #[serde(default = "default_etcd_data")]
     pub data: AbsolutePath,
 }
@@ -302,11 +304,11 @@ fn default_etcd_data() -> AbsolutePath {
     AbsolutePath::new("/var/lib/etcd/hagen")
 }
 
-/// What keeps the leader key.
+/// The consensus store that holds Patroni's leader key.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConsensusKind {
-    /// etcd, by its v3 API.
+    /// etcd, through its v3 API.
     #[default]
     Etcd,
     /// The Kubernetes API; only on Kubernetes.
@@ -318,21 +320,21 @@ pub enum ConsensusKind {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"address": "10.0.1.21", "zone": "zone-a"}]))]
 pub struct EtcdHost {
-    /// Where the others reach it.
+    /// The address that other hosts connect to.
     #[schemars(extend("examples" = ["10.0.1.21"]))]
     pub address: Host,
-    /// Its zone; without it nothing can be said about the loss of a zone.
+    /// The zone of the host. Without it, hagen cannot assess the loss of a zone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["zone-a"]))]
     pub zone: Option<String>,
-    /// Its ports, where they differ.
+    /// Overrides the ports for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ports: Option<EtcdPorts>,
-    /// Where it keeps its data, where that differs.
+    /// Overrides the data directory for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/var/lib/etcd/hagen"]))]
     pub data: Option<AbsolutePath>,
-    /// The directory of its configuration, where it is not the cluster's `directories.config`.
+    /// The configuration directory. Default: the cluster's `directories.config`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/etc/patroni"]))]
     pub config: Option<AbsolutePath>,
@@ -342,11 +344,11 @@ pub struct EtcdHost {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct EtcdPorts {
-    /// For clients.
+    /// The client port.
     #[serde(default = "port::<2379>")]
     #[schemars(range(min = 1))]
     pub client: u16,
-    /// For the other members.
+    /// The port for the other members.
     #[serde(default = "port::<2380>")]
     #[schemars(range(min = 1))]
     pub peer: u16,
@@ -367,41 +369,41 @@ pub(super) const fn port<const N: u16>() -> u16 {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"size": "100Gi"}]))]
 pub struct Storage {
-    /// Its size.
+    /// The size of the volume.
     #[schemars(extend("examples" = ["100Gi"]))]
     pub size: Bytes,
-    /// Its StorageClass; the cluster's default when not given.
+    /// The StorageClass. Default: the cluster's default class.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["gp3"]))]
     pub class: Option<ObjectName>,
 }
 
-/// The passwords of a PostgreSQL cluster, by reference. What is not given is key `NAME-password` of the Secret `postgres-CLUSTER`.
+/// References to the passwords of a PostgreSQL cluster. Each defaults to the key `NAME-password` of the Secret `postgres-CLUSTER`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"application": {"secret": "postgres-main", "key": "application-password"}}]))]
 pub struct PostgresCredentials {
-    /// Of `postgres`, the superuser.
+    /// The password of `postgres`, the superuser.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "superuser-password"}]))]
     pub superuser: Option<SecretRef>,
-    /// Of the role that standbys replicate as.
+    /// The password of the role that standbys replicate as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "replication-password"}]))]
     pub replication: Option<SecretRef>,
-    /// Of the role that `pg_rewind` uses.
+    /// The password of the role that `pg_rewind` uses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "rewind-password"}]))]
     pub rewind: Option<SecretRef>,
-    /// Of the role that the services log in as.
+    /// The password of the role that the services log in as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "application-password"}]))]
     pub application: Option<SecretRef>,
-    /// Of Patroni's REST API.
+    /// The password of Patroni's REST API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "rest-password"}]))]
     pub rest: Option<SecretRef>,
-    /// Of the role that the metrics exporter logs in as.
+    /// The password of the role that the metrics exporter logs in as.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "postgres-main", "key": "monitoring-password"}]))]
     pub monitoring: Option<SecretRef>,
@@ -412,10 +414,10 @@ pub struct PostgresCredentials {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"to": ["eu-west-1"], "endpoints": {"us-east-1": "pg.us-east-1.example.com", "eu-west-1": "pg.eu-west-1.example.com"}}]))]
 pub struct CrossRegion {
-    /// How the copy is made.
+    /// How data is replicated to the other regions.
     #[serde(default)]
     pub mode: CrossRegionMode,
-    /// The regions that hold one.
+    /// The regions that hold a copy.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["eu-west-1"]]))]
     pub to: Vec<String>,
@@ -424,27 +426,27 @@ pub struct CrossRegion {
     pub endpoints: BTreeMap<String, Host>,
 }
 
-/// How a copy in another region is made.
+/// How data is replicated to the other regions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum CrossRegionMode {
     /// A standby cluster that streams from the primary region; it can be promoted.
     #[default]
     StreamingStandby,
-    /// A subscription; it carries neither DDL nor sequences and is no standby (F-PG-07).
+    /// A logical subscription. It replicates neither DDL nor sequences, so it is not a standby (F-PG-07).
     Logical,
 }
 
-/// What restore times are computed from (X-PG-3); what is missing makes the time unknown, not zero.
+/// Inputs for estimating restore times. If a value is missing, hagen reports the time as unknown, not as zero (X-PG-3).
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"size": "500Gi", "restoreThroughput": "200MiB/s"}]))]
 pub struct DataFacts {
-    /// How much data there is.
+    /// The size of the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["500Gi"]))]
     pub size: Option<Bytes>,
-    /// How fast a restore copies.
+    /// How fast a restore copies data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore_throughput: Option<Throughput>,
     /// How much WAL is written in an hour.
@@ -461,15 +463,15 @@ pub struct DataFacts {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"address": "10.0.1.11", "zone": "zone-a"}]))]
 pub struct PostgresHost {
-    /// Where the others reach it.
+    /// The address that other hosts connect to.
     pub address: Host,
-    /// Its zone; it decides the region.
+    /// The zone of the host, which determines its region.
     #[schemars(extend("examples" = ["zone-a"]))]
     pub zone: String,
-    /// Its ports, where they differ.
+    /// Overrides the ports for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ports: Option<PostgresPorts>,
-    /// Its directories, where they differ.
+    /// Overrides the directories for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub directories: Option<PostgresDirectories>,
 }
@@ -478,19 +480,20 @@ pub struct PostgresHost {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PostgresPorts {
-    /// PostgreSQL.
+    /// The PostgreSQL port.
     #[serde(default = "port::<5432>")]
     #[schemars(range(min = 1))]
     pub postgres: u16,
-    /// Patroni's REST API.
+    /// The port of Patroni's REST API.
     #[serde(default = "port::<8008>")]
     #[schemars(range(min = 1))]
     pub rest: u16,
-    /// The metrics of postgres_exporter.
+    /// The metrics port of postgres_exporter.
     #[serde(default = "port::<9187>")]
     #[schemars(range(min = 1))]
     pub exporter: u16,
-    /// pgBackRest's own server: backups read the files of a member through it. On hosts only where they are read from a standby.
+    /// The port of the pgBackRest server, through which backups read a member's files.
+    /// On hosts it is used only for backups from a standby.
     #[serde(default = "port::<8432>")]
     #[schemars(range(min = 1))]
     pub backup: u16,
@@ -506,21 +509,21 @@ impl Default for PostgresPorts {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PostgresDirectories {
-    /// The data; `/var/lib/postgresql/VERSION/NAME` when not given.
+    /// The data directory. Default: `/var/lib/postgresql/VERSION/NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/var/lib/postgresql/16/main"]))]
     pub data: Option<AbsolutePath>,
-    /// The programs; `/usr/lib/postgresql/VERSION/bin` when not given.
+    /// The directory of the binaries. Default: `/usr/lib/postgresql/VERSION/bin`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/usr/lib/postgresql/16/bin"]))]
     pub bin: Option<AbsolutePath>,
-    /// Patroni's configuration and the files with secrets.
+    /// The directory for Patroni's configuration and the secret files.
     #[serde(default = "default_config")]
     pub config: AbsolutePath,
-    /// Sockets and process ids.
+    /// The directory for sockets and PID files.
     #[serde(default = "default_run")]
     pub run: AbsolutePath,
-    /// Logs.
+    /// The log directory.
     #[serde(default = "default_log")]
     pub log: AbsolutePath,
 }
@@ -541,7 +544,7 @@ impl Default for PostgresDirectories {
     }
 }
 
-/// Where certificates lie; never their content.
+/// The location of the certificates. A blueprint never includes their content.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"secret": "postgres-main-tls"}]))]
@@ -550,9 +553,9 @@ pub struct StoreTls {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["/etc/hagen/tls"]))]
     pub certificates: Option<AbsolutePath>,
-    /// On Kubernetes: the Secret with `tls.crt`, `tls.key` and `ca.crt`. On hosts: the one in which services on Kubernetes find
-    /// `ca.crt`, so that they verify whom they talk to, and a Prometheus of the operator its own certificate for Patroni and etcd
-    /// (`postgres-NAME-tls` when it is not given).
+    /// On Kubernetes: the Secret with `tls.crt`, `tls.key` and `ca.crt`.
+    /// On hosts: the Secret from which services on Kubernetes read `ca.crt` to verify the server. An operator-managed Prometheus
+    /// also reads its client certificate for Patroni and etcd from it (default: `postgres-NAME-tls`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["postgres-main-tls"]))]
     pub secret: Option<ObjectName>,

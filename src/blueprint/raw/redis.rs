@@ -13,36 +13,39 @@ use crate::blueprint::units::{Bytes, Duration};
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"image": "registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "memory": "1Gi"}]))]
 pub struct Redis {
-    /// The class of targets that it belongs to (`objectives.tiers`).
+    /// The tier whose targets apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
-    /// What it runs on.
+    /// The platform that the data store runs on.
     #[serde(default)]
     pub platform: StorePlatform,
     /// A cluster of shards, or one primary under Sentinel.
     #[serde(default)]
     pub topology: Topology,
-    /// How many primaries share the slots, with `topology: cluster`: at least three (F-RD-07), and three when not given. Under
-    /// Sentinel there is one. Of what a provider runs: `1` for an ordinary instance, more for a cluster.
+    /// The number of primaries that share the slots.
+    /// With `topology: cluster`, the minimum and the default are 3, so that a majority survives the loss of one (F-RD-07).
+    /// Sentinel has one primary. For a managed service, write `1` for a non-clustered instance and more for a cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100))]
     #[schemars(extend("examples" = [3]))]
     pub shards: Option<u32>,
-    /// How many copies each primary has.
+    /// The number of replicas of each primary.
     #[serde(default = "one")]
     #[schemars(range(min = 0, max = 5))]
     pub replicas_per_shard: u32,
-    /// After so long without an answer a node counts as failed (F-RD-01); under Sentinel, `down-after-milliseconds` (F-RD-18).
+    /// How long a node may be unresponsive before it is marked as failed (F-RD-01).
+    /// Under Sentinel this sets `down-after-milliseconds` (F-RD-18).
     #[serde(default = "default_node_timeout")]
     pub node_timeout: Duration,
     /// Whether the whole cluster stops when one shard is lost (F-RD-11).
     #[serde(default)]
     pub require_full_coverage: bool,
-    /// So many replicas must be connected for a write; with one replica per shard it blocks the promoted primary (measured).
+    /// The number of replicas that must be connected for a write to succeed.
+    /// With one replica per shard, this blocks writes on a promoted primary (measured).
     #[serde(default)]
     pub min_replicas_to_write: u32,
-    /// What is kept on disk.
+    /// How Redis persists data to disk.
     #[serde(default)]
     pub persistence: Persistence,
     /// The image of the nodes; required on Kubernetes.
@@ -51,39 +54,39 @@ pub struct Redis {
     /// How much data one node may hold (`maxmemory`); request and limit leave room for the fork.
     #[schemars(extend("examples" = ["1Gi"]))]
     pub memory: Bytes,
-    /// CPU and memory of one node on Kubernetes; 500m and `memory` / 0.6 when not given (R-RD-15).
+    /// CPU and memory of one node on Kubernetes. Default: 500m and `memory` / 0.6, which leaves room for a fork (R-RD-15).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"cpu": "1", "memory": "2Gi"}]))]
     pub resources: Option<Requests>,
-    /// The volume of one node on Kubernetes; five times `memory` when not given. Without meaning on hosts.
+    /// The volume of one node on Kubernetes. Default: five times `memory`. Ignored on hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"size": "10Gi"}]))]
     pub storage: Option<Storage>,
-    /// What goes when memory is full; decided by `use` when not given.
+    /// Which keys are evicted when memory is full. The default depends on `use`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub eviction: Option<Eviction>,
-    /// What it holds: decides what losing a key means.
+    /// The kind of data that Redis holds, which determines the cost of a lost key.
     #[serde(rename = "use", default)]
     pub usage: Usage,
-    /// How it is backed up.
+    /// How the cluster is backed up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<RedisBackup>,
-    /// Its own targets; they win over its tier and the global ones.
+    /// Targets that override those of the tier and the global ones.
     #[serde(default)]
     pub objectives: super::Tier,
-    /// The regions that have one; all when not given.
+    /// The regions that run this cluster. Default: all regions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [["us-east-1", "eu-west-1"]]))]
     pub regions: Option<Vec<String>>,
-    /// The nodes, with `platform: hosts`: as many as `shards × (1 + replicasPerShard)` in each region.
+    /// The nodes, with `platform: hosts`. Each region needs `shards × (1 + replicasPerShard)` of them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"redis-1": {"address": "10.0.1.41", "zone": "zone-a"}}]))]
     pub hosts: BTreeMap<Name, RedisHost>,
-    /// What watches the primary, with `topology: sentinel`.
+    /// The sentinels that monitor the primary, with `topology: sentinel`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"failoverTimeout": "20s"}]))]
     pub sentinel: Option<RedisSentinel>,
-    /// The ports of every node, unless a node says otherwise.
+    /// The ports of every node, unless a node overrides them.
     #[serde(default)]
     pub ports: RedisPorts,
     /// The directories of every node on hosts.
@@ -93,10 +96,10 @@ pub struct Redis {
     #[serde(default = "default_account")]
     #[schemars(regex(pattern = r"^[a-z_][-a-z0-9_]{0,31}$"))]
     pub account: String,
-    /// Who may log in, by reference.
+    /// Authentication, with references to the passwords.
     #[serde(default)]
     pub auth: RedisAuth,
-    /// Encryption; without it nodes and clients talk in clear text.
+    /// TLS for nodes and clients. Without it, traffic is not encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache-tls"}]))]
     pub tls: Option<StoreTls>,
@@ -135,17 +138,17 @@ pub enum Topology {
     Sentinel,
 }
 
-/// The sentinels: they agree that the primary is gone, and promote a replica.
+/// The sentinels agree that the primary has failed, and promote a replica.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RedisSentinel {
-    /// Where they run, with `platform: hosts`: an odd number, at least three in each region; beside every node when not given.
-    /// On Kubernetes one runs in the pod of every node.
+    /// The sentinel hosts, with `platform: hosts`. Each region needs an odd number, at least three.
+    /// Default: one sentinel beside every node. On Kubernetes, one runs in the pod of every node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"sentinel-1": {"address": "10.0.1.51", "zone": "zone-a"}}]))]
     pub hosts: BTreeMap<Name, RedisHost>,
-    /// A failover that has not ended by then is given up; the next try starts after twice that. The votes may be split, most of all
-    /// when a sentinel went with the primary, so a long time is a long outage then (F-RD-20).
+    /// The time after which an unfinished failover is aborted. The next attempt starts after twice this time.
+    /// Votes can split, especially if a sentinel failed with the primary. A long timeout then means a long outage (F-RD-20).
     #[serde(default = "default_failover_timeout")]
     pub failover_timeout: Duration,
 }
@@ -160,12 +163,12 @@ impl Default for RedisSentinel {
     }
 }
 
-/// What Redis keeps on disk.
+/// How Redis persists data to disk.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"appendFsync": "everysec"}]))]
 pub struct Persistence {
-    /// When the append-only file is forced to disk; `never` writes none.
+    /// When the append-only file is synced to disk. `never` disables the file.
     #[serde(default)]
     pub append_fsync: AppendFsync,
     /// When a snapshot is written: `SECONDS CHANGES`.
@@ -185,24 +188,24 @@ impl Default for Persistence {
     }
 }
 
-/// When the append-only file is forced to disk.
+/// When the append-only file is synced to disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AppendFsync {
     /// After each write.
     Always,
-    /// Once a second: about one second of loss when all copies restart (F-RD-13).
+    /// Once a second. About one second of writes is lost if all copies restart (F-RD-13).
     #[default]
     Everysec,
     /// No append-only file.
     Never,
 }
 
-/// What goes when memory is full.
+/// Which keys are evicted when memory is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Eviction {
-    /// Nothing: writes fail.
+    /// No keys are evicted; writes fail.
     Noeviction,
     /// The least recently used of all keys.
     AllkeysLru,
@@ -216,18 +219,18 @@ pub enum Eviction {
     VolatileTtl,
 }
 
-/// What Redis holds.
+/// The kind of data that Redis holds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Usage {
-    /// Copies of what is elsewhere: a lost key costs time.
+    /// Copies of data stored elsewhere: a lost key costs time.
     #[default]
     Cache,
-    /// Sessions: a lost key logs somebody out.
+    /// Sessions: a lost key logs a user out.
     Sessions,
-    /// Work to be done: a lost key is lost work.
+    /// Pending jobs: a lost key is lost work.
     Queue,
-    /// Messages that nobody keeps.
+    /// Messages that are not stored.
     Pubsub,
 }
 
@@ -236,7 +239,7 @@ pub enum Usage {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"snapshot": "30 * * * *", "to": ["backup.store"], "image": "registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"}]))]
 pub struct RedisBackup {
-    /// When a snapshot of every shard is taken.
+    /// The schedule for snapshots of every shard.
     #[schemars(extend("examples" = ["30 * * * *"]))]
     pub snapshot: Cron,
     /// How long snapshots are kept.
@@ -246,7 +249,8 @@ pub struct RedisBackup {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
-    /// The image of the job: redis-cli, of the server's release or newer, and the destination's client; required on Kubernetes.
+    /// The image of the backup job; required on Kubernetes.
+    /// It needs redis-cli, at the server's version or newer, and a client for the destination.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
 }
@@ -260,16 +264,16 @@ fn default_retention() -> Duration {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"address": "10.0.1.41", "zone": "zone-a"}]))]
 pub struct RedisHost {
-    /// Where the others reach it.
+    /// The address that other hosts connect to.
     #[schemars(extend("examples" = ["10.0.1.41"]))]
     pub address: Host,
-    /// Its zone; it decides the region and the placement.
+    /// The zone of the host, which determines its region and the shard placement.
     #[schemars(extend("examples" = ["zone-a"]))]
     pub zone: String,
-    /// Its ports, where they differ.
+    /// Overrides the ports for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ports: Option<RedisPorts>,
-    /// Its directories, where they differ.
+    /// Overrides the directories for this host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub directories: Option<RedisDirectories>,
 }
@@ -278,20 +282,20 @@ pub struct RedisHost {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RedisPorts {
-    /// For clients; the bus of the cluster is at this port + 10000 unless it is given (F-RD-10).
+    /// The client port. The cluster bus defaults to this port + 10000 (F-RD-10).
     #[serde(default = "default_port")]
     #[schemars(range(min = 1, max = 65535))]
     pub redis: u16,
-    /// The bus of the cluster, where it differs from port + 10000.
+    /// The cluster bus port. Default: the client port + 10000.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [16379]))]
     pub bus: Option<u16>,
-    /// The metrics of redis_exporter.
+    /// The metrics port of redis_exporter.
     #[serde(default = "default_exporter")]
     #[schemars(range(min = 1))]
     pub exporter: u16,
-    /// Sentinel, with `topology: sentinel`.
+    /// The Sentinel port, with `topology: sentinel`.
     #[serde(default = "default_sentinel")]
     #[schemars(range(min = 1))]
     pub sentinel: u16,
@@ -317,10 +321,10 @@ impl Default for RedisPorts {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RedisDirectories {
-    /// The data; it must exist before the node starts.
+    /// The data directory. It must exist before the node starts.
     #[serde(default = "default_data")]
     pub data: AbsolutePath,
-    /// The configuration and the file with the users.
+    /// The directory for the configuration and the ACL file.
     #[serde(default = "default_config")]
     pub config: AbsolutePath,
 }
@@ -338,35 +342,41 @@ impl Default for RedisDirectories {
     }
 }
 
-/// Who may log in to Redis. The file with the users is named, never written.
+/// Redis authentication. hagen refers to the ACL file but never renders it.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"enabled": true}]))]
 pub struct RedisAuth {
-    /// Whether clients and replicas log in at all.
+    /// Whether clients and replicas must authenticate.
     #[serde(default = "yes")]
     pub enabled: bool,
-    /// The password of the role `app` that the services use; key `app-password` of the Secret `redis-NAME` when not given.
+    /// The password of the user `app`, which the services use.
+    /// Default: the key `app-password` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "app-password"}]))]
     pub application: Option<SecretRef>,
-    /// The password of the role `replica` that nodes replicate as; key `replica-password` of the Secret `redis-NAME` when not given.
+    /// The password of the user `replica`, which nodes use for replication.
+    /// Default: the key `replica-password` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "replica-password"}]))]
     pub replication: Option<SecretRef>,
-    /// The password of the role `operator` that forms, repairs and backs up the cluster; key `operator-password` of the Secret `redis-NAME` when not given.
+    /// The password of the user `operator`, which creates, repairs and backs up the cluster.
+    /// Default: the key `operator-password` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "operator-password"}]))]
     pub operator: Option<SecretRef>,
-    /// The password of the role `monitor` that redis_exporter logs in as; key `monitor-password` of the Secret `redis-NAME` when not given.
+    /// The password of the user `monitor`, which redis_exporter uses.
+    /// Default: the key `monitor-password` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "monitor-password"}]))]
     pub monitoring: Option<SecretRef>,
-    /// The password of the role `sentinel` that sentinels log in as, to the nodes and to each other; key `sentinel-password` of the Secret `redis-NAME` when not given.
+    /// The password of the user `sentinel`, which sentinels use for the nodes and for each other.
+    /// Default: the key `sentinel-password` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "sentinel-password"}]))]
     pub sentinel: Option<SecretRef>,
-    /// The file of users (`users.acl`), as one Secret key; key `users.acl` of the Secret `redis-NAME` when not given.
+    /// The ACL file (`users.acl`), as one Secret key.
+    /// Default: the key `users.acl` of the Secret `redis-NAME`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "redis-cache", "key": "users.acl"}]))]
     pub users: Option<SecretRef>,

@@ -8,65 +8,66 @@ use serde::{Deserialize, Serialize};
 use super::{DomainName, LabelKey, LabelValue, Name, ObjectName};
 use crate::blueprint::units::{Bytes, Cpu, Duration, Percent};
 
-/// A region: one Kubernetes cluster over some zones.
+/// A region: one Kubernetes cluster across one or more zones.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"role": "primary", "zones": ["zone-a", "zone-b", "zone-c"]}]))]
 pub struct Region {
-    /// Where the writer of the data is, and where it fails over to.
+    /// Whether the region accepts writes or is a failover target.
     pub role: RegionRole,
-    /// Whose region it is; decides tables such as load-balancer zone ids.
+    /// The provider of the region. It selects built-in values such as the hosted zone ids of load balancers.
     #[serde(default)]
     pub provider: Provider,
-    /// The zones, as nodes carry them in `topology.kubernetes.io/zone`.
+    /// The zones, as in the node label `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1), inner(regex(pattern = r"^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")))]
     #[schemars(extend("examples" = [["zone-a", "zone-b", "zone-c"]]))]
     pub zones: Vec<String>,
-    /// The context of this region's cluster in the kubeconfig; used in what hagen prints and runs.
+    /// The kubeconfig context of this region's cluster. hagen uses it in the commands that it prints and runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["production"]))]
     pub kube_context: Option<String>,
-    /// Whom geolocation DNS sends here.
+    /// The client locations that geolocation DNS sends to this region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub geo: Option<Geo>,
     /// The load balancer that DNS points to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load_balancer: Option<LoadBalancer>,
-    /// The share of the primary's replicas that always runs in this region; `0%` keeps the services at zero without an autoscaler.
+    /// The share of the primary region's replicas that always runs in this region.
+    /// `0%` keeps the services at zero replicas, without an autoscaler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["60%"]))]
     pub warm: Option<Percent>,
-    /// The nodes that this system's pods may use here: what `check` adds their requests up against (R-K8-14). Nothing is
-    /// rendered from it.
+    /// The nodes available to this system's pods in this region.
+    /// Nothing is rendered from this field. `hagen check` compares it with the pods' total requests (R-K8-14).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<Nodes>,
 }
 
-/// The nodes of a region, evenly over its zones.
+/// The nodes of a region, spread evenly over its zones.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Nodes {
-    /// How many there are; the most that there may be, where a node autoscaler adds them.
+    /// The number of nodes. With a node autoscaler, use its maximum.
     #[schemars(range(min = 1, max = 100_000))]
     pub count: u32,
-    /// The CPU that one of them has for pods (`status.allocatable`), without what DaemonSets take.
+    /// The CPU available to pods on one node: `status.allocatable` minus the share of DaemonSets.
     pub cpu: Cpu,
-    /// The memory that one of them has for pods.
+    /// The memory available to pods on one node.
     pub memory: Bytes,
 }
 
-/// Where the writer of the data is.
+/// Whether the region accepts writes or is a failover target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum RegionRole {
-    /// The region that writes.
+    /// The region that accepts writes.
     Primary,
-    /// A region that takes over.
+    /// A region that takes over if the primary fails.
     Secondary,
 }
 
-/// Whose region it is.
+/// The provider of the region.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Provider {
@@ -76,7 +77,7 @@ pub enum Provider {
     Gcp,
     /// Microsoft Azure.
     Azure,
-    /// Own machines, or another provider.
+    /// Your own hardware, or another provider.
     #[default]
     Other,
 }
@@ -88,7 +89,7 @@ impl Provider {
     }
 }
 
-/// Whom geolocation DNS sends to a region.
+/// The client locations that geolocation DNS sends to this region.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"default": true}]))]
@@ -97,17 +98,17 @@ pub struct Geo {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["EU", "AF"]]))]
     pub continents: Vec<Continent>,
-    /// Countries, as ISO 3166-1 codes of two letters; they win over their continent.
+    /// Countries, as two-letter ISO 3166-1 codes. A country takes precedence over its continent.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(inner(regex(pattern = r"^[A-Z]{2}$")))]
     #[schemars(extend("examples" = [["DE", "FR"]]))]
     pub countries: Vec<String>,
-    /// Whether everybody who is mapped nowhere is sent here; exactly one region must say so.
+    /// Whether clients in unmapped locations are sent here. Exactly one region must set this.
     #[serde(default)]
     pub default: bool,
 }
 
-/// A continent, as Route 53 knows them (F-DN-05).
+/// A Route 53 continent code (F-DN-05).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Continent {
@@ -131,16 +132,16 @@ pub enum Continent {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct LoadBalancer {
-    /// Its DNS name, as the provider gives it.
+    /// The DNS name that the provider assigned to the load balancer.
     #[schemars(extend("examples" = ["shop-8c1f0e5d7a92b346.elb.us-east-1.amazonaws.com"]))]
     pub dns_name: DomainName,
     /// Application (ALB) or network (NLB).
     #[serde(default)]
     pub kind: LoadBalancerKind,
-    /// Whether it also has IPv6 addresses: DNS gets AAAA records.
+    /// Whether the load balancer also has IPv6 addresses. If so, DNS gets AAAA records.
     #[serde(default)]
     pub dual_stack: bool,
-    /// Its canonical hosted zone id; needed only where hagen's table has no entry for the region.
+    /// The canonical hosted zone id. Required only if hagen has no built-in id for the region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^Z[A-Z0-9]{5,31}$"))]
     #[schemars(extend("examples" = ["Z26RNL4JYFTOTI"]))]
@@ -166,7 +167,7 @@ pub enum LoadBalancerKind {
     Network,
 }
 
-/// What all regions run on.
+/// Platform settings for all regions: Kubernetes, secrets and monitoring access.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"kubernetes": {"version": "1.36"}}]))]
@@ -174,14 +175,14 @@ pub struct Platform {
     /// The Kubernetes version.
     #[serde(default)]
     pub kubernetes: Kubernetes,
-    /// The namespace of everything that is rendered; the blueprint's name when it is not given.
+    /// The namespace of all rendered objects. Default: the blueprint's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop"]))]
     pub namespace: Option<Name>,
     /// How secrets reach the pods.
     #[serde(default)]
     pub secrets: Secrets,
-    /// From where metrics are scraped.
+    /// The Prometheus that scrapes the metrics.
     #[serde(default)]
     pub monitoring: MonitoringAccess,
     /// Names of Secrets with registry credentials, for every pod.
@@ -194,12 +195,12 @@ pub struct Platform {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Kubernetes {
-    /// Major and minor version, in quotes; it decides constants such as the node grace period (F-K8-01).
+    /// Major and minor version, in quotes; it determines constants such as the node grace period (F-K8-01).
     #[serde(default = "default_kubernetes_version")]
     #[schemars(regex(pattern = r"^1\.(2[89]|[3-9][0-9])$"))]
     #[schemars(extend("examples" = ["1.36"]))]
     pub version: String,
-    /// The DNS domain of the clusters: what runs in pods is called NAME.NAMESPACE.svc.DOMAIN.
+    /// The DNS domain of the clusters, as in NAME.NAMESPACE.svc.DOMAIN.
     #[serde(default = "default_cluster_domain")]
     pub domain: DomainName,
 }
@@ -230,7 +231,7 @@ impl Kubernetes {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"backend": "external-secrets", "store": "aws-secrets"}]))]
 pub struct Secrets {
-    /// Who makes the Secret objects.
+    /// How the Secret objects are created.
     #[serde(default)]
     pub backend: SecretsBackend,
     /// The store that External Secrets reads; required with that backend.
@@ -260,14 +261,14 @@ impl Default for Secrets {
     }
 }
 
-/// Who makes the Secret objects.
+/// How the Secret objects are created.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SecretsBackend {
-    /// Somebody else: pods name the Secret, and it has to be there.
+    /// You create the Secrets; pods only refer to them.
     #[default]
     Reference,
-    /// The External Secrets operator: one ExternalSecret for each Secret is rendered.
+    /// The External Secrets operator creates them; hagen renders one ExternalSecret per Secret.
     ExternalSecrets,
 }
 
@@ -281,14 +282,14 @@ pub enum SecretStoreKind {
     SecretStore,
 }
 
-/// From where metrics are scraped; NetworkPolicies let that namespace in.
+/// The Prometheus that scrapes the metrics. NetworkPolicies allow traffic from its namespace.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct MonitoringAccess {
     /// The namespace that Prometheus runs in.
     #[serde(default = "default_monitoring_namespace")]
     pub namespace: Name,
-    /// Labels that Prometheus wants on ServiceMonitor, PodMonitor and PrometheusRule objects to pick them up.
+    /// The labels by which Prometheus selects ServiceMonitor, PodMonitor and PrometheusRule objects.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"release": "prometheus"}]))]
     pub labels: BTreeMap<LabelKey, LabelValue>,

@@ -13,73 +13,73 @@ use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate};
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"image": "registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "port": 8080}]))]
 pub struct Service {
-    /// The class of targets that it belongs to (`objectives.tiers`).
+    /// The tier whose targets apply (`objectives.tiers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["critical"]))]
     pub tier: Option<Name>,
-    /// Where it runs. Only `kubernetes` is rendered.
+    /// The platform that the service runs on. Only `kubernetes` is rendered.
     #[serde(default)]
     pub platform: ServicePlatform,
-    /// Its image, by tag and digest; required on Kubernetes.
+    /// The container image, with tag and digest; required on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<Image>,
-    /// The port that it listens on: container, Service and routes.
+    /// The port that the service listens on. The container, the Service and the routes use it.
     #[schemars(range(min = 1))]
     pub port: u16,
-    /// How many run.
+    /// The number of pods.
     #[serde(default)]
     pub replicas: Replicas,
-    /// When more are started; without it no HorizontalPodAutoscaler is rendered.
+    /// Autoscaling settings. Without them, no HorizontalPodAutoscaler is rendered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub autoscale: Option<Autoscale>,
     /// CPU and memory of one pod.
     #[serde(default)]
     pub resources: Resources,
-    /// How it is seen to be alive and ready.
+    /// The readiness, liveness and startup probes.
     #[serde(default)]
     pub probes: Probes,
     /// How it stops.
     #[serde(default)]
     pub shutdown: Shutdown,
-    /// How its pods are spread.
+    /// How pods are spread across zones and nodes.
     #[serde(default)]
     pub spread: Spread,
     /// How a new version replaces the old one.
     #[serde(default)]
     pub rollout: Rollout,
-    /// How many pods a node drain may take at once (PodDisruptionBudget `maxUnavailable`).
+    /// How many pods a node drain may evict at once (PodDisruptionBudget `maxUnavailable`).
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 10_000))]
     pub disruption: u32,
-    /// How long a pod stays bound to a node that does not answer before it is replaced; derived from the RTO when not given.
+    /// How long a pod stays bound to an unresponsive node before it is replaced. Default: derived from the RTO.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["30s"]))]
     pub toleration: Option<Duration>,
-    /// How long a pod takes from being scheduled until it is ready, at most: image, process, caches. 30s are taken where
-    /// nothing is written. The time that a pod stays bound to a lost node follows from it, and whether probes are patient
-    /// enough (R-K8-17).
+    /// The maximum time from scheduling a pod until it is ready: image pull, process start and cache warm-up. Default: 30s.
+    /// hagen uses it to derive `toleration` and to check that the probes allow enough time (R-K8-17).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start: Option<Duration>,
-    /// The load that it has to carry, and how much of it one pod carries: what `check` computes with (R-K8-13). Nothing is
-    /// rendered from it.
+    /// The expected load and the capacity of one pod.
+    /// Nothing is rendered from this field. `hagen check` uses it to check capacity (R-K8-13).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load: Option<Load>,
-    /// Where its sessions live: it keeps none itself.
+    /// The store that holds the service's sessions. The service itself keeps none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["redis.sessions"]))]
     pub sessions: Option<Reference>,
-    /// What it calls, by reference: NetworkPolicy, connection settings, timeouts.
+    /// The dependencies that the service calls, by reference. They determine its NetworkPolicy, connection settings and timeouts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"postgres.main": {"timeout": "2s"}}]))]
     pub needs: BTreeMap<Reference, Need>,
-    /// Whether the outside may reach it.
+    /// Whether the service is internal or public.
     #[serde(default)]
     pub exposure: Exposure,
-    /// How the outside reaches it; only for a public service.
+    /// The route for external requests; only for a public service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<Route>,
-    /// Environment variables with plain values. As in Kubernetes, `$(NAME)` in one stands for another variable of the service,
-    /// also for one that it is told or that comes from a secret, and `$$(NAME)` for the text `$(NAME)`.
+    /// Environment variables with plain values.
+    /// As in Kubernetes, `$(NAME)` expands to another variable of the service, including one that hagen sets or that comes from a
+    /// secret. Write `$$(NAME)` for the literal text `$(NAME)`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"LOG_LEVEL": "info"}]))]
     pub env: BTreeMap<EnvName, super::Verbatim>,
@@ -87,13 +87,13 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"API_TOKEN": {"secret": "api", "key": "token"}}]))]
     pub secrets: BTreeMap<EnvName, SecretRef>,
-    /// How the container is confined.
+    /// The security settings of the container.
     #[serde(default)]
     pub security: Security,
-    /// Where its metrics are, and which of them its SLO counts.
+    /// The metrics endpoint of the service, and the metric that its SLO uses.
     #[serde(default)]
     pub metrics: Metrics,
-    /// Its own targets; they win over its tier and the global ones.
+    /// Targets that override those of the tier and the global ones.
     #[serde(default)]
     pub objectives: super::Tier,
 }
@@ -117,16 +117,16 @@ pub enum ServicePlatform {
     EdgeFunction,
 }
 
-/// How many pods run.
+/// The number of pods.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"min": 3, "max": 9}]))]
 pub struct Replicas {
-    /// The number that always runs in the primary region.
+    /// The number of pods that always run in the primary region.
     #[serde(default = "three")]
     #[schemars(range(min = 1, max = 10_000))]
     pub min: u32,
-    /// The most that the autoscaler may start; `min` when it is not given.
+    /// The maximum number of pods for the autoscaler. Default: `min`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
     #[schemars(extend("examples" = [9]))]
@@ -147,29 +147,29 @@ impl Default for Replicas {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Load {
-    /// The requests that a region has to carry at any time, also when it is the only one left: `300/s`.
+    /// The request rate that a region must handle at any time, even as the only remaining region: `300/s`.
     pub base: Rate,
-    /// The requests that one pod carries, as measured.
+    /// The measured request rate that one pod can handle.
     pub per_pod: Rate,
 }
 
-/// When more pods are started.
+/// Autoscaling settings.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"cpu": "60%"}]))]
 pub struct Autoscale {
-    /// Mean CPU use, as a share of the request, that is aimed at. 66 % leaves room for the loss of one of three zones (X-K8-6).
+    /// The target for mean CPU use, as a share of the request. 66 % leaves room for the loss of one of three zones (X-K8-6).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["60%"]))]
     pub cpu: Option<Percent>,
-    /// Mean memory use, as a share of the request, that is aimed at.
+    /// The target for mean memory use, as a share of the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["80%"]))]
     pub memory: Option<Percent>,
-    /// How long the load must have been lower before pods are taken away.
+    /// How long the load must stay lower before pods are removed.
     #[serde(default = "default_scale_down")]
     pub scale_down_stabilization: Duration,
-    /// How long the load must have been higher before pods are added.
+    /// How long the load must stay higher before pods are added.
     #[serde(default = "default_scale_up")]
     pub scale_up_stabilization: Duration,
 }
@@ -187,24 +187,24 @@ fn default_scale_up() -> Duration {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"requests": {"cpu": "250m", "memory": "256Mi"}}]))]
 pub struct Resources {
-    /// What is reserved.
+    /// The resource requests of one pod.
     #[serde(default)]
     pub requests: PodRequests,
-    /// What may not be exceeded.
+    /// The resource limits of one pod.
     #[serde(default)]
     pub limits: Limits,
 }
 
-/// What is reserved for one pod of a service.
+/// The resource requests of one pod.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"cpu": "250m", "memory": "256Mi"}]))]
 pub struct PodRequests {
-    /// CPU; 100m when it is not given, or the limit where that is less.
+    /// The CPU request. Default: 100m, or the limit if that is lower.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["250m"]))]
     pub cpu: Option<Cpu>,
-    /// Memory; it is the limit, too, where that is not given. Where neither is, 128Mi are reserved and nothing limits the pod.
+    /// The memory request, which is also the default limit. If neither is set, the pod requests 128Mi and has no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["256Mi"]))]
     pub memory: Option<Bytes>,
@@ -230,14 +230,14 @@ impl Resources {
     }
 }
 
-/// What is reserved for a pod of a data store.
+/// The resource requests of a data store's pod.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Requests {
-    /// CPU.
+    /// The CPU request.
     #[serde(default = "default_cpu")]
     pub cpu: Cpu,
-    /// Memory.
+    /// The memory request.
     #[serde(default = "default_memory")]
     pub memory: Bytes,
 }
@@ -256,32 +256,32 @@ impl Default for Requests {
     }
 }
 
-/// What a pod may not exceed.
+/// The resource limits of one pod.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"memory": "256Mi"}]))]
 pub struct Limits {
-    /// CPU; better left out: a limit throttles although the node is idle.
+    /// The CPU limit. Prefer to leave it out: a limit throttles the pod even if the node is idle.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["2"]))]
     pub cpu: Option<Cpu>,
-    /// Memory; what `requests` reserves when it is not given, and no limit where nothing is written there either.
+    /// The memory limit. Default: the value in `requests`, or no limit if that is not set either.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Bytes>,
 }
 
-/// How a service is seen to be alive and ready.
+/// The readiness, liveness and startup probes.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"readiness": {"http": "/health/ready"}, "liveness": {"http": "/health/live"}}]))]
 pub struct Probes {
-    /// Whether it may receive traffic; a TCP connection to the port when it is not given.
+    /// Checks whether the pod may receive traffic. Default: a TCP connection to the port.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readiness: Option<Probe>,
-    /// Whether it must be restarted; must not ask its dependencies (R-K8-18).
+    /// Checks whether the container must be restarted. It must not check dependencies (R-K8-18).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub liveness: Option<Probe>,
-    /// Whether it has started; the liveness probe asked for five minutes when it is not given.
+    /// Checks whether the container has started. Default: the liveness probe, retried for five minutes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub startup: Option<Probe>,
 }
@@ -291,27 +291,27 @@ pub struct Probes {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"http": "/health/ready", "period": "10s"}]))]
 pub struct Probe {
-    /// The path that answers 200 to 399; a TCP connection when it is not given.
+    /// The path to probe; a status from 200 to 399 passes. Default: a TCP connection instead of HTTP.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub http: Option<UrlPath>,
-    /// The time from one question to the next.
+    /// The interval between probes.
     #[serde(default = "ten_seconds")]
     pub period: Duration,
-    /// How long an answer may take (F-K8-04: Kubernetes' own default of 1 s is short).
+    /// The timeout of one probe. The Kubernetes default of 1 s is short (F-K8-04).
     #[serde(default = "two_seconds")]
     pub timeout: Duration,
-    /// So many failures in a row count: 3 for readiness, 6 for liveness, which must be slower (R-K8-16), 60 for startup, when it
-    /// is not given.
+    /// The number of consecutive failures after which the probe fails.
+    /// Default: 3 for readiness, 6 for liveness and 60 for startup. Liveness must fail later than readiness (R-K8-16).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     #[schemars(extend("examples" = [3]))]
     pub failures: Option<u32>,
-    /// The time before the first question.
+    /// The delay before the first probe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5s"]))]
     pub initial_delay: Option<Duration>,
-    /// What the answer depends on beside the process, by reference: `[postgres.main]`. A probe that asks what all pods share
-    /// fails in all of them at once (R-K8-19). What `check` goes by; nothing is rendered from it.
+    /// The dependencies that the probe checks, by reference: `[postgres.main]`.
+    /// Only `hagen check` uses this field. A probe that checks a shared dependency fails in all pods at once (R-K8-19).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub asks: Vec<Reference>,
 }
@@ -329,10 +329,10 @@ fn two_seconds() -> Duration {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"drain": "15s"}]))]
 pub struct Shutdown {
-    /// How long it goes on serving after it was told to stop, until no balancer sends to it any more.
+    /// How long a terminating pod keeps serving, so that load balancers can stop sending it requests.
     #[serde(default = "ten_seconds")]
     pub drain: Duration,
-    /// The whole time it gets; drain + longest request + 5 s when it is not given.
+    /// The total termination grace period. Default: drain + longest request + 5 s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["90s"]))]
     pub grace: Option<Duration>,
@@ -344,14 +344,14 @@ impl Default for Shutdown {
     }
 }
 
-/// How pods are spread.
+/// How pods are spread across zones and nodes.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Spread {
-    /// Over the zones.
+    /// How strictly pods are spread across zones.
     #[serde(default = "hard")]
     pub zone: SpreadMode,
-    /// Over the nodes.
+    /// How strictly pods are spread across nodes.
     #[serde(default = "soft")]
     pub node: SpreadMode,
 }
@@ -374,11 +374,11 @@ impl Default for Spread {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SpreadMode {
-    /// A pod that would unbalance the spread waits.
+    /// A pod that would unbalance the spread stays pending.
     Hard,
-    /// The spread is a wish.
+    /// The scheduler prefers an even spread but does not require it.
     Soft,
-    /// Not spread.
+    /// No spread constraint.
     None,
 }
 
@@ -386,10 +386,10 @@ pub enum SpreadMode {
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Rollout {
-    /// How many pods may be missing.
+    /// How many pods may be unavailable during a rollout.
     #[serde(default = "one")]
     pub max_unavailable: u32,
-    /// How many pods may be there in addition.
+    /// How many extra pods may run during a rollout.
     #[serde(default = "one")]
     pub max_surge: u32,
 }
@@ -400,26 +400,26 @@ impl Default for Rollout {
     }
 }
 
-/// One thing that a service calls.
+/// A dependency that a service calls.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"timeout": "2s", "retries": 1}]))]
 pub struct Need {
-    /// Through the pool or directly; only for PostgreSQL.
+    /// Whether to connect through the pool or directly; only for PostgreSQL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub via: Option<Via>,
     /// Whether a secondary region reads from its own standby instead of the writer; only for PostgreSQL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub read: Option<ReadFrom>,
-    /// The longest that one call may take, retries included.
+    /// The timeout of one call, including retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["2s"]))]
     pub timeout: Option<Duration>,
-    /// The longest that one try may take.
+    /// The timeout of one try.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["500ms"]))]
     pub per_try: Option<Duration>,
-    /// How many times a failed call is tried again.
+    /// How many times a failed call is retried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 10))]
     #[schemars(extend("examples" = [1]))]
@@ -429,28 +429,29 @@ pub struct Need {
     #[schemars(range(min = 1, max = 10_000))]
     #[schemars(extend("examples" = [10]))]
     pub pool_size: Option<u32>,
-    /// When calls are no longer tried.
+    /// The circuit breaker, which stops calls after repeated failures.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub breaker: Option<Breaker>,
-    /// What is called instead.
+    /// The dependency to call if this one fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["external.openai"]))]
     pub fallback: Option<Reference>,
-    /// How many calls one pod may have under way at once. The service's own client keeps to it, told as `NAME_BULKHEAD`: a limit in
-    /// a mesh would hold for everybody together.
+    /// The maximum number of concurrent calls per pod.
+    /// The service gets it as `NAME_BULKHEAD` and must enforce it in its own client. A mesh limit would apply to all callers
+    /// together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [20]))]
     pub bulkhead: Option<u32>,
 }
 
-/// The way to PostgreSQL.
+/// How a service connects to PostgreSQL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Via {
     /// Through the connection pool.
     Pool,
-    /// To the primary itself.
+    /// Directly to the primary.
     Direct,
 }
 
@@ -464,51 +465,51 @@ pub enum ReadFrom {
     Local,
 }
 
-/// When calls are no longer tried.
+/// The circuit breaker, which stops calls after repeated failures.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"failures": 5, "open": "30s"}]))]
 pub struct Breaker {
-    /// So many failures in a row open it.
+    /// The number of consecutive failures that open the circuit breaker.
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [5]))]
     pub failures: u32,
-    /// How long it stays open.
+    /// How long the circuit breaker stays open.
     #[schemars(extend("examples" = ["30s"]))]
     pub open: Duration,
 }
 
-/// Whether the outside may reach a service.
+/// Whether the service is internal or public.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Exposure {
-    /// Only from inside the namespace.
+    /// Reachable only from inside the namespace.
     #[default]
     Internal,
-    /// From the outside, through its route.
+    /// Reachable from outside, through its route.
     Public,
 }
 
-/// How the outside reaches a service.
+/// The route for external requests; only for a public service.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"host": "shop.example.com", "path": "/"}]))]
 pub struct Route {
-    /// The host name; that of the only DNS record when it is not given.
+    /// The host name. Default: the name of the DNS record, if there is exactly one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop.example.com"]))]
     pub host: Option<DomainName>,
     /// The path prefix.
     #[serde(default = "root")]
     pub path: UrlPath,
-    /// The longest that a request may take.
+    /// The request timeout.
     #[serde(default = "sixty_seconds")]
     pub timeout: Duration,
-    /// Requests of one client address; needs `edge.ingress: nginx`.
+    /// The maximum request rate per client address; requires `edge.ingress: nginx`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["100/s"]))]
     pub rate_limit: Option<Rate>,
-    /// Connections of one client address; needs `edge.ingress: nginx`.
+    /// The maximum number of connections per client address; requires `edge.ingress: nginx`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [20]))]
@@ -523,15 +524,15 @@ fn sixty_seconds() -> Duration {
     Duration::from_secs(60)
 }
 
-/// How a container is confined (pod security `restricted`).
+/// The security settings of the container. It runs under the pod security standard `restricted`.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Security {
-    /// The user id that it runs as.
+    /// The user id that the container runs as.
     #[serde(default = "default_user")]
     #[schemars(range(min = 1))]
     pub run_as_user: u32,
-    /// Directories that it may write to; each becomes an `emptyDir`, the rest is read-only.
+    /// The writable directories. Each becomes an `emptyDir`; the rest of the file system is read-only.
     #[serde(default = "default_writable")]
     #[schemars(extend("examples" = [["/tmp"]]))]
     pub writable: Vec<AbsolutePath>,
@@ -556,15 +557,15 @@ impl Default for Security {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"path": "/metrics", "requests": "http_requests_total"}]))]
 pub struct Metrics {
-    /// The path that Prometheus reads.
+    /// The path that Prometheus scrapes.
     #[serde(default = "metrics_path")]
     pub path: UrlPath,
-    /// The port, when it is not the service's own.
+    /// The metrics port. Default: the port of the service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     #[schemars(extend("examples" = [9090]))]
     pub port: Option<u16>,
-    /// The counter of requests that the SLO is computed from; without it the service has no SLO alerts unless a mesh counts.
+    /// The request counter for the SLO. Without it, the service has SLO alerts only if a mesh counts its requests.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-zA-Z_:][a-zA-Z0-9_:]*$"))]
     #[schemars(extend("examples" = ["http_requests_total"]))]
@@ -589,12 +590,12 @@ impl Default for Metrics {
     }
 }
 
-/// Something of others that this system calls.
+/// An external service that this system calls.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"url": "https://api.example.com"}]))]
 pub struct External {
-    /// Its address.
+    /// The URL of the service.
     pub url: super::Url,
     /// The availability that its provider promises.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -603,12 +604,13 @@ pub struct External {
     /// Whether the system is down without it.
     #[serde(default = "yes")]
     pub critical: bool,
-    /// Whether its name leads to private addresses. The policies open those then, and only those; otherwise they open the public
-    /// ones. Nothing looks a name up, so it has to be said. An address in the place of a name needs no word.
+    /// Whether the host name resolves to private addresses.
+    /// If true, the NetworkPolicies allow only private addresses; otherwise they allow public ones. hagen does not resolve names,
+    /// so you must set this yourself. It is not needed if the URL contains an IP address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [true]))]
     pub private: Option<bool>,
-    /// The credential for it, as an environment variable of the services that need it.
+    /// The credential, passed as an environment variable to the services that need it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "payments", "key": "api-key"}]))]
     pub credential: Option<SecretRef>,

@@ -1,4 +1,4 @@
-//! Texts with a form: names, labels, references, cron times, secret references, verbatim values.
+//! String types with a fixed format: names, labels, references, cron schedules, secret references and verbatim values.
 
 use std::borrow::{Borrow, Cow};
 use std::fmt;
@@ -165,7 +165,7 @@ impl JsonSchema for Patch {
     }
 }
 
-/// A reference to a secret: its name and the key in it. The value itself is never written.
+/// A reference to a key in a Secret. A blueprint never contains the value itself.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"secret": "api", "key": "password"}]))]
@@ -173,7 +173,7 @@ pub struct SecretRef {
     /// The Secret's name; with External Secrets also the name of the entry in the store.
     #[schemars(extend("examples" = ["api"]))]
     pub secret: ObjectName,
-    /// The key in it.
+    /// The key in the Secret.
     #[schemars(regex(pattern = SECRET_KEY))]
     #[schemars(extend("examples" = ["password"]))]
     pub key: String,

@@ -1,7 +1,6 @@
-//! Values that each have their form and together cannot work, or mean nothing.
+//! Finds values that are valid on their own but cannot work together.
 //!
-//! Whether a figure is wise is for the rules of `check`; here stands what a real system would refuse, what would never act,
-//! and what would be ignored in silence.
+//! These are settings that a real system would reject, never use or silently ignore. The rules of `check` report risky values.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +43,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP170",
                         Place::Value(path!["policy", "waive"].index(index).key("at")),
-                        format!("`{}` is no path", waiver.at.escape_debug()),
+                        format!("`{}` is not a valid path", waiver.at.escape_debug()),
                     )
                     .because(why.to_string())
                     .fix("write it as messages print it: `redis.sessions` or `services.api.needs.\"redis.cache\"`"),
@@ -64,13 +63,12 @@ impl Resolver<'_> {
             Diagnostic::warning(
                 "BP265",
                 Place::Key(at.key("pool")),
-                "what drivers prepare may be gone at their next statement",
+                "prepared statements may fail through this pool",
             )
             .because(
-                "in `transaction` mode that may go to another server connection; PgBouncer keeps prepared statements since \
-                 1.21, by itself since 1.24, and an older one does not start with the setting, so that it is not rendered here",
+                "in `transaction` mode the next statement may use another server connection. PgBouncer can keep prepared statements since 1.21 and does so by default since 1.24. Versions before 1.21 do not start with the setting, so hagen does not render it here",
             )
-            .fix("write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` where no driver prepares statements"),
+            .fix("write `pool.preparedStatements: 200` for PgBouncer 1.21 or newer, or `0` if no driver prepares statements"),
         );
     }
 
@@ -85,13 +83,11 @@ impl Resolver<'_> {
         for (name, region) in &spec.regions {
             if region.warm.is_some_and(|warm| warm > Percent::whole(100)) {
                 self.problems.push(
-                    Diagnostic::error(
-                        "BP163",
-                        Place::Value(path!["regions", name, "warm"]),
-                        "a region cannot keep more than all of the replicas",
-                    )
-                    .because("`warm` is a share of the primary's replicas; more than 100% would be cut in silence")
-                    .fix("write `100%` or less"),
+                    Diagnostic::error("BP163", Place::Value(path!["regions", name, "warm"]), "`warm` is above 100%")
+                        .because(
+                            "`warm` is a share of the primary region's replicas, and would be silently capped at 100%",
+                        )
+                        .fix("write `100%` or less"),
                 );
             }
         }
@@ -116,17 +112,17 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP162",
                     Place::Value(at.key("availability")),
-                    format!("an availability of {availability} leaves no room for any failure"),
+                    format!("an availability of {availability} allows no failure at all"),
                 )
-                .because("without an error budget there is no burn rate to alert on, and nothing can keep it")
-                .fix("write what an outage may cost: `99.95%` is 22 minutes in 30 days"),
+                .because("no system can meet this target, and burn-rate alerts need an error budget")
+                .fix("use a lower target: `99.95%` allows 22 minutes of outage in 30 days"),
             );
         }
         if rto.is_some_and(|rto| rto.millis() == 0) {
             self.problems.push(
-                Diagnostic::error("BP162", Place::Value(at.key("rto")), "no recovery takes no time")
-                    .because("a failure has to be seen before anything can answer it")
-                    .fix("write how long an outage may last: `30s`, `15m`; `rpo: 0s` is what synchronous replication gives"),
+                Diagnostic::error("BP162", Place::Value(at.key("rto")), "an RTO of zero cannot be met")
+                    .because("detecting a failure takes time, and recovery starts only after that")
+                    .fix("set the longest acceptable outage: `30s`, `15m`; for no data loss, use `rpo: 0s` with synchronous replication"),
             );
         }
     }
@@ -150,9 +146,9 @@ impl Resolver<'_> {
                     Place::Value(at.key("limits").key(field)),
                     format!("the limit is below the request: {limit} < {request}"),
                 )
-                .also(Place::Value(at.key("requests").key(field)), format!("{request} are reserved"))
-                .because("Kubernetes refuses such a pod")
-                .fix(format!("write `{field}: {request}` or more as the limit, or a smaller request")),
+                .also(Place::Value(at.key("requests").key(field)), format!("the request is {request}"))
+                .because("Kubernetes rejects such a pod")
+                .fix(format!("write `{field}: {request}` or more as the limit, or lower the request")),
             );
         }
     }
@@ -165,25 +161,25 @@ impl Resolver<'_> {
             let mut problem = Diagnostic::warning(
                 "BP154",
                 Place::Key(at.key("autoscale")),
-                format!("this autoscaler has nowhere to go: from {} to {0} replicas", replicas.min),
+                format!("this autoscaler cannot scale: its range is {} to {0} replicas", replicas.min),
             )
             .rests_on(at_max.clone())
-            .because("the most is the least where `replicas.max` is not given")
+            .because("`replicas.max` defaults to `replicas.min`")
             .fix(format!(
                 "write `replicas: {{min: {}, max: {}}}`, or leave `autoscale` out",
                 replicas.min,
                 replicas.min * 3
             ));
             if replicas.max.is_some() {
-                problem = problem.also(Place::Value(at_max.clone()), "the most");
+                problem = problem.also(Place::Value(at_max.clone()), "the maximum");
             }
             self.problems.push(problem);
         }
         if service.autoscale.is_none() && has_room {
             self.problems.push(
-                Diagnostic::warning("BP155", Place::Value(at_max), "nothing starts more than the least")
+                Diagnostic::warning("BP155", Place::Value(at_max), "`replicas.max` has no effect")
                     .rests_on(at.key("autoscale"))
-                    .because("`replicas.max` is what an autoscaler may reach, and there is none")
+                    .because("only an autoscaler uses `replicas.max`, and this service has none")
                     .fix("write `autoscale: {cpu: 60%}`, or leave `max` out"),
             );
         }
@@ -200,9 +196,9 @@ impl Resolver<'_> {
                     "the pod is killed before it has stopped serving",
                 )
                 .label(format!("{grace} ≤ {}", shutdown.drain))
-                .also(Place::Value(at.key("drain")), "it goes on serving for so long")
-                .because("the grace covers drain and the requests that are under way (X-K8-9)")
-                .fix("leave `grace` out: it follows from drain and the longest request"),
+                .also(Place::Value(at.key("drain")), "the pod keeps serving for this long")
+                .because("the grace period must cover the drain time and the requests in flight (X-K8-9)")
+                .fix("leave `grace` out: hagen derives it from the drain time and the longest request"),
             );
         }
         for (reference, need) in &service.needs {
@@ -213,12 +209,12 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP159",
                         Place::Value(at.key("perTry")),
-                        "one try may take longer than the whole call",
+                        "the timeout of one try is longer than the timeout of the whole call",
                     )
                     .label(format!("{per_try} > {timeout}"))
-                    .also(Place::Value(at.key("timeout")), "the longest that the call may take, retries included")
-                    .because("the call would be given up before its first try (R-RT-04)")
-                    .fix(format!("write `perTry: {timeout}` or less, or a longer `timeout`")),
+                    .also(Place::Value(at.key("timeout")), "the timeout of the whole call, including retries")
+                    .because("the call would time out before its first try does (R-RT-04)")
+                    .fix(format!("write `perTry: {timeout}` or less, or raise `timeout`")),
                 );
             }
         }
@@ -228,8 +224,8 @@ impl Resolver<'_> {
         for reference in service.needs.keys().filter(|reference| reference.parts() == ("services", name.as_str())) {
             self.problems.push(
                 Diagnostic::error("BP160", Place::Key(at.key("needs").key(reference)), "a service cannot need itself")
-                    .because("it would be up only once it is up")
-                    .fix("leave it out; replicas of one service reach each other without it being declared"),
+                    .because("the service would wait for itself to become available")
+                    .fix("leave it out; replicas of one service can reach each other without it"),
             );
         }
         for variable in service.secrets.keys().filter(|variable| service.env.contains_key(variable.as_str())) {
@@ -239,8 +235,8 @@ impl Resolver<'_> {
                     Place::Key(at.key("secrets").key(variable)),
                     format!("`{variable}` is set twice"),
                 )
-                .also(Place::Key(at.key("env").key(variable)), "with a plain value here")
-                .because("a container has one value for a variable; which of the two is left to chance")
+                .also(Place::Key(at.key("env").key(variable)), "also set here, to a plain value")
+                .because("an environment variable has one value, and it is undefined which of the two applies")
                 .fix("keep one of them"),
             );
         }
@@ -262,15 +258,15 @@ impl Resolver<'_> {
                     "BP156",
                     Place::Value(at.key("synchronousNodes")),
                     format!(
-                        "{} standbys cannot confirm: {members} {what} have {}",
+                        "{} synchronous standbys are required, but {members} {what} provide only {}",
                         cluster.synchronous_nodes,
                         members - 1
                     ),
                 )
                 .also(Place::Key(place.clone()), "one of these is the primary")
                 .rests_on(place)
-                .because("a commit would wait for a standby that is never there")
-                .fix(format!("write `synchronousNodes: {}` or less, or more {what}", members - 1)),
+                .because("a commit would wait for a standby that does not exist")
+                .fix(format!("write `synchronousNodes: {}` or less, or add {what}", members - 1)),
             );
         }
         if cluster.consensus.kind != raw::ConsensusKind::Etcd {
@@ -288,14 +284,21 @@ impl Resolver<'_> {
         };
         if voters > 0 && (voters < 3 || voters.is_multiple_of(2)) {
             let why = if voters < 3 {
-                format!("with {voters} the loss of one stops every failover")
+                format!("with only {voters}, losing one member prevents every failover")
             } else {
-                format!("{voters} survive the loss of no more members than {} do, and one more can fail", voters - 1)
+                format!(
+                    "{voters} members tolerate no more failures than {} do, and add one more member that can fail",
+                    voters - 1
+                )
             };
             self.problems.push(
-                Diagnostic::warning("BP157", place, format!("{voters} etcd members are no good number"))
-                    .because(format!("{why} (R-PG-05)"))
-                    .fix(if voters < 3 { "use 3" } else { "use an odd number: 3, or 5" }),
+                Diagnostic::warning(
+                    "BP157",
+                    place,
+                    format!("etcd should have an odd number of members, at least 3, but has {voters}"),
+                )
+                .because(format!("{why} (R-PG-05)"))
+                .fix(if voters < 3 { "use 3" } else { "use an odd number: 3 or 5" }),
             );
         }
     }
@@ -307,7 +310,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP158",
                         Place::Value(at.key("parameters").key(name)),
-                        format!("`{}` is no value of `{name}`", value.0.escape_debug()),
+                        format!("`{}` is not a valid value of `{name}`", value.0.escape_debug()),
                     )
                     .because(error.problem)
                     .fix(error.fix),
@@ -317,7 +320,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP249",
                         Place::Value(at.key("parameters").key(name)),
-                        format!("`{name}: {}` contradicts what is rendered beside it", value.0.escape_debug()),
+                        format!("`{name}: {}` conflicts with the rendered configuration", value.0.escape_debug()),
                     )
                     .because(why)
                     .fix(fix),
@@ -379,9 +382,9 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP253",
                         Place::Value(at.key("address")),
-                        format!("the others cannot reach a host at {address}"),
+                        format!("other hosts cannot reach this host at {address}"),
                     )
-                    .because("on each of them it is the address of themselves")
+                    .because("this is a loopback address, so each host would connect to itself")
                     .fix("write the address of the host, such as `10.0.1.11`"),
                 );
             }
@@ -393,9 +396,11 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP253",
                         Place::Value(at.key("address")),
-                        format!("nobody can reach a host at {address}"),
+                        format!("{address} is not the address of a single host"),
                     )
-                    .because("it is the address of all interfaces, or of many hosts, and the others connect to this one by it")
+                    .because(
+                        "it means all interfaces or a group of hosts, but other hosts need it to connect to this one",
+                    )
                     .fix("write the address of the host, such as `10.0.1.11`"),
                 );
             }
@@ -411,7 +416,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP164",
                         Place::Value(at.key("address")),
-                        format!("two hosts would listen at {address}, port {port}"),
+                        format!("two hosts would listen on {address}, port {port}"),
                     )
                     .also(Place::Value(other.key("address")), "the other one")
                     .because("only one of them could start")
@@ -430,16 +435,17 @@ fn undoes(cluster: &raw::Postgres, name: &str, value: &str) -> Option<(&'static 
     let no = ["off", "false", "no", "0"].iter().any(|word| value.trim().eq_ignore_ascii_case(word));
     match name {
         "ssl" if no && cluster.tls.is_some() => Some((
-            "with `tls` the lines of pg_hba are `hostssl` ones, which match nobody while `ssl` is off (measured): nobody gets in",
+            "all logins would fail: with `tls`, pg_hba has `hostssl` lines, which match no connection while `ssl` is off (measured)",
             "leave it out, or leave out `tls`",
         )),
         "password_encryption" if value.trim() != "scram-sha-256" => Some((
-            "the lines of pg_hba want scram-sha-256, which a password that is kept otherwise cannot answer: nobody gets in",
+            "all logins would fail: pg_hba requires scram-sha-256, which does not work with passwords stored in another format",
             "leave it out",
         )),
-        "primary_conninfo" | "primary_slot_name" | "recovery_target_timeline" => {
-            Some(("Patroni writes it itself, for whoever leads now, and ignores this one (R-PG-03)", "leave it out"))
-        }
+        "primary_conninfo" | "primary_slot_name" | "recovery_target_timeline" => Some((
+            "Patroni sets this parameter itself for the current leader, and ignores your value (R-PG-03)",
+            "leave it out",
+        )),
         _ => None,
     }
 }

@@ -1,4 +1,4 @@
-//! PostgreSQL and backup destinations: members known, images there, no setting that contradicts another.
+//! Resolves PostgreSQL clusters and backup destinations, and checks their members, images and settings.
 
 use super::Resolver;
 use crate::blueprint::cron::Schedule;
@@ -28,9 +28,9 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP040",
                         Place::Value(at.key("platform")),
-                        "PostgreSQL runs on `kubernetes` or `hosts`",
+                        "PostgreSQL under Patroni runs only on `kubernetes` or `hosts`",
                     )
-                    .fix("write one of them, or another `manager`"),
+                    .fix("use one of these platforms, or another `manager`"),
                 ),
             }
             self.failover_times(&at, spec);
@@ -67,7 +67,7 @@ impl Resolver<'_> {
         let mut or_derived = |own: &Option<raw::SqlName>, field: &str| {
             own.as_ref().map_or_else(
                 || {
-                    self.derived(&at.key(field), &sql, "metadata.name with `_` for `-`");
+                    self.derived(&at.key(field), &sql, "metadata.name, with `-` replaced by `_`");
                     sql.clone()
                 },
                 ToString::to_string,
@@ -97,28 +97,28 @@ impl Resolver<'_> {
             if spec.cross_region.is_none() && what.iter().any(|what| matches!(*what, "etcd" | "the router")) {
                 fix.push_str("; with `consensus: {kind: kubernetes}` it needs neither etcd nor a router");
             }
-            let title = format!("{} not given", names_of_images(&what));
+            let title = format!("{} missing", names_of_images(&what));
             let problem = Diagnostic::error("BP041", Place::Key(place), title)
                 .rests_on(at.key("manager"))
                 .rests_on(at.key("platform"))
                 .rests_on(at.key("consensus").key("kind"))
                 .rests_on(at.key("pool").key("kind"))
-                .because("on Kubernetes every container needs one")
+                .because("every container on Kubernetes needs an image")
                 .fix(fix);
             self.problems.push(problem);
         }
         if spec.storage.is_none() {
             self.problems.push(
-                Diagnostic::error("BP042", Place::Key(at.key("storage")), "the size of the volumes is not given")
+                Diagnostic::error("BP042", Place::Key(at.key("storage")), "the volume size is missing")
                     .rests_on(at.key("manager"))
                     .rests_on(at.key("platform"))
-                    .because("a database on Kubernetes needs a volume, and none can be guessed")
+                    .because("a database on Kubernetes needs a volume, and its size has no default")
                     .fix("write `storage: {size: 100Gi}`"),
             );
         }
         if !spec.hosts.is_empty() {
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` belong to `platform: hosts`")
+                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` requires `platform: hosts`")
                     .rests_on(at.key("platform"))
                     .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
                     .fix("write `platform: hosts`, or `members: 3` instead of the hosts"),
@@ -126,9 +126,15 @@ impl Resolver<'_> {
         }
         if spec.failover.watchdog == raw::Watchdog::Required {
             self.problems.push(
-                Diagnostic::error("BP095", Place::Value(at.key("failover").key("watchdog")), "a pod has no watchdog device")
-                    .because("a member without one would never become primary; in a pod the liveness probe ends a member that hangs")
-                    .fix("leave it out"),
+                Diagnostic::error(
+                    "BP095",
+                    Place::Value(at.key("failover").key("watchdog")),
+                    "a pod has no watchdog device",
+                )
+                .because(
+                    "no member could become primary without it; in a pod, the liveness probe restarts a hung member",
+                )
+                .fix("leave it out"),
             );
         }
         let to = spec.backup.iter().flat_map(|backup| backup.to.iter().enumerate());
@@ -141,12 +147,10 @@ impl Resolver<'_> {
                         Diagnostic::error(
                             "BP255",
                             Place::Value(at.key("backup").key("to").index(index)),
-                            "one ServiceAccount has one identity for each provider",
+                            "a ServiceAccount can have only one identity per provider",
                         )
-                        .because(
-                            "members and jobs would reach one of the two repositories with the identity of the other",
-                        )
-                        .fix("give both destinations the same `workloadIdentity`, or one of them an access key"),
+                        .because("members and jobs would access one repository with the identity of the other")
+                        .fix("give both destinations the same `workloadIdentity`, or give one of them an access key"),
                     );
                 }
                 identities.push((kind, identity));
@@ -156,7 +160,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP096",
                         Place::Value(at.key("backup").key("to").index(index)),
-                        "no pod reaches a directory of a host",
+                        "pods cannot back up to a directory on a host",
                     )
                     .because("members and jobs run on several nodes and share no file system")
                     .fix("use a destination of kind `s3`, `gcs` or `azure-blob`"),
@@ -168,16 +172,20 @@ impl Resolver<'_> {
     fn postgres_on_hosts(&mut self, at: &Path, spec: &raw::Postgres) {
         if spec.hosts.is_empty() {
             self.problems.push(
-                Diagnostic::error("BP044", Place::Key(at.key("hosts")), "no host is named")
+                Diagnostic::error("BP044", Place::Key(at.key("hosts")), "the cluster has no hosts")
                     .rests_on(at.key("hosts"))
                     .fix("write something like `hosts: {pg-1: {address: 10.0.1.11, zone: zone-a}}`"),
             );
         }
         if spec.members.is_some() {
             self.problems.push(
-                Diagnostic::error("BP045", Place::Key(at.key("members")), "on hosts the hosts are counted")
-                    .also(Place::Key(at.key("hosts")), "these")
-                    .fix("leave `members` out"),
+                Diagnostic::error(
+                    "BP045",
+                    Place::Key(at.key("members")),
+                    "`members` is not allowed with `platform: hosts`, where each host is a member",
+                )
+                .also(Place::Key(at.key("hosts")), "these")
+                .fix("leave `members` out"),
             );
         }
         if spec.consensus.kind == raw::ConsensusKind::Kubernetes {
@@ -185,7 +193,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP046",
                     Place::Value(at.key("consensus").key("kind")),
-                    "hosts have no Kubernetes API to agree by",
+                    "a cluster on hosts cannot use the Kubernetes API for consensus",
                 )
                 .fix("write `kind: etcd`"),
             );
@@ -193,13 +201,9 @@ impl Resolver<'_> {
         self.hosts_by_region(at, spec);
         if spec.tls.as_ref().is_some_and(|tls| tls.certificates.is_none()) {
             self.problems.push(
-                Diagnostic::error(
-                    "BP084",
-                    Place::Key(at.key("tls")),
-                    "on hosts the directory of the certificates is missing",
-                )
-                .because("a host reads no Kubernetes Secret")
-                .fix("write `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
+                Diagnostic::error("BP084", Place::Key(at.key("tls")), "the certificate directory is missing")
+                    .because("a cluster on hosts cannot read certificates from a Kubernetes Secret")
+                    .fix("write `certificates: /etc/hagen/tls`, the directory with tls.crt, tls.key and ca.crt"),
             );
         }
         for (name, host) in &spec.hosts {
@@ -225,8 +229,8 @@ impl Resolver<'_> {
                     "members of two regions would have the same names",
                 )
                 .also(Place::Key(at.key("crossRegion")), "the other region")
-                .because("with Kubernetes as consensus a member is called as its pod; a commit that waits for `postgres-…-1` would take the other region's word for the local standby's, and a failover would lose it")
-                .fix("write `consensus: {kind: etcd, …}`: members are then called after their region, too"),
+                .because("with Kubernetes as the consensus store, members are named after their pods. A commit that waits for the local standby `postgres-…-1` would accept a confirmation from the other region, and a failover would lose that commit")
+                .fix("write `consensus: {kind: etcd, …}`: member names then include the region"),
             );
         }
         let pod = format!("{}-{}", names::postgres(name), spec.members.unwrap_or(3));
@@ -235,7 +239,7 @@ impl Resolver<'_> {
         if let Some(member) = longest.filter(|member| member.len() > 63) {
             self.problems.push(
                 Diagnostic::error("BP192", Place::Key(at.clone()), format!("the member name `{member}` is too long"))
-                    .because("PostgreSQL cuts an application name after 63 letters, and a commit would wait for a name that nobody has")
+                    .because("PostgreSQL truncates application names to 63 characters, so a commit would wait for a name that no standby has")
                     .fix("give the cluster a shorter name"),
             );
         }
@@ -250,9 +254,9 @@ impl Resolver<'_> {
                 "secret: NAME"
             };
             self.problems.push(
-                Diagnostic::warning("BP193", Place::Key(at.key("crossRegion")), "data goes to another region in clear text")
-                    .because("the stream of all changes, and what services of the other region write, pass networks of others (R-PG-30)")
-                    .fix(format!("write `tls: {{{field}}}`, with certificates of one authority in all regions")),
+                Diagnostic::warning("BP193", Place::Key(at.key("crossRegion")), "traffic between regions is not encrypted")
+                    .because("the replication stream and the writes from services in the other region cross third-party networks (R-PG-30)")
+                    .fix(format!("write `tls: {{{field}}}`, with certificates from the same certificate authority in all regions")),
             );
         }
     }
@@ -275,11 +279,11 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP194",
                         Place::Value(at.key("backup").key("to").index(index)),
-                        format!("`{to}` archives into `{primary}`, whose loss it is there to outlive"),
+                        format!("standby region `{to}` loses its archive if `{primary}` fails"),
                     )
-                    .also(Place::Value(path!["backup", reference.parts().1, "region"]), "it lies here")
-                    .because("WAL that one repository does not take stays in pg_wal until the volume is full (pgBackRest keeps a segment until all repositories have it)")
-                    .fix(format!("name the copy in `{to}`: `replicateTo: {to}` and `replicaBucket: BUCKET`, or take a store elsewhere")),
+                    .also(Place::Value(path!["backup", reference.parts().1, "region"]), "the destination is in this region")
+                    .because("pgBackRest keeps a WAL segment until all repositories have it, so an unreachable repository makes pg_wal fill the volume")
+                    .fix(format!("declare a copy in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a destination in another region")),
                 );
             }
         }
@@ -303,7 +307,7 @@ impl Resolver<'_> {
                             Place::Value(at.key("hosts").key(name).key("zone")),
                             format!("this host is in `{}`, which holds no copy of the cluster", region.name),
                         )
-                        .because("a region beside the primary one has members only where `crossRegion.to` names it")
+                        .because("a secondary region has members only if `crossRegion.to` lists it")
                         .fix(format!("write `crossRegion: {{to: [{0}], endpoints: {{{primary}: HOST, {0}: HOST}}}}`, or leave the host out", region.name)),
                     );
                 }
@@ -329,8 +333,8 @@ impl Resolver<'_> {
                         Diagnostic::error("BP082", Place::Key(path), format!("`{}` has no {what}", region.name))
                             .rests_on(at.key("hosts"))
                             .rests_on(at.key("crossRegion"))
-                            .because("each region's cluster decides and routes for itself: it must work when the other region is gone")
-                            .fix(format!("name a host in one of its zones: {}", region.spec.zones.join(", "))),
+                            .because("each region needs its own consensus and routing, so that it works when the other region is down")
+                            .fix(format!("add a host in one of its zones: {}", region.spec.zones.join(", "))),
                     );
                 }
             }
@@ -349,8 +353,8 @@ impl Resolver<'_> {
             if left.boxes.is_empty() {
                 let mut problem =
                     Diagnostic::error("BP083", Place::Value(at.key(field)), "this backup would never run")
-                        .because("where two backups meet the larger one replaces the smaller one")
-                        .fix("give it times of its own, or leave it out");
+                        .because("when two backups are scheduled at the same time, only the larger one runs")
+                        .fix("give it a different schedule, or leave it out");
                 for (other, _) in &larger {
                     problem = problem.also(Place::Value(at.key(other)), "runs at each of these times");
                 }
@@ -375,22 +379,22 @@ impl Resolver<'_> {
         };
         if members < 2 {
             let (field, fix) = if on_hosts {
-                ("hosts", "name another host in a zone of the primary region, or leave `from` out")
+                ("hosts", "add another host in a zone of the primary region, or leave `from` out")
             } else {
                 ("members", "write `members: 3`, or leave `from` out")
             };
             self.problems.push(
-                Diagnostic::error("BP085", place, "there is no standby to read")
+                Diagnostic::error("BP085", place, "there is no standby to back up from")
                     .rests_on(at.key(field))
-                    .because("the cluster has one member, the primary")
+                    .because("the primary is the only member of the cluster")
                     .fix(fix),
             );
         } else if on_hosts && spec.tls.is_none() {
             self.problems.push(
-                Diagnostic::error("BP086", place, "members cannot read each other's files")
+                Diagnostic::error("BP086", place, "a backup from a standby requires TLS")
                     .rests_on(at.key("tls"))
-                    .because("pgBackRest's server lets nobody in without a certificate")
-                    .fix("write `tls: {certificates: /etc/hagen/tls}` at the cluster, or leave `from` out"),
+                    .because("members read each other's files through the pgBackRest server, which requires a client certificate")
+                    .fix("write `tls: {certificates: /etc/hagen/tls}` in the cluster, or leave `from` out"),
             );
         }
     }
@@ -410,7 +414,7 @@ impl Resolver<'_> {
                     ),
                     Diagnostic::rests_on,
                 )
-                .because("a host belongs to the region of its zone")
+                .because("the zone of a host determines its region")
                 .fix(fix),
             );
         }
@@ -426,9 +430,9 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP047",
                         Place::Value(at.key("failover").key(field)),
-                        format!("Patroni wants at least {floor}s here, in whole seconds"),
+                        format!("Patroni requires at least {floor}s here, in whole seconds"),
                     )
-                    .because("a smaller value is refused or replaced (F-PT-01, R-PG-02)")
+                    .because("Patroni rejects or replaces a smaller value (F-PT-01, R-PG-02)")
                     .fix(format!("write `{floor}s` or more")),
                 );
             }
@@ -437,11 +441,11 @@ impl Resolver<'_> {
         if sum > f.ttl.millis() {
             let place = |field: &str| Place::Value(at.key("failover").key(field));
             self.problems.push(
-                Diagnostic::error("BP048", place("ttl"), "the leader key can run out while Patroni still retries")
+                Diagnostic::error("BP048", place("ttl"), "the leader key can expire while Patroni is still retrying")
                     .label(format!("{} < {} + 2 × {}", f.ttl, f.loop_wait, f.retry_timeout))
                     .also(place("loopWait"), "loopWait")
                     .also(place("retryTimeout"), "retryTimeout")
-                    .because("Patroni wants loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it changes the times with a log line only (F-PT-02, R-PG-01)")
+                    .because("Patroni requires loopWait + 2 × retryTimeout ≤ ttl; since 3.2 it adjusts the values itself and only logs the change (F-PT-02, R-PG-01)")
                     .fix(format!("write `ttl: {}s` or more", sum.div_ceil(1000))),
             );
         }
@@ -466,7 +470,7 @@ impl Resolver<'_> {
                     |near| format!("did you mean `{near}`?"),
                 );
                 let title = if region == primary {
-                    format!("`{region}` is the region that writes")
+                    format!("`{region}` is the primary region, so it cannot hold a copy")
                 } else {
                     format!("there is no region `{}`", region.escape_debug())
                 };
@@ -478,7 +482,7 @@ impl Resolver<'_> {
                 self.problems.push(
                     Diagnostic::error("BP049", Place::Key(at.key("endpoints")), format!("the endpoint of `{region}` is missing"))
                         .rests_on(at.key("endpoints"))
-                        .because("the other region must reach its primary; no address inside a cluster can be routed between regions")
+                        .because("the other region must connect to this region's primary, and cluster-internal addresses are not routable between regions")
                         .fix(format!("write `endpoints: {{{region}: HOST}}`")),
                 );
             }
@@ -513,8 +517,12 @@ impl Resolver<'_> {
             }
             if destination.encryption == raw::Encryption::Aes256Cbc && destination.passphrase.is_none() {
                 self.problems.push(
-                    Diagnostic::error("BP071", Place::Value(at.key("encryption")), "own encryption needs a passphrase")
-                        .fix("write `passphrase: {secret: NAME, key: KEY}`"),
+                    Diagnostic::error(
+                        "BP071",
+                        Place::Value(at.key("encryption")),
+                        "client-side encryption needs a passphrase",
+                    )
+                    .fix("write `passphrase: {secret: NAME, key: KEY}`"),
                 );
             }
         }
@@ -546,5 +554,5 @@ fn images_at(cluster: &Path, images: &[&Path]) -> String {
         format!("`{nested}`")
     };
     let all: Vec<String> = images.iter().map(one).collect();
-    format!("write {} under `{cluster}`; `crane digest IMAGE` tells the digest", all.join(", "))
+    format!("write {} under `{cluster}`; `crane digest IMAGE` prints the digest", all.join(", "))
 }

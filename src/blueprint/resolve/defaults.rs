@@ -1,4 +1,4 @@
-//! What applies where nothing is written and depends on other fields: listed for `--resolved`, with its reason.
+//! Records the defaults that depend on other fields, each with its reason, for `--resolved`.
 
 use super::Resolver;
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
@@ -24,7 +24,11 @@ impl Resolver<'_> {
             }
             if cluster.consensus.members.is_none() && cluster.consensus.kind == raw::ConsensusKind::Etcd {
                 let members = cluster.consensus.member_count();
-                self.derived(&at.key("consensus").key("members"), members, "the least that outlives one (R-PG-05)");
+                self.derived(
+                    &at.key("consensus").key("members"),
+                    members,
+                    "the fewest members that survive the loss of one (R-PG-05)",
+                );
             }
         }
         for (name, cluster) in &spec.redis {
@@ -33,19 +37,19 @@ impl Resolver<'_> {
                 let because = if cluster.is_sentinel() {
                     "Sentinel: one primary"
                 } else {
-                    "the fewest with a majority (F-RD-07)"
+                    "the fewest shards that keep a majority when one is lost (F-RD-07)"
                 };
                 self.derived(&path!["redis", name, "shards"], cluster.shards(), because);
             }
             if cluster.platform == raw::StorePlatform::Kubernetes && cluster.resources.is_none() {
                 let at = path!["redis", name, "resources"];
-                self.derived(&at.key("cpu"), Cpu::from_millis(Redis::CPU), "what a node needs at least");
-                let because = "`memory` / 0.6: a fork copies what changes meanwhile (R-RD-15)";
+                self.derived(&at.key("cpu"), Cpu::from_millis(Redis::CPU), "the minimum that a node needs");
+                let because = "`memory` / 0.6: pages that change during a fork are copied (R-RD-15)";
                 self.derived(&at.key("memory"), Redis::node_memory(cluster), because);
             }
             if cluster.platform == raw::StorePlatform::Kubernetes && cluster.storage.is_none() {
                 let size = Redis::volume_size(cluster);
-                let because = "five times `memory`: append-only file, its rewrite, a snapshot and the next";
+                let because = "five times `memory`: room for the append-only file, its rewrite and two snapshots";
                 self.derived(&path!["redis", name, "storage", "size"], size, because);
             }
         }
@@ -55,16 +59,16 @@ impl Resolver<'_> {
         let resources = &service.resources;
         let (requests, limits) = (at.key("resources").key("requests"), at.key("resources").key("limits"));
         if resources.requests.cpu.is_none() {
-            self.derived(&requests.key("cpu"), resources.cpu(), "reserved where nothing is written; no limit");
+            self.derived(&requests.key("cpu"), resources.cpu(), "the default request; no limit");
         }
         match (resources.requests.memory, resources.limits.memory) {
-            (Some(request), None) => self.derived(&limits.key("memory"), request, "the request"),
+            (Some(request), None) => self.derived(&limits.key("memory"), request, "same as the request"),
             (None, None) => {
-                let because = "reserved where nothing is written; no limit, which would end a pod that needs more";
+                let because = "the default request; no limit, because a limit would kill a pod that needs more";
                 self.derived(&requests.key("memory"), resources.memory(), because);
             }
             (None, Some(_)) => {
-                self.derived(&requests.key("memory"), resources.memory(), "reserved where nothing is written");
+                self.derived(&requests.key("memory"), resources.memory(), "the default request");
             }
             (Some(_), Some(_)) => {}
         }
@@ -74,9 +78,9 @@ impl Resolver<'_> {
         let probes = &service.probes;
         let liveness = probes.liveness.as_ref();
         let all = [
-            ("readiness", probes.readiness.is_some(), READINESS, "a TCP connection to the port: no probe is written"),
+            ("readiness", probes.readiness.is_some(), READINESS, "a TCP connection to the port: no probe is set"),
             ("liveness", liveness.is_some(), LIVENESS, "a TCP connection to the port, slower than readiness (R-K8-16)"),
-            ("startup", probes.startup.is_some(), STARTUP, "what liveness asks, for five minutes (R-K8-17)"),
+            ("startup", probes.startup.is_some(), STARTUP, "the liveness check, retried for five minutes (R-K8-17)"),
         ];
         for (name, probe, default) in [
             ("readiness", &probes.readiness, READINESS),
@@ -85,7 +89,11 @@ impl Resolver<'_> {
         ] {
             if probe.as_ref().is_some_and(|probe| probe.failures.is_none()) {
                 let at = at.key("probes").key(name).key("failures");
-                self.derived(&at, default.failures, "what readiness, liveness (slower, R-K8-16) and startup each have");
+                self.derived(
+                    &at,
+                    default.failures,
+                    "the default for this probe; liveness fails later than readiness (R-K8-16)",
+                );
             }
         }
         for (name, _, default, because) in all.into_iter().filter(|(_, written, ..)| !written) {

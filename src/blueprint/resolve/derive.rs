@@ -1,4 +1,4 @@
-//! Targets that apply to an item (decision 4), while the model is still being built.
+//! Finds the most specific targets that apply to an item, while the model is still being built.
 
 use super::Resolver;
 use crate::blueprint::units::Duration;

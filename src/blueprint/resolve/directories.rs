@@ -1,5 +1,5 @@
-//! What two things would take from each other where their directories lie on one machine: one in two hands, or one inside the
-//! other. A machine is its address.
+//! Finds directory conflicts on one machine: a directory that is used twice, or one inside another. Hosts with the same address are
+//! the same machine.
 
 use std::collections::BTreeMap;
 
@@ -148,14 +148,14 @@ impl Clash<'_> {
             Diagnostic::error(
                 "BP251",
                 place,
-                format!("two things would have their files in {} on one machine", inner.path),
+                format!("two components would use the directory {} on one machine", inner.path),
             )
-            .because("the files of one would overwrite those of the other, or be removed with them")
+            .because("one would overwrite or delete the files of the other")
             .fix("give one of them its own `directories`")
         } else {
-            Diagnostic::error("BP251", place, format!("{} would lie inside {} on one machine", inner.path, outer.path))
-                .because("what empties, replaces or moves the outer one takes the inner one with it")
-                .fix(format!("give one of them a directory of its own, outside of {}", outer.path))
+            Diagnostic::error("BP251", place, format!("{} would be inside {} on one machine", inner.path, outer.path))
+                .because("emptying, replacing or moving the outer directory also affects the inner one")
+                .fix(format!("move one of them to its own directory, outside {}", outer.path))
         };
         // Where an address or a directory could not be read, nothing is known of it.
         let told = [inner, outer]

@@ -1,4 +1,4 @@
-//! DNS: records that lead somewhere, that Route 53 can hold, and load balancers that an alias can name.
+//! Checks DNS records: each needs a target, must fit Route 53's limits, and must point to a load balancer that supports aliases.
 
 use std::collections::BTreeMap;
 
@@ -49,10 +49,10 @@ impl Resolver<'_> {
                     Place::Key(path!["regions", &region.name, "loadBalancer"]),
                     format!("region `{}` has no load balancer", region.name),
                 )
-                .also(Place::Key(at.clone()), "this record leads to it")
+                .also(Place::Key(at.clone()), "this record points to the region")
                 .rests_on(at.key("routing"))
                 .rests_on(path!["regions", &region.name, "provider"])
-                .fix("write `loadBalancer: {dnsName: NAME}` with the name that the provider gave it"),
+                .fix("write `loadBalancer: {dnsName: NAME}` with the DNS name from the provider"),
             );
         }
         if record.ttl.millis() != ALIAS_TTL {
@@ -60,9 +60,9 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP057",
                     Place::Value(at.key("ttl")),
-                    "an alias to a load balancer has no TTL of its own",
+                    "the TTL of an alias to a load balancer cannot be changed",
                 )
-                .because("Route 53 answers it with 60 s, whatever is wished (F-DN-08)")
+                .because("Route 53 always answers with a TTL of 60 s (F-DN-08)")
                 .fix("write `60s`, or leave it out"),
             );
         }
@@ -76,8 +76,8 @@ impl Resolver<'_> {
             let place = |region: &Region| path!["regions", &region.name, "loadBalancer"];
             self.problems.push(
                 Diagnostic::warning("BP058", Place::Value(place(with).key("dualStack")), format!("`{}` gets no AAAA records", built.host))
-                    .also(Place::Key(place(without)), "it can also lead here, where there is no IPv6")
-                    .because("with AAAA for some regions only, IPv6 clients would be sent elsewhere than IPv4 clients, or find nothing behind a failover (R-DN-11)")
+                    .also(Place::Key(place(without)), "the record can also point to this load balancer, which has no IPv6")
+                    .because("if only some regions had AAAA records, IPv6 clients would reach other regions than IPv4 clients, or get no answer after a failover (R-DN-11)")
                     .fix("make every load balancer dual stack"),
             );
         }
@@ -90,9 +90,9 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP050",
                     Place::Value(at.key("health").key("interval")),
-                    "Route 53 checks every 10 s or every 30 s",
+                    "this health check interval is not supported",
                 )
-                .because("no other interval exists (F-DN-01)")
+                .because("Route 53 checks only every 10 s or every 30 s (F-DN-01)")
                 .fix("write `10s` or `30s`"),
             );
         }
@@ -102,7 +102,7 @@ impl Resolver<'_> {
             if path.len() > CHECK_PATH {
                 self.problems.push(
                     Diagnostic::error("BP059", Place::Value(place), "this path is too long for a health check")
-                        .because(format!("Route 53 takes {CHECK_PATH} characters, it has {}", path.len()))
+                        .because(format!("Route 53 allows {CHECK_PATH} characters, but the path has {}", path.len()))
                         .fix("shorten it"),
                 );
             }
@@ -125,20 +125,24 @@ impl Resolver<'_> {
                     .also(Place::Key(path!["regions"]), "the only region")
                     .rests_on(at.key("routing"))
                     .rests_on(at.key("failover"))
-                    .fix("write `routing: simple`, or a second region"),
+                    .fix("write `routing: simple`, or add a second region"),
             );
         }
         if record.routing == raw::Routing::Failover && record.failover == Some(raw::DnsFailover::None) {
             self.problems.push(
-                Diagnostic::error("BP073", Place::Value(at.key("failover")), "failover routing that never fails over")
-                    .also(Place::Value(at.key("routing")), "the routing")
-                    .fix("write `routing: simple` or leave `failover` out"),
+                Diagnostic::error(
+                    "BP073",
+                    Place::Value(at.key("failover")),
+                    "the record uses failover routing, but failover is turned off",
+                )
+                .also(Place::Value(at.key("routing")), "the routing")
+                .fix("write `routing: simple` or leave `failover` out"),
             );
         }
         if record.routing != raw::Routing::Simple && record.failover.is_none() {
             let (value, because) = match failover {
-                raw::DnsFailover::Gated => ("gated", "a data store behind the record must first be promoted by people"),
-                _ => ("automatic", "no data store behind the record waits for people"),
+                raw::DnsFailover::Gated => ("gated", "an operator must first promote a data store behind the record"),
+                _ => ("automatic", "no data store behind the record needs manual promotion"),
             };
             self.derived(&at.key("failover"), value, because);
         }
@@ -149,22 +153,22 @@ impl Resolver<'_> {
             let place =
                 if record.failover.is_some() { Place::Value(at.key("failover")) } else { Place::Key(at.clone()) };
             self.problems.push(
-                Diagnostic::error("BP052", place, "a gated failover needs its gate")
+                Diagnostic::error("BP052", place, "gated failover needs a `gate`")
                     .rests_on(at.key("routing"))
                     .rests_on(at.key("failover"))
                     .rests_on(path!["strategy"])
-                    .because("people let the secondary in by removing an object that a health check watches; no control-plane call is needed in the incident (F-DN-13). It is the default where PostgreSQL must first be promoted")
-                    .fix("write something like `gate: {host: gate.example.org, path: /open}`, an object that lies outside the primary region"),
+                    .because("an operator enables the secondary region by deleting an object that a health check watches, so the failover needs no control-plane call. This mode is the default if PostgreSQL must be promoted first (F-DN-13)")
+                    .fix("write something like `gate: {host: gate.example.org, path: /open}`, an object hosted outside the primary region"),
             );
             return;
         };
         let inside = |label: &str| label == primary || label.ends_with(&format!("-{primary}"));
         if gate.host.as_str().split('.').any(inside) {
             self.problems.push(
-                Diagnostic::error("BP074", Place::Value(at.key("gate").key("host")), "the gate lies in the primary region")
+                Diagnostic::error("BP074", Place::Value(at.key("gate").key("host")), "the gate is hosted in the primary region")
                     .also(Place::Key(path!["regions", &primary]), "the primary region")
-                    .because("when that region is lost nobody can remove the object, and the check cannot tell a removed object from a lost one")
-                    .fix("keep the object in another region"),
+                    .because("if that region fails, you cannot delete the object, and the health check cannot tell a deleted object from an unreachable one")
+                    .fix("host the object in another region"),
             );
         }
     }
@@ -187,7 +191,7 @@ impl Resolver<'_> {
                 Diagnostic::error("BP053", place, "geolocation needs exactly one default region")
                     .rests_on(record.key("routing"))
                     .rests_on(path!["regions"])
-                    .because("without a default, clients from places that are mapped nowhere get no answer (F-DN-05, R-DN-01)")
+                    .because("without a default, clients in unmapped locations get no answer (F-DN-05, R-DN-01)")
                     .fix("write `geo: {default: true}` in one region"),
             );
         }
@@ -201,9 +205,9 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP079",
                         Place::Value(at.key("countries").index(index)),
-                        format!("`{code}` is no country"),
+                        format!("`{code}` is not a country code"),
                     )
-                    .because("Route 53 takes the codes of ISO 3166-1 and refuses a batch with any other")
+                    .because("Route 53 rejects a batch with a code that is not in ISO 3166-1")
                     .fix(hint.map_or_else(|| "write a code such as `DE`".to_owned(), |code| format!("write `{code}`"))),
                 );
             }
@@ -217,9 +221,9 @@ impl Resolver<'_> {
             for (place, here) in continents.chain(countries) {
                 if let Some((other, there)) = seen.insert(place.clone(), (name, here.clone())) {
                     self.problems.push(
-                        Diagnostic::error("BP054", Place::Value(here), format!("{place} is sent to two regions"))
-                            .also(Place::Value(there), format!("to `{other}` here"))
-                            .fix("leave it to one of them"),
+                        Diagnostic::error("BP054", Place::Value(here), format!("{place} is mapped to two regions"))
+                            .also(Place::Value(there), format!("mapped to `{other}` here"))
+                            .fix("keep it in only one region"),
                     );
                 }
             }
@@ -233,11 +237,11 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP166",
                         Place::Value(path!["regions", &region.name, "provider"]),
-                        "DNS records lead to load balancers of AWS only",
+                        "DNS records can point only to AWS load balancers",
                     )
                     .also(Place::Key(path!["dns"]), "these records")
-                    .because("they are aliases of Route 53, which know no load balancer of another provider")
-                    .fix("leave `dns` out and point the names to this region by its provider's own means, or write `provider: aws`"),
+                    .because("the records are Route 53 aliases, which do not support load balancers of other providers")
+                    .fix("leave `dns` out and point the names to this region with its provider's tools, or write `provider: aws`"),
                 );
                 continue;
             }
@@ -257,21 +261,21 @@ impl Resolver<'_> {
                 (None, None) if self.spec.dns.is_some() => self.problems.push(
                     Diagnostic::error("BP056", Place::Key(at), "the hosted zone id of this load balancer is not known")
                         .because(if region.spec.provider == raw::Provider::Aws {
-                            "Route 53 aliases need it, and hagen's table has none for this kind in this region"
+                            "Route 53 aliases need the id, and hagen has no built-in id for this kind of load balancer in this region"
                         } else {
-                            "Route 53 aliases need it, and hagen's table knows it where `provider` is aws"
+                            "Route 53 aliases need the id, and hagen looks it up only if `provider` is aws"
                         })
                         .rests_on(path!["regions", &region.name, "provider"])
                         .fix(if region.spec.provider == raw::Provider::Aws {
                             "write `hostedZoneId: Z…`; `aws elbv2 describe-load-balancers` shows it as CanonicalHostedZoneId"
                         } else {
-                            "write `provider: aws` in this region; without AWS leave `dns` out: records lead to its load balancers only"
+                            "write `provider: aws` in this region; outside AWS, leave `dns` out, because records can point only to AWS load balancers"
                         }),
                 ),
                 (Some(written), Some(known)) if written != known => self.problems.push(
                     Diagnostic::error("BP075", Place::Value(at.key("hostedZoneId")), format!("`{written}` is not the hosted zone of load balancers of this kind in {aws}"))
-                        .because(format!("it is {known} (R-DN-03); an alias with another one is rejected or leads elsewhere"))
-                        .fix("leave it out: hagen knows it"),
+                        .because(format!("the correct id is {known}; an alias with another id is rejected or points elsewhere (R-DN-03)"))
+                        .fix("leave it out: hagen knows the id"),
                 ),
                 _ => {}
             }
@@ -289,7 +293,7 @@ impl Resolver<'_> {
             return;
         }
         let place = Place::Value(at.key("dnsName"));
-        let forms = "an AWS load balancer is called NAME-HASH.REGION.elb.amazonaws.com, a network one NAME-HASH.elb.REGION.amazonaws.com (R-DN-04); the two kinds have different hosted zones";
+        let forms = "an application load balancer is named NAME-HASH.REGION.elb.amazonaws.com, and a network load balancer NAME-HASH.elb.REGION.amazonaws.com; the two kinds have different hosted zones (R-DN-04)";
         let problem = if name.ends_with(&others) {
             Diagnostic::error(
                 "BP055",
@@ -297,10 +301,14 @@ impl Resolver<'_> {
                 format!("this is the name of a load balancer of kind `{other}`, not `{kind}`"),
             )
             .also(Place::Value(at.key("kind")), "the kind")
-            .fix(format!("write `kind: {other}`, or the name of the `{kind}` one"))
+            .fix(format!("write `kind: {other}`, or use the name of the `{kind}` load balancer"))
         } else {
-            Diagnostic::error("BP055", place, format!("`{name}` is no {kind} load balancer of {region}"))
-                .fix("copy the DNS name that AWS gave it, and write `kind: network` where it is one")
+            Diagnostic::error(
+                "BP055",
+                place,
+                format!("`{name}` is not a valid name for {kind} load balancers in {region}"),
+            )
+            .fix("copy the DNS name from AWS, and write `kind: network` for a network load balancer")
         };
         self.problems.push(problem.because(forms));
     }
@@ -317,7 +325,7 @@ impl Resolver<'_> {
                 self.problems.push(
                     Diagnostic::error("BP076", Place::Key(at.clone()), "too many locations for one name")
                         .because(format!(
-                            "Route 53 holds {GEO_RECORDS} geolocation records for a name (F-DN-12), this has {}",
+                            "Route 53 allows {GEO_RECORDS} geolocation records per name, but this name has {} (F-DN-12)",
                             record.answers.len()
                         ))
                         .fix("map continents instead of countries"),
@@ -343,16 +351,20 @@ impl Resolver<'_> {
                             format!("the name `{name}` is too long for DNS"),
                         )
                         .because(
-                            "a name has at most 253 characters, a label 63; hagen puts regions in front of the host",
+                            "DNS allows 253 characters per name and 63 per label, and hagen prefixes the host with region names",
                         )
                         .fix("shorten the record's label"),
                     );
                 }
                 if let Some(other) = names.insert(name.clone(), at.clone()).filter(|other| *other != at) {
                     self.problems.push(
-                        Diagnostic::error("BP078", Place::Key(at.clone()), format!("`{name}` is written twice"))
-                            .also(Place::Key(other), "hagen writes a name for each region in front of this host")
-                            .fix("rename one of the records"),
+                        Diagnostic::error(
+                            "BP078",
+                            Place::Key(at.clone()),
+                            format!("two records would create the name `{name}`"),
+                        )
+                        .also(Place::Key(other), "hagen creates one name per region under this host")
+                        .fix("rename one of the records"),
                     );
                 }
             }
@@ -364,7 +376,7 @@ impl Resolver<'_> {
                     Place::Key(path!["dns", "records"]),
                     format!("{checks} health checks are too many"),
                 )
-                .because(format!("an account holds {HEALTH_CHECKS} unless AWS raises it (F-DN-12)"))
+                .because(format!("an account is limited to {HEALTH_CHECKS} unless AWS raises the quota (F-DN-12)"))
                 .fix("use fewer records or regions"),
             );
         }

@@ -1,4 +1,4 @@
-//! The edge and the mesh: who gets in, through which kind of balancer, and who counts.
+//! Checks the ingress and the mesh: access for proxies, the kind of load balancer, and request metrics.
 
 use std::collections::BTreeSet;
 
@@ -32,10 +32,10 @@ impl Resolver<'_> {
             Diagnostic::error(
                 "BP130",
                 Place::Value(path!["edge", "gateway", "class"]),
-                format!("nobody says where the proxies of the class `{}` run", edge.gateway.class),
+                format!("the namespace of the proxies for Gateway class `{}` is not set", edge.gateway.class),
             )
-            .because("only those of the class `istio` run beside the Gateway with labels that hagen knows; the NetworkPolicies would cut off all others (R-K8-39)")
-            .fix("write `edge.namespace` with the namespace that they run in"),
+            .because("the NetworkPolicies would block these proxies; hagen knows the namespace and labels only for the class `istio` (R-K8-39)")
+            .fix("write `edge.namespace` with the namespace of the proxies"),
         );
     }
 
@@ -54,10 +54,10 @@ impl Resolver<'_> {
                 Diagnostic::warning(
                     "BP131",
                     Place::Value(at.key("kind")),
-                    "an Istio Gateway gets a network load balancer, and DNS is to lead to an application one",
+                    "DNS points to an application load balancer, but an Istio Gateway gets a network load balancer",
                 )
-                .also(Place::Value(path!["edge", "ingress"]), "this makes a Gateway")
-                .because("the Gateway's Service is of type LoadBalancer, which on AWS is an NLB with a hosted zone of its own (R-DN-03): the alias would lead past the Gateway")
+                .also(Place::Value(path!["edge", "ingress"]), "this creates a Gateway")
+                .because("the alias would bypass the Gateway: its Service has the type LoadBalancer, which on AWS is an NLB with its own hosted zone (R-DN-03)")
                 .fix("write `kind: network` and the NLB's name, `NAME-HASH.elb.REGION.amazonaws.com`; or `edge.ingress: alb`"),
             );
         }
@@ -80,9 +80,12 @@ impl Resolver<'_> {
             let Some((field, title, because)) = unanswered(&spec.edge, health) else { continue };
             self.problems.push(
                 Diagnostic::warning("BP271", Place::Value(at.key(field)), title)
-                    .also(Place::Key(path!["dns", "records", record.label]), "what fails over by it")
+                    .also(
+                        Place::Key(path!["dns", "records", record.label]),
+                        "this record fails over based on the health check",
+                    )
                     .because(because)
-                    .fix("leave `protocol` and `port` out: it then asks by HTTPS, as clients do"),
+                    .fix("leave `protocol` and `port` out: the health check then uses HTTPS, as clients do"),
             );
         }
         if let Some(record) = by_tls.filter(|_| spec.edge.tls.minimum == raw::TlsVersion::Tls13) {
@@ -92,9 +95,9 @@ impl Resolver<'_> {
                     Place::Value(path!["edge", "tls", "minimum"]),
                     "the health checks of Route 53 cannot connect",
                 )
-                .also(Place::Key(record), "fails over by them")
-                .because("they speak TLS 1.2 at most (F-DN-17): every region would count as down")
-                .fix("write `minimum: TLS1.2`; clients that know TLS 1.3 use it all the same"),
+                .also(Place::Key(record), "this record fails over based on the health check")
+                .because("they support only TLS 1.2 and older, so every region would be reported as down (F-DN-17)")
+                .fix("write `minimum: TLS1.2`; clients that support TLS 1.3 still use it"),
             );
         }
     }
@@ -117,10 +120,10 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP273",
                         Place::Value(at.key(field)),
-                        format!("without sidecars nobody keeps to the `{field}` of `{}`", need.reference),
+                        format!("`{field}` of `{}` has no effect without sidecars", need.reference),
                     )
-                    .also(Place::Value(path!["edge", "mesh", "dataPlane"]), "a waypoint applies the timeout only")
-                    .because("the standard channel of the Gateway API has no field for it; Istio tries again as it does by itself, or as `meshConfig.defaultHttpRetryPolicy` says (F-IS-04, F-IS-09)")
+                    .also(Place::Value(path!["edge", "mesh", "dataPlane"]), "a waypoint applies only the timeout")
+                    .because("the standard channel of the Gateway API has no field for it; Istio uses its default retries or `meshConfig.defaultHttpRetryPolicy` (F-IS-04, F-IS-09)")
                     .fix("leave `retries` and `perTry` out, or write `edge.mesh.dataPlane: cni`"),
                 );
             }
@@ -143,14 +146,14 @@ impl Resolver<'_> {
                 Diagnostic::warning(
                     "BP133",
                     Place::Key(path!["services", &service.name]),
-                    format!("nobody counts the requests of `{}`, so its SLO has no alerts", service.name),
+                    format!("`{}` has no request metric, so its SLO has no alerts", service.name),
                 )
                 .also(
                     Place::Value(path!["edge", "mesh", "dataPlane"]),
-                    "without sidecars only waypoints and an Istio Gateway count",
+                    "without sidecars, only waypoints and an Istio Gateway count requests",
                 )
                 .because(why)
-                .fix("write `metrics: {requests: COUNTER}`, a counter of requests that the service has itself"),
+                .fix("write `metrics: {requests: COUNTER}` with a request counter that the service exports"),
             );
         }
     }
@@ -173,15 +176,15 @@ fn unanswered(edge: &raw::Edge, health: &raw::HealthCheck) -> Option<(&'static s
         (Https, None | Some(443)) => None,
         (Http, None | Some(80)) => Some((
             "protocol",
-            "this health check is always healthy".to_owned(),
-            "port 80 sends everything to HTTPS, and Route 53 takes a redirect for healthy, whatever happens behind it (F-DN-18)",
+            "this health check always passes".to_owned(),
+            "port 80 redirects every request to HTTPS, and Route 53 treats a redirect as healthy even if the service is down (F-DN-18)",
         )),
         // Where the proxies of Istio tell that they are ready.
         (Http, Some(15021)) if gateway && edge.gateway.is_istio() => None,
         (_, Some(port)) if gateway || port == 80 || port == 443 => Some((
             field,
-            format!("nothing answers this health check at port {port}"),
-            "the ingress takes HTTP at port 80 and HTTPS at 443: every region would count as down",
+            format!("nothing answers this health check on port {port}"),
+            "the ingress serves HTTP on port 80 and HTTPS on 443, so every region would be reported as down",
         )),
         _ => None,
     }

@@ -1,4 +1,5 @@
-//! Data stores that others run: hagen renders none of them, and what services are told of them is what the blueprint says.
+//! Reports data stores that a provider or an operator manages. hagen does not render them; services get only the connection
+//! settings that the blueprint contains.
 
 use super::Resolver;
 use crate::blueprint::{NeedTarget, Region, Service, addresses, names, raw};
@@ -36,12 +37,12 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP286",
                         place,
-                        format!("no copy of `postgres.{name}` in another region is rendered"),
+                        format!("the cross-region copy of `postgres.{name}` is not rendered"),
                     )
                     .because(format!(
-                        "{by} runs it: services are told `endpoints`, and nothing makes a copy of this `mode`"
+                        "{by} manages the cluster: hagen passes `endpoints` to services, but does not create a copy with this `mode`"
                     ))
-                    .fix("make the copy with its own tools, try whether it can take over, and then waive BP286 here"),
+                    .fix("create the copy with the manager's tools, test a failover, then waive BP286 here"),
                 );
             }
             let at = path!["postgres", name, "manager"];
@@ -80,24 +81,25 @@ impl Resolver<'_> {
         let variable = format!("{}_HOST", names::env_prefix(store.name));
         let (why, fix) = match untold {
             Some(service) => (
-                format!("{} runs it, and nothing tells `{}` its address", store.by, service.name),
+                format!("{} manages it, and `{}` does not get its address", store.by, service.name),
                 format!(
-                    "make it with its own tools, and write `env: {{{variable}: HOST}}` in `services.{}`{}",
+                    "create it with the provider's tools, and write `env: {{{variable}: HOST}}` in `services.{}`{}",
                     service.name,
-                    if store.unclear { "; and here `shards: 1` where it is an ordinary instance" } else { "" }
+                    if store.unclear { "; also set `shards: 1` here if it is not a cluster" } else { "" }
                 ),
             ),
             None if unclear => (
-                format!("{} runs it, and services are not told whether it is a cluster", store.by),
-                "write `shards: 1` where it is an ordinary instance, else the number of its shards".to_owned(),
+                format!("{} manages it, and services cannot tell whether it is a cluster", store.by),
+                "write `shards: 1` if it is not a cluster; otherwise set the number of shards".to_owned(),
             ),
             None if callers.is_empty() => (
-                format!("{} runs it: neither a database nor an address comes of this", store.by),
-                "make it with its own tools; a service that has it in `needs` is told how to log in".to_owned(),
+                format!("{} manages it, so hagen renders neither the database nor its address", store.by),
+                "create it with the provider's tools; a service that lists it in `needs` gets the login settings"
+                    .to_owned(),
             ),
             None => (
-                format!("{} runs it", store.by),
-                "make it with its own tools; nothing has to be changed here".to_owned(),
+                format!("{} manages it", store.by),
+                "create it with the provider's tools; the blueprint needs no change".to_owned(),
             ),
         };
         Diagnostic::new("BP286", level, place, title).because(why).fix(fix).rests_on(path!["services"])

@@ -1,4 +1,4 @@
-//! What the chosen targets cannot express: said here, at its line, and never left to a template.
+//! Reports values that the chosen targets cannot express, at their line in the blueprint, before they reach a template.
 
 use std::collections::BTreeMap;
 
@@ -62,8 +62,8 @@ impl Resolver<'_> {
         for (at, time, least, most) in times.into_iter().filter(|(_, time, least, most)| time < least || time > most) {
             self.problems.push(
                 Diagnostic::error("BP125", Place::Value(at.clone()), format!("`{at}` cannot be {time}"))
-                    .because(format!("what reads it takes from {least} to {most}"))
-                    .fix(format!("write a time between {least} and {most}")),
+                    .because(format!("the program that reads this value accepts {least} to {most}"))
+                    .fix(format!("write a duration between {least} and {most}")),
             );
         }
     }
@@ -77,8 +77,8 @@ impl Resolver<'_> {
         for (field, window) in windows.into_iter().filter(|(_, window)| window.secs() > LONGEST_STABILISATION) {
             let at = path!["services", &service.name, "autoscale", field];
             self.problems.push(
-                Diagnostic::error("BP120", Place::Value(at), format!("{window} is longer than an autoscaler takes"))
-                    .because("autoscaling/v2 refuses a `stabilizationWindowSeconds` above 3600")
+                Diagnostic::error("BP120", Place::Value(at), format!("a stabilisation window of {window} is too long"))
+                    .because("autoscaling/v2 rejects a `stabilizationWindowSeconds` above 3600")
                     .fix("write `1h` or less"),
             );
         }
@@ -103,11 +103,11 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP121",
                     Place::Key(here),
-                    format!("`{other}` and `{reference}` would both be told as {prefix}_HOST"),
+                    format!("`{other}` and `{reference}` would both set the environment variable {prefix}_HOST"),
                 )
                 .also(Place::Key(at.key(other)), "the other one")
-                .because("a service finds what it needs by the name alone")
-                .fix("give one of them another name"),
+                .because("the variable is named after the dependency, without its section")
+                .fix("rename one of them"),
             );
         }
     }
@@ -120,9 +120,13 @@ impl Resolver<'_> {
             let at = path!["services", &service.name, "route"];
             if host.contains('_') {
                 self.problems.push(
-                    Diagnostic::error("BP122", Place::Value(at.key("host")), format!("`{host}` cannot be served"))
-                        .because("no certificate and no route may hold `_`")
-                        .fix("take a host of letters, digits and `-`"),
+                    Diagnostic::error(
+                        "BP122",
+                        Place::Value(at.key("host")),
+                        format!("`{host}` is not a valid public host name"),
+                    )
+                    .because("certificates and routes do not allow `_` in host names")
+                    .fix("use only letters, digits and `-`"),
                 );
             }
             let path = route.path.as_str();
@@ -136,7 +140,7 @@ impl Resolver<'_> {
                         format!("two services claim {host}{path}: `{other}` and `{}`", service.name),
                     )
                     .also(Place::Key(path!["services", other, "route"]), "the other one")
-                    .because("which of them answers would be left to chance")
+                    .because("it is undefined which service would get the requests")
                     .fix("give one of them another `path` or `host`"),
                 );
             }
@@ -160,9 +164,9 @@ impl Resolver<'_> {
         let Some((_, at)) = too_many else { return };
         self.problems.push(
             Diagnostic::warning("BP124", Place::Key(at.clone()), "the certificate would have too many names")
-                .also(Place::Value(path!["edge", "tls", "issuer"]), "signs one for all public hosts")
-                .because(format!("public authorities such as Let's Encrypt sign {MOST_NAMES} names at most (F-LB-11)"))
-                .fix("serve several services below one host, by `path`; or bring a certificate with a wildcard as `edge.tls.secret`"),
+                .also(Place::Value(path!["edge", "tls", "issuer"]), "issues one certificate for all public hosts")
+                .because(format!("public certificate authorities such as Let's Encrypt allow at most {MOST_NAMES} names per certificate (F-LB-11)"))
+                .fix("route several services under one host by `path`, or provide a wildcard certificate in `edge.tls.secret`"),
         );
     }
 }

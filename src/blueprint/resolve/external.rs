@@ -1,4 +1,4 @@
-//! External services whose names speak of a private network, which the policies close unless somebody says so.
+//! Finds external services whose host names look private. NetworkPolicies block private addresses unless `private` is set.
 
 use std::collections::BTreeSet;
 
@@ -44,13 +44,13 @@ impl Resolver<'_> {
             if external.private.is_some() || !is_name || !sounds_private(host) || !needed.contains(name.as_str()) {
                 continue;
             }
-            let title = format!("the policies would cut services off from `{host}`");
+            let title = format!("the NetworkPolicies would block connections to `{host}`");
             self.problems.push(
                 Diagnostic::warning("BP287", Place::Value(path!["external", name, "url"]), title)
                     .because(
-                        "its name speaks of a private network, and for a name the policies open public addresses only",
+                        "the host name looks private, and by default the NetworkPolicies allow only public addresses for a name",
                     )
-                    .fix("write `private: true` beside it, or `private: false` where its addresses are public"),
+                    .fix("write `private: true` next to the URL, or `private: false` if its addresses are public"),
             );
         }
     }

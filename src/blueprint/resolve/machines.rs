@@ -1,5 +1,5 @@
-//! What two things on one machine would take from each other: ports here, directories and units of systemd in files of their
-//! own. A machine is its address.
+//! Finds port conflicts on one machine. Hosts with the same address are the same machine. Directories and systemd units are checked
+//! in their own modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,7 +74,7 @@ fn of_redis(cluster: &Redis, region: &Region, listeners: &mut Vec<Port>) {
         };
         add("Redis", "redis", ports.redis);
         if let Some(bus) = u16::try_from(bus).ok().filter(|_| has_bus) {
-            add("the bus of Redis", "bus", bus);
+            add("the Redis cluster bus", "bus", bus);
         }
         add("redis_exporter", "exporter", ports.exporter);
     }
@@ -124,7 +124,7 @@ fn of_postgres(cluster: &Postgres, region: &Region, listeners: &mut Vec<Port>) {
         add(&host.address, router.port, "HAProxy, to the primary", at.key("port"));
         add(&host.address, router.replica_port, "HAProxy, to replicas", at.key("replicaPort"));
         if cluster.spec.replication.is_synchronous() {
-            add(&host.address, router.sync_port, "HAProxy, to standbys that confirm", at.key("syncPort"));
+            add(&host.address, router.sync_port, "HAProxy, to synchronous standbys", at.key("syncPort"));
         }
         add(&host.address, router.metrics_port, "HAProxy's metrics", at.key("metricsPort"));
         if pool.kind == raw::PoolKind::Pgbouncer {

@@ -1,4 +1,4 @@
-//! The connection budget of PostgreSQL (X-PG-6, R-PG-32): what pools and services may open at the primary fits `max_connections`.
+//! Checks that the connections of pools and services to the primary fit `max_connections` (X-PG-6, R-PG-32).
 
 use super::Resolver;
 use crate::blueprint::budget::{Budget, RESERVED};
@@ -44,7 +44,7 @@ impl Resolver<'_> {
             let mut problem = Diagnostic::error(
                 "BP190",
                 if pools > 0 { Place::Key(at.key("pool")) } else { Place::Key(at.clone()) },
-                format!("PostgreSQL `{}` may be asked for more connections than it takes", cluster.name),
+                format!("PostgreSQL `{}` may receive more connections than it allows", cluster.name),
             )
             .because(format!(
                 "{} = {} > max_connections {most} (X-PG-6, R-PG-32)",
@@ -52,7 +52,7 @@ impl Resolver<'_> {
                 budget.wanted()
             ));
             if written {
-                problem = problem.also(Place::Value(place), "the most");
+                problem = problem.also(Place::Value(place), "the maximum");
             }
             let raise = format!("`parameters: {{max_connections: {}}}`", budget.wanted());
             self.problems.push(problem.fix(match budget.fits() {

@@ -1,4 +1,5 @@
-//! Whether every region's services can reach what they need: a service that is told no address starts, and fails at its first call.
+//! Checks that services in every region can reach their dependencies. A service without an address starts, then fails on its first
+//! call.
 
 use super::Resolver;
 use crate::blueprint::{Need, NeedTarget, Region, Service, names, raw};
@@ -47,7 +48,7 @@ impl Resolver<'_> {
                 std::iter::once(primary).chain(names.iter().copied()).map(|name| format!("{name}: HOST")).collect();
             (
                 format!(
-                    "the cluster is in `{primary}` only, and no address inside of a Kubernetes cluster can be routed between regions"
+                    "the cluster runs only in `{primary}`, and addresses inside a Kubernetes cluster are not routable between regions"
                 ),
                 format!(
                     "write `crossRegion: {{to: [{to}], endpoints: {{{}}}}}` under `{}`",
@@ -57,8 +58,8 @@ impl Resolver<'_> {
             )
         } else {
             (
-                format!("`{}.regions` leaves `{}` out", need.reference, first.name),
-                format!("name the region in `{}.regions`", need.reference),
+                format!("`{}.regions` does not list `{}`", need.reference, first.name),
+                format!("add the region to `{}.regions`", need.reference),
             )
         };
         let title = format!("services in {} cannot reach `{}`", quoted(&names), need.reference);
@@ -66,7 +67,7 @@ impl Resolver<'_> {
         let store = path![section, &need.name];
         let mut problem = Diagnostic::error("BP135", place, title)
             .because(because)
-            .fix(format!("{way}; or the address that they shall take: `env: {{{variable}: HOST}}`"));
+            .fix(format!("{way}; or set the address yourself: `env: {{{variable}: HOST}}`"));
         problem.rests_on = ["crossRegion", "regions", "manager", "platform"].map(|field| store.key(field)).to_vec();
         let services = path!["services", &service.name];
         problem.rests_on.extend([services.key("env"), services.key("secrets"), path!["regions"], path!["strategy"]]);

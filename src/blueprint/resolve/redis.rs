@@ -38,7 +38,7 @@ impl Resolver<'_> {
                     Place::Value(at.key("shards")),
                     "a Redis Cluster needs at least three shards",
                 )
-                .because("fewer primaries have no majority when one is lost (F-RD-07, R-RD-04)")
+                .because("with fewer primaries, losing one leaves no majority (F-RD-07, R-RD-04)")
                 .fix("write `shards: 3` or more"),
             );
         }
@@ -50,7 +50,7 @@ impl Resolver<'_> {
                     "this stops writes after every failover",
                 )
                 .also(Place::Value(at.key("replicasPerShard")), "replicas of each shard")
-                .because("the promoted primary has one replica less, until the dead node is back (measured)")
+                .because("the promoted primary has one replica fewer until the failed node returns (measured)")
                 .fix(format!(
                     "write `replicasPerShard: {}`, or leave `minReplicasToWrite` out",
                     spec.min_replicas_to_write + 1
@@ -140,19 +140,21 @@ impl Resolver<'_> {
             let key = reference.key.as_str();
             let other = files.iter().find(|(other, given, own)| other != field && name(given, own) == key);
             let whose = match other {
-                Some((other, ..)) => format!("`auth.{other}` has a file of this name too: both would be one password"),
-                None if OWN_FILES.contains(&key) => "hagen writes a file of this name itself".to_owned(),
-                None if key.starts_with('-') => "programs would take the name for an option".to_owned(),
+                Some((other, ..)) => {
+                    format!("`auth.{other}` uses the same file name, so both would have the same password")
+                }
+                None if OWN_FILES.contains(&key) => "hagen already writes a file with this name".to_owned(),
+                None if key.starts_with('-') => "programs would read the name as a command-line option".to_owned(),
                 None => continue,
             };
             self.problems.push(
                 Diagnostic::error(
                     "BP250",
                     Place::Value(at.key("auth").key(*field).key("key")),
-                    format!("no file can be called `{}` for this", key.escape_debug()),
+                    format!("`{}` cannot be used as the file name of this secret", key.escape_debug()),
                 )
                 .because(whose)
-                .fix(format!("write `key: {own}`, or another name of its own")),
+                .fix(format!("write `key: {own}`, or another unique name")),
             );
         }
     }
@@ -166,9 +168,9 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP111",
                     Place::Value(at.key("nodeTimeout")),
-                    "Redis wants at least 500ms, and less than a second fails over healthy nodes",
+                    "`nodeTimeout` is too short: Redis needs at least 500ms, and below one second healthy nodes fail over",
                 )
-                .because("a node counts as failed after so long without an answer (F-RD-03, R-RD-11)")
+                .because("a node is marked as failed if it does not answer within this time (F-RD-03, R-RD-11)")
                 .fix("write `nodeTimeout: 2s` or more"),
             );
         }
@@ -180,8 +182,8 @@ impl Resolver<'_> {
             };
             if missing {
                 self.problems.push(
-                    Diagnostic::error("BP112", Place::Key(at.key("tls")), format!("`{field}` is not given"))
-                        .because("nobody could find certificate, key and CA")
+                    Diagnostic::error("BP112", Place::Key(at.key("tls")), format!("`{field}` is missing"))
+                        .because("TLS needs the location of the certificate, the key and the CA certificate")
                         .fix(format!(
                             "write `tls: {{{field}: {}}}`",
                             if field == "secret" { "NAME" } else { "DIRECTORY" }
@@ -192,9 +194,9 @@ impl Resolver<'_> {
         let old = spec.image.as_ref().and_then(|image| major(image.as_str())).is_some_and(|major| major < 7);
         if old {
             self.problems.push(
-                Diagnostic::error("BP113", Place::Value(at.key("image")), "Redis 7 or later is needed")
-                    .because("stable host names (`cluster-announce-hostname`) and slot ranges (`ADDSLOTSRANGE`) came with 7.0")
-                    .fix("take an image of Redis 7 or 8, or of Valkey"),
+                Diagnostic::error("BP113", Place::Value(at.key("image")), "Redis 7 or later is required")
+                    .because("stable host names (`cluster-announce-hostname`) and slot ranges (`ADDSLOTSRANGE`) were added in 7.0")
+                    .fix("use an image of Redis 7 or 8, or of Valkey"),
             );
         }
         let twin = self
@@ -208,10 +210,10 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP114",
                     Place::Key(path!["redis", &twin]),
-                    format!("the Service `{}` would stand for two things", names::redis_nodes(name)),
+                    format!("two Services would have the name `{}`", names::redis_nodes(name)),
                 )
-                .also(Place::Key(at.clone()), "the nodes of this cluster are found by it, too")
-                .fix(format!("call `{twin}` otherwise")),
+                .also(Place::Key(at.clone()), "this cluster also uses that name, for its nodes")
+                .fix(format!("rename `{twin}`")),
             );
         }
     }
@@ -234,10 +236,8 @@ impl Resolver<'_> {
             .collect();
         for at in high {
             self.problems.push(
-                Diagnostic::error("BP254", Place::Value(at), "the bus of this node would have a port above 65535")
-                    .because(
-                        "nodes speak to each other 10000 above the port for clients, and redis-server refuses to start",
-                    )
+                Diagnostic::error("BP254", Place::Value(at), "the cluster bus port of this node would be above 65535")
+                    .because("the bus port defaults to the client port plus 10000, so redis-server would not start")
                     .fix("use a port up to 55535, or write `bus: PORT`"),
             );
         }
@@ -247,22 +247,22 @@ impl Resolver<'_> {
         if name.len() > 36 {
             self.problems.push(
                 Diagnostic::error("BP115", Place::Key(at.clone()), "the name is too long")
-                    .because("the Job `redis-NAME-bootstrap-HASH` may have 63 characters, a CronJob 52")
-                    .fix("take a name of at most 36 characters"),
+                    .because("Kubernetes allows 63 characters for the Job name `redis-NAME-bootstrap-HASH`, and 52 for a CronJob name")
+                    .fix("use a name of at most 36 characters"),
             );
         }
         self.redis_backup_on_kubernetes(at, spec);
         if spec.image.is_none() {
             self.problems.push(
-                Diagnostic::error("BP041", Place::Key(at.key("image")), "the image of the nodes is not given")
+                Diagnostic::error("BP041", Place::Key(at.key("image")), "the image of the nodes is missing")
                     .rests_on(at.key("platform"))
-                    .because("on Kubernetes every container needs one")
+                    .because("every container on Kubernetes needs an image")
                     .fix(image_at(at, &at.key("image"))),
             );
         }
         if !spec.hosts.is_empty() {
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` belong to `platform: hosts`")
+                Diagnostic::error("BP043", Place::Key(at.key("hosts")), "`hosts` requires `platform: hosts`")
                     .rests_on(at.key("platform"))
                     .also(Place::Value(at.key("platform")), "this cluster runs on Kubernetes")
                     .fix("write `platform: hosts`, or leave the hosts out"),
@@ -275,9 +275,9 @@ impl Resolver<'_> {
         let Some(backup) = &spec.backup else { return };
         if backup.image.is_none() {
             self.problems.push(
-                Diagnostic::error("BP041", Place::Key(at.key("backup")), "the image of the backup is not given")
+                Diagnostic::error("BP041", Place::Key(at.key("backup")), "the image of the backup job is missing")
                     .rests_on(at.key("platform"))
-                    .because("on Kubernetes every container needs one: with redis-cli, the client of the destinations and a shell")
+                    .because("on Kubernetes the job needs an image with redis-cli, a client for the destinations and a shell")
                     .fix(image_at(at, &at.key("backup").key("image"))),
             );
         }
@@ -287,16 +287,18 @@ impl Resolver<'_> {
             let Some(destination) = self.spec.backup.get(reference.parts().1) else { continue };
             if destination.kind == raw::DestinationKind::Directory {
                 self.problems.push(
-                    Diagnostic::error("BP116", here, "a pod has no such directory")
-                        .because("what is written into the container is gone with it")
-                        .fix("take a bucket, or run this cluster on hosts"),
+                    Diagnostic::error("BP116", here, "a pod cannot back up to a directory")
+                        .because("files written inside the container are deleted with it")
+                        .fix("use a bucket, or run this cluster on hosts"),
                 );
             } else if let Some(identity) = &destination.workload_identity {
                 if identities.iter().any(|(kind, other)| *kind == destination.kind && other != identity) {
                     self.problems.push(
-                        Diagnostic::error("BP116", here, "one job has one identity for each provider")
+                        Diagnostic::error("BP116", here, "a job can have only one identity per provider")
                             .because("the identity is an annotation of the job's ServiceAccount")
-                            .fix("give both destinations the same `workloadIdentity`, or one of them an access key"),
+                            .fix(
+                                "give both destinations the same `workloadIdentity`, or give one of them an access key",
+                            ),
                     );
                 }
                 identities.push((destination.kind, identity));
@@ -319,7 +321,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP062",
                         Place::Key(at.key("hosts")),
-                        format!("`{name}` has {there} hosts in {} and needs {wanted}", region.name),
+                        format!("`{name}` has {there} hosts in {} but needs {wanted}", region.name),
                     )
                     .because(format!(
                         "{} shards × (1 + {} replicas) = {wanted} nodes",
@@ -330,7 +332,7 @@ impl Resolver<'_> {
                     .rests_on(at.key("replicasPerShard"))
                     .rests_on(at.key("regions"))
                     .rests_on(path!["regions", &region.name, "zones"])
-                    .fix(format!("name {wanted} hosts in its zones, or leave the region out of `regions`")),
+                    .fix(format!("list {wanted} hosts in its zones, or leave the region out of `regions`")),
                 );
             }
         }

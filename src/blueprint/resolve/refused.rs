@@ -1,6 +1,5 @@
-//! Values that each have their form and that the system which reads them refuses, or takes for something else: names that
-//! it keeps for itself, ports that two programs of one pod want, one thing named twice. What two stores of one machine would
-//! take from each other: `machines.rs`.
+//! Finds well-formed values that the target system rejects or misreads: reserved names, port conflicts in a pod, and duplicates.
+//! `machines.rs` finds conflicts between stores on one machine.
 
 use std::collections::BTreeMap;
 
@@ -105,12 +104,12 @@ impl Resolver<'_> {
             let mut problem = Diagnostic::error(
                 "BP246",
                 Place::Key(at),
-                format!("`{object}` is the name of something else in the same directory"),
+                format!("the name `{object}` is already used in the same rendered directory"),
             )
-            .because("its objects or its file would overwrite those of the other, or be overwritten")
-            .fix("give it another name");
+            .because("their objects or files would overwrite each other")
+            .fix("rename it");
             if *shown {
-                problem = problem.also(Place::Key(other.clone()), "this has a part of that name");
+                problem = problem.also(Place::Key(other.clone()), "this also renders a component with that name");
             }
             self.problems.push(problem);
         }
@@ -122,9 +121,9 @@ impl Resolver<'_> {
             return;
         }
         self.problems.push(
-            Diagnostic::error("BP240", Place::Value(at), format!("the namespace `{name}` belongs to Kubernetes"))
-                .because("hagen closes its namespace by policies and pod security: what runs there already would stop")
-                .fix("write `platform: {namespace: NAME}` with a name of the system's own"),
+            Diagnostic::error("BP240", Place::Value(at), format!("the namespace `{name}` is reserved for Kubernetes"))
+                .because("hagen restricts its namespace with NetworkPolicies and pod security, which would break the workloads already there")
+                .fix("write `platform: {namespace: NAME}` with a dedicated namespace"),
         );
     }
 
@@ -145,17 +144,17 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP241",
                     written("user", cluster.spec.user.is_some()),
-                    format!("the role `{user}` is another one already"),
+                    format!("the role `{user}` is reserved"),
                 )
                 .rests_on(at.key("user"))
-                .because("the services would log in as it, and their password would become its password")
-                .fix("write `user: NAME` with a name of the application's own"),
+                .because("the services would log in as this role, and their password would replace its password")
+                .fix("write `user: NAME` with a dedicated role for the application"),
             );
         }
         let database = cluster.database.as_str();
         let of_pool = pool && database == "pgbouncer";
         if matches!(database, "postgres" | "template0" | "template1") || of_pool {
-            let whose = if of_pool { "PgBouncer's own console" } else { "PostgreSQL's own" };
+            let whose = if of_pool { "reserved for the PgBouncer console" } else { "reserved for PostgreSQL" };
             self.problems.push(
                 Diagnostic::error(
                     "BP242",
@@ -163,8 +162,8 @@ impl Resolver<'_> {
                     format!("the database `{database}` is {whose}"),
                 )
                 .rests_on(at.key("database"))
-                .because("it is there before the application's is made, and belongs to another role")
-                .fix("write `database: NAME` with a name of the application's own"),
+                .because("this database already exists and belongs to another role")
+                .fix("write `database: NAME` with a dedicated database for the application"),
             );
         }
     }
@@ -184,7 +183,7 @@ impl Resolver<'_> {
             )
             .label(format!("{length} characters"))
             .rests_on(at.key("pool"))
-            .because("it takes 63, and `_replica` stands behind the name for reads")
+            .because("PgBouncer allows 63 characters, and hagen appends `_replica` to the name for reads")
             .fix(format!("use at most {POOLED_DATABASE} characters")),
         );
     }
@@ -198,8 +197,8 @@ impl Resolver<'_> {
                     Place::Key(path!["postgres", &cluster.name]),
                     "a PostgreSQL cluster with a backup cannot be called `global`",
                 )
-                .because("its section of pgbackrest.conf would be the one that holds for all clusters")
-                .fix("give it another name"),
+                .because("the section with that name in pgbackrest.conf applies to all clusters")
+                .fix("rename it"),
             );
         }
     }
@@ -212,10 +211,10 @@ impl Resolver<'_> {
                 continue;
             };
             self.problems.push(
-                Diagnostic::error("BP244", Place::Value(at.index(index)), format!("`{reference}` is named twice"))
-                    .also(Place::Value(at.index(*first)), "here already")
-                    .because("two backups at one place are one: the second would overwrite the first, or be refused")
-                    .fix("leave it out, or name another destination"),
+                Diagnostic::error("BP244", Place::Value(at.index(index)), format!("`{reference}` is listed twice"))
+                    .also(Place::Value(at.index(*first)), "first listed here")
+                    .because("a second backup to the same location would overwrite the first or be rejected")
+                    .fix("leave it out, or use another destination"),
             );
         }
     }
@@ -233,19 +232,19 @@ impl Resolver<'_> {
             };
             if let Some((first, other, _)) = seen.iter().find(|(_, other, known)| *other != name && same(known)) {
                 let fix = if destination.kind == raw::DestinationKind::Directory {
-                    format!("give one of them another `path`, such as a file system of its own: `backup.{name}.path`")
+                    format!("give one of them another `path`, such as a separate file system: `backup.{name}.path`")
                 } else {
-                    "give one of them a bucket or a `path` of its own".to_owned()
+                    "give one of them another bucket or `path`".to_owned()
                 };
                 self.problems.push(
                     Diagnostic::error(
                         "BP256",
                         Place::Value(at.index(index)),
-                        format!("`backup.{name}` is the same place as `backup.{other}`"),
+                        format!("`backup.{name}` is the same location as `backup.{other}`"),
                     )
-                    .also(Place::Value(at.index(*first)), "here already")
+                    .also(Place::Value(at.index(*first)), "first listed here")
                     .rests_on(path!["backup", name])
-                    .because("two backups at one place are one: the second would overwrite the first, or be refused, and both are lost together")
+                    .because("a second backup to the same location would overwrite the first or be rejected, and one failure would destroy both")
                     .fix(fix),
                 );
             }
@@ -263,9 +262,9 @@ impl Resolver<'_> {
                 continue;
             };
             self.problems.push(
-                Diagnostic::error("BP248", Place::Value(at.index(index)), format!("`{plain}` is named twice"))
-                    .also(Place::Value(at.index(*first)), "here already")
-                    .because("the API server refuses two volumes at one place")
+                Diagnostic::error("BP248", Place::Value(at.index(index)), format!("`{plain}` is listed twice"))
+                    .also(Place::Value(at.index(*first)), "first listed here")
+                    .because("the API server rejects two volumes with the same mount path")
                     .fix("leave it out"),
             );
         }
@@ -315,25 +314,29 @@ impl Resolver<'_> {
         let (why, fix) = match (fixed_port(what), fixed_port(other)) {
             _ if place == "in one pod" => (String::new(), "give one of them another port".to_owned()),
             (Some((port, of)), Some(_)) => (
-                format!(": {what} listens at {port}, its own default, and no field changes that"),
+                format!(": {what} listens on its default port {port}, which the blueprint cannot change"),
                 format!("put one of the two on another machine: {of}"),
             ),
             (Some((port, _)), None) => (
-                format!(": {what} listens at {port}, its own default, and no field changes that"),
+                format!(": {what} listens on its default port {port}, which the blueprint cannot change"),
                 format!("give {other} another port, or put one of them on another machine"),
             ),
             (None, Some((port, _))) => (
-                format!(": {other} listens at {port}, its own default, and no field changes that"),
+                format!(": {other} listens on its default port {port}, which the blueprint cannot change"),
                 format!("give {what} another port, or put one of them on another machine"),
             ),
             (None, None) => (String::new(), "give one of them another port, or another machine".to_owned()),
         };
         self.problems.push(
-            Diagnostic::error("BP245", Place::Value(here), format!("two programs {place} would listen at one port"))
-                .label(what)
-                .also(Place::Value(at.clone()), *other)
-                .because(format!("only one of them could start{why}"))
-                .fix(fix),
+            Diagnostic::error(
+                "BP245",
+                Place::Value(here),
+                format!("two programs {place} would listen on the same port"),
+            )
+            .label(what)
+            .also(Place::Value(at.clone()), *other)
+            .because(format!("only one of them could start{why}"))
+            .fix(fix),
         );
     }
 }

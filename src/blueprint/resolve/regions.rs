@@ -1,4 +1,4 @@
-//! Regions and platform: one primary, zones known once.
+//! Checks regions and the platform: exactly one region is primary, and each zone is listed once.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,16 @@ impl Resolver<'_> {
             [_] => {}
             [] => self.problems.push(
                 Diagnostic::error("BP020", Place::Key(path!["regions"]), "no region is primary")
-                    .because("the primary region is where data is written; standbys, DNS and decisions follow from it")
+                    .because(
+                        "data is written in the primary region, and standbys, DNS and failover decisions depend on it",
+                    )
                     .fix("write `role: primary` in exactly one region"),
             ),
             [first, others @ ..] => {
                 let place = |name: &String| Place::Value(path!["regions", name, "role"]);
                 let mut problem = Diagnostic::error("BP020", place(others[0]), "more than one region is primary")
                     .also(place(first), "the other primary")
-                    .because("PostgreSQL has one writer (R-PG-31); two primaries would diverge")
+                    .because("PostgreSQL has one writer; two primaries would diverge (R-PG-31)")
                     .fix("write `role: secondary` in all regions but one");
                 for other in &others[1..] {
                     problem = problem.also(place(other), "and this one");
@@ -55,11 +57,11 @@ impl Resolver<'_> {
             let mut names: Vec<String> = twice.iter().map(|(_, zone, _)| format!("`{zone}`")).collect();
             names.dedup();
             let title = match names.as_slice() {
-                [_] => format!("zone `{zone}` stands twice"),
-                _ => format!("zones {} stand twice", names.join(", ")),
+                [_] => format!("zone `{zone}` is listed twice"),
+                _ => format!("zones {} are listed twice", names.join(", ")),
             };
             let mut problem =
-                Diagnostic::error("BP021", place(name, at), title).also(place(first, index), "here already");
+                Diagnostic::error("BP021", place(name, at), title).also(place(first, index), "first listed here");
             for (at, ..) in &twice[1..] {
                 problem = problem.also(place(name, *at), "and this one");
             }
@@ -70,11 +72,11 @@ impl Resolver<'_> {
                 }
             }
             let fix = if left.is_empty() {
-                format!("name the zones that `{name}` has of its own, or leave one of the regions out")
+                format!("give `{name}` its own zones, or leave one of the regions out")
             } else {
                 format!("write `zones: [{}]` in `{name}`", left.join(", "))
             };
-            self.problems.push(problem.because("a host belongs to the region of its zone").fix(fix));
+            self.problems.push(problem.because("the zone of a host determines its region").fix(fix));
         }
     }
 
@@ -87,18 +89,18 @@ impl Resolver<'_> {
             let reserved = matches!(name.as_str(), "global" | "runbooks");
             if !fits || reserved {
                 let why = if reserved {
-                    "the output has a directory of that name"
+                    "the rendered tree already has a directory with that name"
                 } else {
-                    "the region's directory and labels carry its name"
+                    "the name is used for the region's directory and in labels"
                 };
                 self.problems.push(
                     Diagnostic::error(
                         "BP022",
                         Place::Key(path!["regions", name]),
-                        format!("`{}` cannot name a region", name.escape_debug()),
+                        format!("`{}` is not a valid region name", name.escape_debug()),
                     )
                     .because(why)
-                    .fix("use lower-case letters, digits and `-`, at most 40"),
+                    .fix("use at most 40 lower-case letters, digits and `-`"),
                 );
             }
         }
@@ -108,8 +110,8 @@ impl Resolver<'_> {
         let spec = self.spec;
         if spec.kind == raw::Kind::Overlay {
             self.problems.push(
-                Diagnostic::error("BP023", Place::Value(path!["kind"]), "an overlay alone is no blueprint")
-                    .fix("name the base before it: `base.yaml overlay.yaml`"),
+                Diagnostic::error("BP023", Place::Value(path!["kind"]), "an overlay needs a base blueprint")
+                    .fix("pass the base first: `base.yaml overlay.yaml`"),
             );
         }
         let secrets = &spec.platform.secrets;
@@ -130,8 +132,8 @@ impl Resolver<'_> {
                     Place::Value(path!["edge", "ingress"]),
                     "the nginx ingress controller is retired upstream",
                 )
-                .because("since March 2026 it gets no security fixes (F-LB-07, R-K8-31)")
-                .fix("write `ingress: gateway-api`: the same routes for a Gateway"),
+                .because("its security fixes ended in March 2026 (F-LB-07, R-K8-31)")
+                .fix("write `ingress: gateway-api` to render the same routes for a Gateway"),
             );
         }
         if spec.platform.namespace.is_none() {

@@ -1,4 +1,4 @@
-//! Redis under Sentinel: fields of the other topology, and sentinels that cannot decide.
+//! Checks Redis under Sentinel: finds fields of the other topology, and sentinels that cannot reach a majority.
 
 use super::Resolver;
 use crate::blueprint::placement::{majority, wished_zone};
@@ -14,7 +14,7 @@ impl Resolver<'_> {
                 self.problems.push(
                     Diagnostic::error("BP117", Place::Key(at.key("sentinel")), "a Redis Cluster has no sentinels")
                         .rests_on(at.key("topology"))
-                        .because("its primaries vote themselves (F-RD-07)")
+                        .because("its primaries vote on failovers themselves (F-RD-07)")
                         .fix("write `topology: sentinel`, or leave `sentinel` out"),
                 );
             }
@@ -22,9 +22,9 @@ impl Resolver<'_> {
         }
         if spec.shards() != 1 {
             self.problems.push(
-                Diagnostic::error("BP117", Place::Value(at.key("shards")), "under Sentinel there is one primary")
+                Diagnostic::error("BP117", Place::Value(at.key("shards")), "the Sentinel topology has only one shard")
                     .also(Place::Value(at.key("topology")), "one primary with replicas")
-                    .because("Sentinel watches one primary and its copies; keys are not shared among several")
+                    .because("Sentinel monitors one primary and its replicas; it does not shard keys")
                     .fix("leave `shards` out, or write `topology: cluster`"),
             );
         }
@@ -35,7 +35,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP118",
                     Place::Value(at.key("sentinel").key("failoverTimeout")),
-                    "a failover would be given up before a primary counts as gone",
+                    "the failover timeout is shorter than the time to detect a failed primary",
                 )
                 .rests_on(at.key("nodeTimeout"))
                 .because(format!("`nodeTimeout` is {} (F-RD-18, F-RD-20)", spec.node_timeout))
@@ -47,7 +47,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP117",
                     Place::Value(at.key("requireFullCoverage")),
-                    "under Sentinel there are no slots to be covered",
+                    "`requireFullCoverage` does not apply to Sentinel, which has no slots",
                 )
                 .also(Place::Value(at.key("topology")), "one primary with replicas")
                 .fix("leave `requireFullCoverage` out"),
@@ -55,9 +55,9 @@ impl Resolver<'_> {
         }
         if spec.replicas_per_shard == 0 {
             self.problems.push(
-                Diagnostic::error("BP118", Place::Value(at.key("replicasPerShard")), "nobody could be promoted")
+                Diagnostic::error("BP118", Place::Value(at.key("replicasPerShard")), "there is no replica to promote")
                     .rests_on(at.key("topology"))
-                    .because("Sentinel makes a replica the primary, and there is none (F-RD-18)")
+                    .because("Sentinel fails over by promoting a replica (F-RD-18)")
                     .fix("write `replicasPerShard: 2`"),
             );
             return;
@@ -67,7 +67,7 @@ impl Resolver<'_> {
         {
             let place = at.key("sentinel").key("hosts");
             self.problems.push(
-                Diagnostic::error("BP043", Place::Key(place), "`sentinel.hosts` belong to `platform: hosts`")
+                Diagnostic::error("BP043", Place::Key(place), "`sentinel.hosts` requires `platform: hosts`")
                     .rests_on(at.key("platform"))
                     .because("on Kubernetes a sentinel runs in the pod of every node")
                     .fix("leave them out, or write `platform: hosts`"),
@@ -118,14 +118,14 @@ impl Resolver<'_> {
                     .rests_on(at.key("topology"))
                     .rests_on(at.key("replicasPerShard"))
                     .because(format!(
-                        "a failover needs the votes of {} of them, so that {}; without hosts of their own they run beside the nodes (F-RD-18, R-RD-25)",
+                        "a failover needs {} of their votes, so {}; sentinels without their own hosts run beside the nodes (F-RD-18, R-RD-25)",
                         majority(count),
-                        if count < 3 { "none may be lost" } else { "one more of them adds nothing but a further one to be asked" }
+                        if count < 3 { "losing one sentinel prevents it" } else { "an even number tolerates no more failures than one sentinel fewer" }
                     ))
                     .fix(if inside {
                         "write `replicasPerShard: 2`"
                     } else {
-                        "name three in `sentinel.hosts`, in three zones, or write `replicasPerShard: 2`"
+                        "list three hosts in `sentinel.hosts`, in three zones, or write `replicasPerShard: 2`"
                     }),
                 );
                 continue;
@@ -139,18 +139,18 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP119",
                         Place::Key(place.clone()),
-                        format!("without zone `{fullest}` no failover can start"),
+                        format!("no failover can start if zone `{fullest}` fails"),
                     )
                     .also(Place::Key(path!["regions", &region.name, "zones"]), "the zones")
                     .because(format!(
-                        "{there} of {count} sentinels are in it; {} are left, and {} must vote (F-RD-18, R-RD-25)",
+                        "{there} of {count} sentinels are in that zone; {} would remain, but a failover needs {} votes (F-RD-18, R-RD-25)",
                         count - there,
                         majority(count)
                     ))
                     .fix(if inside {
                         "give the region a third zone, or leave it out of `regions`"
                     } else {
-                        "spread them over three zones"
+                        "spread the sentinels over three zones"
                     }),
                 );
             }

@@ -31,7 +31,7 @@ impl Resolver<'_> {
             self.problems.push(
                 Diagnostic::error("BP030", Place::Key(at.key("image")), format!("service `{name}` has no image"))
                     .rests_on(at.key("platform"))
-                    .fix("write `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` tells the digest"),
+                    .fix("write `image: REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` prints the digest"),
             );
         }
         if let Some(max) = spec.replicas.max.filter(|max| *max < spec.replicas.min) {
@@ -39,19 +39,21 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP031",
                     Place::Value(at.key("replicas").key("max")),
-                    "the most is less than the least",
+                    "`replicas.max` is less than `replicas.min`",
                 )
-                .also(Place::Value(at.key("replicas").key("min")), "the least")
+                .also(Place::Value(at.key("replicas").key("min")), "the minimum")
                 .because(format!("{max} < {}", spec.replicas.min))
                 .fix(format!("write `max: {}` or more", spec.replicas.min)),
             );
         }
         if spec.rollout.max_surge == 0 && spec.rollout.max_unavailable == 0 {
             self.problems.push(
-                Diagnostic::error("BP032", Place::Key(at.key("rollout")), "a rollout without room can never begin")
+                Diagnostic::error("BP032", Place::Key(at.key("rollout")), "this rollout can never start")
                     .rests_on(at.key("rollout"))
-                    .because("with maxSurge 0 and maxUnavailable 0 no pod may be added and none taken away (R-K8-05)")
-                    .fix("allow at least one of them"),
+                    .because(
+                        "with maxSurge 0 and maxUnavailable 0, Kubernetes can neither add nor remove a pod (R-K8-05)",
+                    )
+                    .fix("set at least one of them to 1 or more"),
             );
         }
         if spec.autoscale.as_ref().is_some_and(|a| a.cpu.is_none() && a.memory.is_none()) {
@@ -59,7 +61,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP033",
                     Place::Key(at.key("autoscale")),
-                    "an autoscaler without a target never acts",
+                    "the autoscaler has no target, so it never scales",
                 )
                 .rests_on(at.key("autoscale"))
                 .fix("write `cpu: 60%` or `memory: 80%`"),
@@ -116,7 +118,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP035",
                         Place::Key(here.key(field)),
-                        format!("`{field}` is for PostgreSQL only"),
+                        format!("`{field}` applies only to PostgreSQL"),
                     )
                     .fix("leave it out"),
                 );
@@ -137,9 +139,9 @@ impl Resolver<'_> {
         let route = match (&spec.route, spec.exposure) {
             (Some(_), raw::Exposure::Internal) => {
                 self.problems.push(
-                    Diagnostic::error("BP036", Place::Key(at.key("route")), "an internal service has no route")
+                    Diagnostic::error("BP036", Place::Key(at.key("route")), "an internal service cannot have a route")
                         .rests_on(at.key("exposure"))
-                        .because("a route would put it on the public path (R-K8-34)")
+                        .because("a route would expose the service publicly (R-K8-34)")
                         .fix("write `exposure: public`, or leave the route out"),
                 );
                 return None;
@@ -161,13 +163,11 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP038",
                         Place::Key(at.key("route").key(field)),
-                        format!("this ingress cannot be told a `{field}`"),
+                        format!("this ingress does not support `{field}`"),
                     )
-                    .also(Place::Value(path!["edge", "ingress"]), "the ingress that is chosen")
-                    .because(
-                        "the Gateway API has no such field; leaving it out in silence would promise what is not there",
-                    )
-                    .fix("limit in the service or in front of it (WAF), or use `edge.ingress: nginx`"),
+                    .also(Place::Value(path!["edge", "ingress"]), "the selected ingress")
+                    .because("the Gateway API has no such field, so the limit would not be enforced")
+                    .fix("enforce the limit in the service or in front of it (WAF), or use `edge.ingress: nginx`"),
                 );
             }
         }
@@ -187,9 +187,9 @@ impl Resolver<'_> {
             }
             _ => {
                 self.problems.push(
-                    Diagnostic::error("BP039", Place::Key(at.key("route")), "the route says no host")
+                    Diagnostic::error("BP039", Place::Key(at.key("route")), "the route has no host")
                         .rests_on(path!["dns"])
-                        .because("only where there is exactly one DNS record the host is clear")
+                        .because("the host has a default only if there is exactly one DNS record")
                         .fix("write `host: api.example.com`"),
                 );
                 None
@@ -217,13 +217,13 @@ impl Resolver<'_> {
             let mut problem =
                 Diagnostic::error("BP151", Place::Value(at), format!("no route of `{host}` serves `{asked}`"));
             for service in &of_host {
-                problem =
-                    problem.also(Place::Value(path!["services", &service.name, "route", "path"]), "serves only this");
+                problem = problem
+                    .also(Place::Value(path!["services", &service.name, "route", "path"]), "serves only this path");
             }
             self.problems.push(
                 problem
-                    .because("health checks from outside would find every region down")
-                    .fix("ask for a path that a public service serves, or give one a route for it"),
+                    .because("external health checks would report every region as down")
+                    .fix("probe a path that a public service serves, or add a route for this path"),
             );
         }
     }
@@ -240,8 +240,10 @@ impl Resolver<'_> {
         let toleration =
             Duration::from_millis(left.map_or(most.millis(), |left| left.min(most.millis()) / 1000 * 1000));
         let because = match rto {
-            Some(rto) => format!("min(60s, node RTO {rto} - {seen} to see it - {start} to start) (R-K8-22, X-K8-5)"),
-            None => "60s: no RTO is written (R-K8-22)".to_owned(),
+            Some(rto) => {
+                format!("min(60s, node RTO {rto} - {seen} to detect the loss - {start} to start) (R-K8-22, X-K8-5)")
+            }
+            None => "60s: no RTO is set (R-K8-22)".to_owned(),
         };
         self.derived(&at.key("toleration"), toleration, because);
         toleration
@@ -256,9 +258,9 @@ impl Resolver<'_> {
             let near = if self.compares(tiers.len()) { nearest(tier.as_str(), known()) } else { None };
             let fix = match near {
                 Some(near) => format!("did you mean `{near}`?"),
-                None if tiers.is_empty() => "write it in `objectives.tiers`".to_owned(),
+                None if tiers.is_empty() => "define it in `objectives.tiers`".to_owned(),
                 None if tiers.len() > LISTED => {
-                    format!("there are {} to choose from under objectives.tiers", tiers.len())
+                    format!("use one of the {} tiers in objectives.tiers", tiers.len())
                 }
                 None => format!("use one of: {}", known().collect::<Vec<_>>().join(", ")),
             };
@@ -308,17 +310,17 @@ impl Resolver<'_> {
             None if there == 0 => {
                 let names: Vec<String> = sections.iter().map(|section| format!("`{section}.NAME`")).collect();
                 let what = if sections == ["backup"] { "a destination" } else { "it" };
-                format!("define {what} under `{}` and name it: {}", sections.join("`, `"), names.join(" or "))
+                format!("define {what} under `{}` and refer to it: {}", sections.join("`, `"), names.join(" or "))
             }
             None if there > LISTED => {
-                format!("there are {there} to choose from under {}", sections_meant.join(", "))
+                format!("use one of the {there} entries under {}", sections_meant.join(", "))
             }
             None => format!("use one of: {}", all.join(", ")),
         };
         let title = if sections.contains(&section) {
             format!("`{reference}` does not exist")
         } else {
-            format!("`{reference}` cannot stand here: only {} can", sections.join(", "))
+            format!("`{reference}` is not allowed here: the reference must be to {}", sections.join(", "))
         };
         // The key of a need is its reference; elsewhere the value is.
         let place = if at.steps().iter().rev().nth(1) == Some(&crate::document::Step::Key("needs".to_owned())) {

@@ -1,4 +1,4 @@
-//! What may be written and is not rendered: said at its line, so that nobody waits for a file that never comes.
+//! Reports settings that are valid but not rendered, so that users do not expect a file for them.
 
 use super::Resolver;
 use crate::blueprint::{Postgres, raw};
@@ -16,7 +16,7 @@ impl Resolver<'_> {
             self.silent(
                 path!["monitoring", "dashboards"],
                 "dashboards are not rendered",
-                "hagen writes rules, scrape configurations and receivers, and no dashboards yet",
+                "hagen renders rules, scrape configurations and receivers, but no dashboards yet",
             );
         }
         for (name, service) in &spec.services {
@@ -27,8 +27,8 @@ impl Resolver<'_> {
                         Place::Value(path!["services", name, "platform"]),
                         format!("`{name}` is not rendered"),
                     )
-                    .because("hagen writes services for Kubernetes only")
-                    .fix("deploy it with its platform's own tools; nothing has to be changed here"),
+                    .because("hagen renders services only for Kubernetes")
+                    .fix("deploy it with its platform's tools; the blueprint needs no change"),
                 );
             }
         }
@@ -52,14 +52,14 @@ impl Resolver<'_> {
                     self.silent(
                         at.key(field),
                         &format!("`{field}` is not rendered"),
-                        "hagen renders clusters under Patroni only; this one's manager decides",
+                        "hagen renders only Patroni clusters; this cluster's manager controls the setting",
                     );
                 }
                 if cluster.pool.image.is_some() {
                     self.silent(
                         at.key("pool").key("image"),
                         "this pool is not rendered",
-                        "hagen renders the pool of clusters under Patroni only",
+                        "hagen renders pools only for Patroni clusters",
                     );
                 }
             } else if cluster.platform == raw::StorePlatform::Hosts {
@@ -89,7 +89,7 @@ impl Resolver<'_> {
                         self.silent(
                             at.key(field),
                             &format!("`{field}` is not rendered"),
-                            "the provider runs this cluster",
+                            "the provider manages this cluster",
                         );
                     }
                 }
@@ -105,9 +105,9 @@ impl Resolver<'_> {
             // Jobs read every member through it, the primary, too.
             Some(_) if cluster.on_kubernetes() || self.regions.iter().any(listens) => return,
             Some(backup) if backup.from == Some(raw::BackupSource::Primary) => {
-                "backups read the primary's own files, and nothing listens there"
+                "backups read the primary's files locally, so nothing listens on this port"
             }
-            Some(_) => "no backup reads a standby's files here, and nothing listens there",
+            Some(_) => "no backup reads from a standby, so nothing listens on this port",
         };
         let at = path!["postgres", &cluster.name];
         let own = cluster.spec.hosts.iter().map(|(name, host)| (at.key("hosts").key(name), host.ports));
@@ -124,9 +124,9 @@ impl Resolver<'_> {
         for (index, region) in cross.to.iter().enumerate() {
             if cross.to.iter().take(index).any(|former| former == region) {
                 let place = Place::Value(at.key("to").index(index));
-                let title = format!("`{}` is named twice", region.escape_debug());
+                let title = format!("`{}` is listed twice", region.escape_debug());
                 let problem = Diagnostic::warning("BP165", place, title);
-                self.problems.push(problem.because("one region has one copy of the cluster").fix("leave it out"));
+                self.problems.push(problem.because("a region holds only one copy of the cluster").fix("leave it out"));
             }
         }
         let primary = self.regions.first().map(|region| region.name.clone());
@@ -137,7 +137,7 @@ impl Resolver<'_> {
                 self.silent(
                     at.key("endpoints").key(&region),
                     &title,
-                    "it is neither the region that writes nor one of `to`",
+                    "the region is neither the primary nor listed in `to`",
                 );
             }
         }
@@ -156,7 +156,7 @@ impl Resolver<'_> {
         let idle: Vec<Path> =
             nodes.chain(sentinels).filter(|(_, host)| left_out(&host.zone)).map(|(at, _)| at).collect();
         for at in idle {
-            self.silent(at, "this host is not rendered", "`regions` leaves out the region of its zone");
+            self.silent(at, "this host is not rendered", "its zone is in a region that `regions` does not list");
         }
     }
 
@@ -164,7 +164,7 @@ impl Resolver<'_> {
     fn other_topology(&mut self, at: &Path, cluster: &raw::Redis) {
         if !cluster.is_sentinel() {
             if cluster.auth.sentinel.is_some() {
-                let why = "a Redis Cluster has no sentinels, and so no login of theirs";
+                let why = "a Redis Cluster has no sentinels, so it needs no sentinel login";
                 self.silent(at.key("auth").key("sentinel"), "`auth.sentinel` is not used in a cluster", why);
             }
             return;
@@ -178,7 +178,7 @@ impl Resolver<'_> {
             .map(|(at, _)| at.key("bus"))
             .collect();
         for at in with_bus {
-            self.silent(at, "`bus` is not used under Sentinel", "only the nodes of a cluster have a bus between them");
+            self.silent(at, "`bus` is not used under Sentinel", "only Redis Cluster nodes use the cluster bus");
         }
     }
 
@@ -187,7 +187,7 @@ impl Resolver<'_> {
             self.silent(
                 at.key("storage"),
                 "`storage` is not rendered on hosts",
-                "it sizes volumes on Kubernetes; on hosts the data lies in a directory that has to be there",
+                "it sets the volume size on Kubernetes; on hosts the data is stored in a directory that must already exist",
             );
         }
     }

@@ -1,5 +1,4 @@
-//! Who waits for whom, and how long: the longest request that a service has to finish, and budgets that do not fit into
-//! each other.
+//! Timeouts between services: finds the longest request that a service must finish, and calls that outlast their caller's timeout.
 
 use std::collections::BTreeMap;
 
@@ -35,12 +34,13 @@ fn waiting<'a>(waits: &Waits<'a>, name: &str) -> impl Iterator<Item = (&'a raw::
 /// The longest that a request may take, and why: what a caller waits (as long as somebody waits for the answer, it is
 /// worth finishing), the timeout of the slowest thing that it waits for itself, or that of its route.
 pub(super) fn longest(waits: &Waits<'_>, name: &str, spec: &raw::Service) -> (Duration, String) {
-    let callers = waiting(waits, name).map(|(caller, wait)| (wait, format!("{caller} waits for it")));
-    let needs = spec.needs.iter().filter_map(|(name, need)| need.timeout.map(|t| (t, format!("needs of {name}"))));
+    let callers = waiting(waits, name).map(|(caller, wait)| (wait, format!("the timeout of caller {caller}")));
+    let needs =
+        spec.needs.iter().filter_map(|(name, need)| need.timeout.map(|t| (t, format!("the timeout for {name}"))));
     let route = spec.route.as_ref().map(|route| (route.timeout, "route.timeout".to_owned()));
     // Of equals the last one is named: what the service says of itself.
     let longest = callers.chain(needs).chain(route).max_by_key(|(timeout, _)| *timeout);
-    longest.unwrap_or((Duration::from_secs(30), "30s where no timeout is written".to_owned()))
+    longest.unwrap_or((Duration::from_secs(30), "30s if no timeout is set".to_owned()))
 }
 
 impl Resolver<'_> {
@@ -64,13 +64,13 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP132",
                         Place::Value(first_at),
-                        format!("with its fallback this takes {both}, and {by} waits {waits}"),
+                        format!("this call and its fallback can take {both}, but {by} waits only {waits}"),
                     )
-                    .label(format!("{first} until it is given up"))
+                    .label(format!("times out after {first}"))
                     .also(Place::Value(second_at), format!("then {second} for `{fallback}`"))
                     .also(whose.clone(), format!("waits {waits}"))
-                    .because("the caller has gone before the fallback answers: outer timeouts hold inner ones (R-RT-14, X-IS-3)")
-                    .fix(format!("shorten one of the two until both take {waits} or less, or let the caller wait longer")),
+                    .because("the caller times out before the fallback answers; an outer timeout must cover the inner ones (R-RT-14, X-IS-3)")
+                    .fix(format!("shorten the two timeouts to {waits} or less in total, or raise the caller's timeout")),
                 );
             }
         }

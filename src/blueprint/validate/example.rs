@@ -1,4 +1,4 @@
-//! An example of what a schema wants, on one line: for messages. What is shown may be pasted: the test below does so.
+//! Builds one-line examples from the schema, for messages. The test below pastes each one into a blueprint.
 
 use serde_json::{Map, Value};
 

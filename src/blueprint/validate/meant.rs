@@ -1,4 +1,4 @@
-//! What was meant by a word that is not known: another system's word for the same, the beginning of the right one, or a slip.
+//! Suggests a replacement for an unknown word, which may be another system's term, a prefix or a typo.
 
 use serde_json::Value;
 
@@ -91,7 +91,7 @@ pub fn instead(node: &Node, outer: &Value, path: &Path) -> Option<String> {
         };
         let (secret, key) = (of("secret", "NAME"), of("key", "KEY"));
         return Some(format!(
-            "`env` has plain values; write it beside, as `secrets: {{{name}: {{secret: {secret}, key: {key}}}}}`"
+            "`env` accepts only plain values; next to it, write `secrets: {{{name}: {{secret: {secret}, key: {key}}}}}`"
         ));
     }
     None

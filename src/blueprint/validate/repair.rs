@@ -1,6 +1,6 @@
-//! A tree that fits the schema, made of one that does not, so that references are checked in the same run as the form.
+//! Repairs a tree so that it matches the schema. References can then be checked in the same run.
 //!
-//! What is wrong is left out; where the schema requires it, a stand-in takes its place, and its path is noted.
+//! Invalid values are dropped. A required value is replaced by a placeholder, and its path is recorded.
 
 use std::collections::HashSet;
 

@@ -22,7 +22,7 @@ impl Walker {
             let wanted = match wanted.and_then(Value::as_str) {
                 Some("integer") => "a whole number",
                 Some("boolean") => "true or false",
-                _ => "a text",
+                _ => "a string",
             };
             self.wrong_kind(node, wanted, outer, path);
             return;
@@ -42,7 +42,7 @@ impl Walker {
                     let why = surprise(&scalar.text)
                         .map_or_else(|| format!("YAML reads `{}` as {}", scalar.text, node.describe()), |(why, _)| why);
                     self.problems.push(
-                        Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` wants a text"))
+                        Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be a string"))
                             .because(why)
                             .fix(format!("write it in quotes: \"{}\"", scalar.text)),
                     );
@@ -81,13 +81,13 @@ impl Walker {
         if matches!(scalar.kind(), ScalarType::Bool(_)) {
             return;
         }
-        let problem = Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` wants true or false"));
+        let problem = Diagnostic::error("BP006", Place::Span(node.span), format!("`{path}` must be true or false"));
         let folded = scalar.text.to_ascii_lowercase();
         self.problems.push(match folded.as_str() {
             "no" | "off" | "n" | "yes" | "on" | "y" => {
                 let value = matches!(folded.as_str(), "yes" | "on" | "y");
                 problem
-                    .because(format!("`{}` is a boolean in YAML 1.1 and a text in YAML 1.2", scalar.text))
+                    .because(format!("`{}` is a boolean in YAML 1.1 and a string in YAML 1.2", scalar.text))
                     .fix(format!("write `{value}`"))
             }
             _ => problem.fix("write `true` or `false`"),
@@ -106,8 +106,8 @@ impl Walker {
                 "BP006",
                 Place::Span(node.span),
                 format!(
-                    "`{path}` wants a whole number and got {}`{}`",
-                    if scalar.plain { "" } else { "the text " },
+                    "`{path}` must be a whole number, not {}`{}`",
+                    if scalar.plain { "" } else { "the string " },
                     scalar.text.escape_debug()
                 ),
             );
@@ -127,7 +127,7 @@ impl Walker {
                 Diagnostic::error(
                     "BP016",
                     Place::Span(node.span),
-                    format!("`{path}` is {value}; it goes from {least} to {most}"),
+                    format!("`{path}` is {value}, but must be from {least} to {most}"),
                 )
                 .fix(format!("write a number from {least} to {most}")),
             );
@@ -142,13 +142,13 @@ impl Walker {
             if !values.contains(&text) {
                 let fix = meant(text, values.iter().copied()).map_or_else(
                     || format!("use one of: {}", values.join(", ")),
-                    |near| format!("did you mean `{near}`? (of: {})", values.join(", ")),
+                    |near| format!("did you mean `{near}`? (allowed: {})", values.join(", ")),
                 );
                 self.problems.push(
                     Diagnostic::error(
                         "BP017",
                         Place::Span(node.span),
-                        format!("`{}` is no value of `{path}`", shown(text, path)),
+                        format!("`{}` is not a valid value of `{path}`", shown(text, path)),
                     )
                     .fix(fix),
                 );
@@ -160,7 +160,7 @@ impl Walker {
                 Diagnostic::error(
                     "BP017",
                     Place::Span(node.span),
-                    format!("`{}` is no value of `{path}`", shown(text, path)),
+                    format!("`{}` is not a valid value of `{path}`", shown(text, path)),
                 )
                 .fix(format!("write `{constant}`")),
             );
@@ -178,9 +178,9 @@ impl Walker {
             && let Err(why) = runs(text)
         {
             self.problems.push(
-                Diagnostic::error("BP018", Place::Span(node.span), format!("`{}` is no cron time", shown(text, path)))
+                Diagnostic::error("BP018", Place::Span(node.span), format!("`{}` is not a valid cron schedule", shown(text, path)))
                     .because(why)
-                    .fix("minute, hour, day of the month, month, day of the week, in UTC: \"0 2 * * *\" is two o'clock every night"),
+                    .fix("use minute, hour, day of the month, month and day of the week, in UTC: \"0 2 * * *\" runs daily at 02:00"),
             );
             return;
         }
@@ -191,10 +191,10 @@ impl Walker {
                 Diagnostic::error(
                     "BP019",
                     Place::Span(node.span),
-                    format!("`{}` does not fit `{path}`", shown(text, path)),
+                    format!("`{}` has the wrong format for `{path}`", shown(text, path)),
                 )
                 .because(why)
-                .fix("use the name, or the whole address: `10.0.1.11`, `fd00::11`"),
+                .fix("use a host name or a full IP address: `10.0.1.11`, `fd00::11`"),
             );
             return;
         }
@@ -207,7 +207,7 @@ impl Walker {
             what = follow(outer)
                 .get("description")
                 .and_then(Value::as_str)
-                .map(|d| format!("it wants: {}", first_sentence(d)))
+                .map(|d| format!("expected: {}", first_sentence(d)))
                 .unwrap_or_default();
         }
         if let Some(example) = example::of(outer) {
@@ -220,16 +220,16 @@ impl Walker {
         let image = pattern.contains("@sha256:");
         if image {
             what = if text.contains("@sha256:") {
-                "an image has a tag and a digest of 64 hexadecimal digits".to_owned()
+                "an image needs a tag and a digest of 64 hexadecimal digits".to_owned()
             } else {
-                "an image without digest can change under its tag: neither rollback nor recovery would bring back what ran (R-K8-02)".to_owned()
+                "the image is not pinned by digest: its tag can move, so a rollback or a recovery may start a different image (R-K8-02)".to_owned()
             };
-            fix = "write `REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` or `docker buildx imagetools inspect IMAGE` tells the digest".to_owned();
+            fix = "write `REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` or `docker buildx imagetools inspect IMAGE` prints the digest".to_owned();
         }
         let mut problem = Diagnostic::error(
             "BP019",
             Place::Span(node.span),
-            format!("`{}` does not fit `{path}`", shown(text, path)),
+            format!("`{}` has the wrong format for `{path}`", shown(text, path)),
         )
         .fix(fix);
         if !what.is_empty() {
@@ -244,7 +244,7 @@ impl Walker {
             return;
         }
         if let Some((why, fix)) = surprise(&scalar.text) {
-            let title = format!("`{}` in `{path}` means different things to different readers", scalar.text);
+            let title = format!("`{}` in `{path}` is ambiguous in YAML", scalar.text);
             self.problems.push(Diagnostic::error("BP003", Place::Span(node.span), title).because(why).fix(fix));
         }
     }
@@ -254,7 +254,7 @@ impl Walker {
             return;
         }
         if let Some((why, fix)) = surprise(&entry.key) {
-            let title = format!("the key `{}` of `{path}` means different things to different readers", entry.key);
+            let title = format!("the key `{}` of `{path}` is ambiguous in YAML", entry.key);
             self.problems.push(Diagnostic::error("BP003", Place::Span(entry.key_span), title).because(why).fix(fix));
         }
     }
@@ -272,8 +272,8 @@ impl Walker {
             || credential::in_text(text).is_some()
         {
             self.problems.push(
-                Diagnostic::error("BP014", Place::Span(node.span), format!("`{path}` holds what looks like a credential"))
-                    .because("no secret may be written in a blueprint: it would be in every clone and in every rendered file (R-PG-22)")
+                Diagnostic::error("BP014", Place::Span(node.span), format!("`{path}` appears to contain a credential"))
+                    .because("a secret in a blueprint would be copied into every clone and every rendered file (R-PG-22)")
                     .fix("put it into a Secret and refer to it: `{secret: NAME, key: KEY}` (for a service under `secrets`)"),
             );
             return true;
@@ -285,9 +285,9 @@ impl Walker {
                 Diagnostic::error(
                     "BP150",
                     Place::Span(node.span),
-                    format!("`{path}` was never filled in: `{}`", text.escape_debug()),
+                    format!("`{path}` still contains a placeholder: `{}`", text.escape_debug()),
                 )
-                .because("a placeholder would be rendered as if it were meant (R-RD-03)")
+                .because("the placeholder would be rendered as a real value (R-RD-03)")
                 .fix("write the value, or leave the key out"),
             );
             return true;
@@ -317,8 +317,8 @@ fn surprise(text: &str) -> Option<(String, String)> {
     if matches!(folded.as_str(), "yes" | "no" | "on" | "off" | "y" | "n") {
         let value = matches!(folded.as_str(), "yes" | "on" | "y");
         return Some((
-            format!("YAML 1.1 reads `{text}` as {value}, YAML 1.2 as a text"),
-            format!("{}, or `{value}` if a boolean is meant", quoted()),
+            format!("YAML 1.1 reads `{text}` as {value}, YAML 1.2 as a string"),
+            format!("{}, or `{value}` if you mean a boolean", quoted()),
         ));
     }
     let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
@@ -329,27 +329,27 @@ fn surprise(text: &str) -> Option<(String, String)> {
     if let Some(rest) = digits.strip_prefix("0o").filter(|rest| all(rest, 8)) {
         let value = u64::from_str_radix(rest, 8).unwrap_or_default();
         return Some((
-            format!("YAML 1.2 reads `{text}` as the octal number {value}, YAML 1.1 as a text"),
-            format!("write `{value}`, or in quotes if a text is meant"),
+            format!("YAML 1.2 reads `{text}` as the octal number {value}, YAML 1.1 as a string"),
+            format!("write `{value}`, or quote it if you mean a string"),
         ));
     }
     if digits.strip_prefix("0x").is_some_and(|rest| all(rest, 16))
         || digits.strip_prefix("0b").is_some_and(|rest| all(rest, 2))
     {
         return Some((
-            format!("`{text}` is a number to some readers and a text to others"),
-            "write it in decimal, or in quotes if a text is meant".to_owned(),
+            format!("some YAML parsers read `{text}` as a number, others as a string"),
+            "write it in decimal, or quote it if you mean a string".to_owned(),
         ));
     }
     if digits.len() > 1 && digits.starts_with('0') && all(&digits[1..], 10) {
         return Some((
             format!("YAML 1.1 reads `{text}` as an octal number, YAML 1.2 as a decimal one"),
-            "write it without the leading zero, or in quotes if a text is meant".to_owned(),
+            "write it without the leading zero, or quote it if you mean a string".to_owned(),
         ));
     }
     if digits.contains('_') && all(digits, 10) {
         return Some((
-            format!("YAML 1.1 reads `{text}` as a number, YAML 1.2 as a text"),
+            format!("YAML 1.1 reads `{text}` as a number, YAML 1.2 as a string"),
             format!("write `{}`", text.replace('_', "")),
         ));
     }
@@ -357,7 +357,7 @@ fn surprise(text: &str) -> Option<(String, String)> {
     if parts.len() > 1 && parts.iter().all(|part| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit())) {
         let value = parts.iter().try_fold(0u64, |sum, part| sum.checked_mul(60)?.checked_add(part.parse().ok()?));
         let value = value.map_or_else(|| "a number".to_owned(), |v| format!("the number {v}"));
-        return Some((format!("YAML 1.1 reads `{text}` as {value} (base 60), YAML 1.2 as a text"), quoted()));
+        return Some((format!("YAML 1.1 reads `{text}` as {value} (base 60), YAML 1.2 as a string"), quoted()));
     }
     let exponent = digits.split_once(['e', 'E']);
     if exponent.is_some_and(|(mantissa, power)| {
@@ -366,8 +366,8 @@ fn surprise(text: &str) -> Option<(String, String)> {
             && power.trim_start_matches(['-', '+']).bytes().all(|b| b.is_ascii_digit())
     }) {
         return Some((
-            format!("YAML 1.2 reads `{text}` as a floating-point number, YAML 1.1 as a text"),
-            "write the number in full, or in quotes if a text is meant".to_owned(),
+            format!("YAML 1.2 reads `{text}` as a floating-point number, YAML 1.1 as a string"),
+            "write the number in full, or quote it if you mean a string".to_owned(),
         ));
     }
     None
@@ -376,21 +376,18 @@ fn surprise(text: &str) -> Option<(String, String)> {
 /// Why a text that has the form of a host is none: what ends in a number is taken for an address by whatever reads it.
 fn no_address(text: &str) -> Option<&'static str> {
     if text.contains(':') {
-        return text
-            .parse::<std::net::Ipv6Addr>()
-            .is_err()
-            .then_some("with a `:` in it, it is an IPv6 address, and this is none");
+        return text.parse::<std::net::Ipv6Addr>().is_err().then_some("a value with `:` must be a valid IPv6 address");
     }
     let number = |label: &str| label.bytes().all(|b| b.is_ascii_digit());
     let numeric = text.rsplit('.').next().is_some_and(number);
     (numeric && text.parse::<std::net::Ipv4Addr>().is_err())
-        .then_some("a name does not end in a number, and an IPv4 address has four of 0 to 255, without leading zeros")
+        .then_some("a host name cannot end in a numeric label, and an IPv4 address has four numbers from 0 to 255 without leading zeros")
 }
 
 /// Whether a cron time can be read and comes again.
 fn runs(text: &str) -> Result<(), String> {
     let gap = Schedule::parse(text)?.longest_gap();
-    gap.map(|_| ()).ok_or_else(|| "it comes at most once in four years".to_owned())
+    gap.map(|_| ()).ok_or_else(|| "it runs at most once in four years".to_owned())
 }
 
 /// A bare number with the unit that fits its field: a timeout of 500 is half a second, and data is kept for days.
