@@ -15,11 +15,11 @@ use crate::report::{CheckFormat, DiffFormat, LIMIT};
 use crate::rules::waiver::is_date;
 use crate::state::{HAGEN, LiveKind};
 
-/// One high-availability and disaster-recovery blueprint in; Kubernetes, Patroni, Redis, Route 53 and alert files out.
+/// hagen turns one YAML file into the configuration that your recovery targets need.
 #[derive(Debug, Parser)]
 #[command(name = "hagen", version, propagate_version = true, max_term_width = 100)]
 #[command(
-    after_help = "Exit status: 0 all is well; 1 the blueprint does not pass (or differs); 2 hagen could not do its work."
+    after_help = "Exit status: 0 success; 1 the blueprint does not pass (or differs); 2 hagen could not do its work."
 )]
 pub struct Cli {
     /// What to do.
@@ -34,13 +34,13 @@ pub struct Cli {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Output")]
 pub struct Global {
-    /// When to colour what is printed; `NO_COLOR` is respected.
+    /// When to colour the output; `NO_COLOR` is respected.
     #[arg(long, global = true, value_enum, default_value_t, value_name = "WHEN")]
     pub color: Color,
-    /// Print nothing but results and what the command fails because of.
+    /// Print only results and the reasons for a failure.
     #[arg(short, long, global = true)]
     pub quiet: bool,
-    /// Print more of what is done.
+    /// Print more detail.
     #[arg(short, long, global = true, conflicts_with = "quiet")]
     pub verbose: bool,
 }
@@ -48,10 +48,10 @@ pub struct Global {
 /// Which configuration file completes the arguments.
 #[derive(Debug, Clone, Args)]
 pub struct Configured {
-    /// This configuration file, instead of the nearest `.hagen.yaml`. Flags win over it.
+    /// Use this configuration file instead of the nearest `.hagen.yaml`. Flags override it.
     #[arg(long, value_name = "FILE", help_heading = "Configuration")]
     pub config: Option<PathBuf>,
-    /// Read no `.hagen.yaml`.
+    /// Do not read `.hagen.yaml`.
     #[arg(long, conflicts_with = "config", help_heading = "Configuration")]
     pub no_config: bool,
 }
@@ -74,39 +74,40 @@ pub enum Color {
 pub enum Command {
     /// Write a starter blueprint.
     Init(Init),
-    /// Check syntax, fields, units and references: all problems in one run.
+    /// Check syntax, fields, units and references, and report all problems in one run.
     ///
-    /// Every environment is checked too, unless one is named. Several blueprints may be named, each with `kind: Blueprint`: they are
-    /// checked one by one, and every overlay among the files is applied to each of them.
+    /// hagen also checks every environment, unless you name one. You can name several blueprints, each with `kind: Blueprint`. hagen
+    /// checks them one by one, and applies every overlay among the files to each of them.
     Validate(Validate),
-    /// Find what is legal and will still hurt: the gate before a merge.
+    /// Check a blueprint for reliability risks.
     Check(Check),
     /// List the rules of `check`.
     Rules(Rules),
-    /// Your own rules, in Rego: run their tests.
+    /// Test your own rules (Rego policies).
     #[command(subcommand)]
     Policy(Policy),
-    /// Render everything that the blueprint promises.
+    /// Render the configuration files from a blueprint.
     Render(Render),
-    /// Compare what is rendered with what is deployed: what would change, and how dangerous that is.
+    /// Compare the rendered files with what is deployed, and rate the risk of each change.
     ///
     /// Exit status: 0 no difference (with --max-risk: none above it), 1 differences, 2 a source that cannot be read or an invalid blueprint.
     Diff(Diff),
-    /// Explain a field of the blueprint, or the id of a check, fact, formula or rule.
+    /// Explain a blueprint field, or the id of a check, fact, formula or rule.
     Explain(Explain),
-    /// Print the JSON Schema of the language, for editors.
+    /// Print the JSON Schema of blueprints, for editors.
     Schema(Schema),
     /// Print a completion script for a shell.
     Completions(Completions),
-    /// Print a manual page: of hagen, or of one of its commands.
+    /// Print the manual page of hagen or of one command.
     Man(Man),
 }
 
 /// The blueprint to work on.
 #[derive(Debug, Clone, Args)]
 pub struct Blueprint {
-    /// The blueprint; then overlays, of which a later one wins over an earlier one. A directory means its `*.yaml` and `*.yml`, which
-    /// have no order: two overlays in it that differ about a field are an error. `-` means standard input. `.hagen.yaml` may name them.
+    /// The blueprint, then its overlays; a later overlay overrides an earlier one. A directory means its `*.yaml` and `*.yml` files.
+    /// These have no order, so it is an error if two overlays in it disagree on a field. `-` means standard input. Default: the files
+    /// that `.hagen.yaml` names.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// The environment of the blueprint.
@@ -126,10 +127,10 @@ pub struct Rendering {
     /// Only this part of the output.
     #[arg(long, value_enum, value_name = "FAMILY", value_delimiter = ',')]
     pub only: Vec<Family>,
-    /// Not this part of the output.
+    /// Skip this part of the output.
     #[arg(long, value_enum, value_name = "FAMILY", value_delimiter = ',')]
     pub skip: Vec<Family>,
-    /// Templates to use instead of the built-in ones, by the same paths.
+    /// A directory of templates. Each replaces the built-in template with the same path.
     #[arg(long, value_name = "DIR")]
     pub templates: Option<PathBuf>,
 }
@@ -137,7 +138,7 @@ pub struct Rendering {
 /// Arguments of `init`.
 #[derive(Debug, Args)]
 pub struct Init {
-    /// Which of the shipped blueprints to start from.
+    /// The built-in blueprint to start from.
     #[arg(long, value_name = "NAME", default_value = "minimal", value_parser = PossibleValuesParser::new(SHIPPED.map(|(name, _)| name)))]
     pub from: String,
     /// Where to write `blueprint.yaml`.
@@ -151,10 +152,10 @@ pub struct Validate {
     /// The blueprint.
     #[command(flatten)]
     pub blueprint: Blueprint,
-    /// Print the blueprint with all defaults and where each comes from.
+    /// Print the blueprint with all defaults and their origins.
     #[arg(long)]
     pub resolved: bool,
-    /// How findings are printed.
+    /// The output format of findings.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: FindingsFormat,
 }
@@ -167,7 +168,7 @@ pub enum FindingsFormat {
     Human,
     /// For programs: one JSON document, with a versioned schema.
     Json,
-    /// Annotations for GitHub Actions, beside what people read.
+    /// Annotations for GitHub Actions, in addition to the human format.
     Github,
 }
 
@@ -175,61 +176,60 @@ pub enum FindingsFormat {
 #[derive(Debug, Clone, Args)]
 #[command(override_usage = "hagen check [OPTIONS] [FILE]...\n       hagen check [OPTIONS] --files [PATH]...")]
 pub struct Check {
-    /// The blueprint; then overlays in the order in which they count. A directory means its `*.yaml`, `-` standard input.
-    /// Without it and without `--files`: the blueprint and the files that `.hagen.yaml` names.
+    /// The blueprint, then its overlays; a later overlay overrides an earlier one. A directory means its `*.yaml` files, and `-`
+    /// means standard input. Default without `--files`: the blueprint and the files that `.hagen.yaml` names.
     #[arg(value_name = "FILE")]
     pub blueprint: Vec<PathBuf>,
     /// The environment of the blueprint.
     #[arg(short, long, value_name = "ENV", conflicts_with = "from")]
     pub environment: Option<String>,
-    /// Instead of a blueprint: hand-written files, or a directory with all below it. Kubernetes manifests, the configuration of
-    /// Patroni, PostgreSQL, etcd, PgBouncer, pgBackRest, Redis, HAProxy, Alertmanager, Prometheus rules, Route 53 batches, scripts
-    /// and tables of cron that make backups. Several may follow: `--files a.yaml b.yaml`; none means those of `.hagen.yaml`.
+    /// Check hand-written files or whole directories instead of a blueprint. hagen reads Kubernetes manifests; the configuration of
+    /// Patroni, PostgreSQL, etcd, PgBouncer, pgBackRest, Redis, HAProxy and Alertmanager; Prometheus rules; Route 53 batches; and
+    /// backup scripts and crontabs. You can name several: `--files a.yaml b.yaml`. Default: the paths in `.hagen.yaml`.
     #[arg(long = "files", id = "from", value_name = "PATH", num_args = 0.., conflicts_with_all = ["blueprint", "fix"])]
     pub files: Option<Vec<PathBuf>>,
-    /// The paths of `--files` are what a commit changes, as a hook passes them: judge them together with the files around them,
-    /// report only on them, and pass where none is of a known kind.
+    /// Treat the paths of `--files` as the changed files that a commit hook passes. hagen checks them together with the files around
+    /// them, but reports only on them. The check passes if none is of a supported kind.
     #[arg(long, requires = "from", conflicts_with_all = ["blueprint", "write_baseline"])]
     pub changed: bool,
-    /// Leave these hand-written files out: a pattern as in `.gitignore`.
+    /// Skip the hand-written files that match this pattern (`.gitignore` syntax).
     #[arg(long, value_name = "PATTERN", conflicts_with = "blueprint")]
     pub exclude: Vec<String>,
-    /// The lowest level that fails; the blueprint's `policy.failOn`, or `error`, when it is not given.
+    /// The lowest level that fails the check. Default: the blueprint's `policy.failOn`, or `error`.
     #[arg(long, value_name = "LEVEL", value_parser = level)]
     pub fail_on: Option<PolicyLevel>,
-    /// The level of a rule or group: `K8012=error`, `backup=off`. It wins over the blueprint's `policy.levels`.
+    /// Set the level of a rule or group: `K8012=error`, `backup=off`. Overrides the blueprint's `policy.levels`.
     #[arg(long = "level", value_name = "RULE=LEVEL", value_parser = rule_level)]
     pub levels: Vec<(String, PolicyLevel)>,
-    /// How findings are printed: FORMAT, or FORMAT=FILE to write a file; several at once.
+    /// The output format of findings: FORMAT, or FORMAT=FILE to write a file. Can be repeated.
     ///
     /// Formats: human, concise, json, sarif, junit, github, gitlab, markdown. Without FILE, human goes to stderr and every other
-    /// format to stdout; only one of them can. Remarks and the line that counts always go to stderr.
+    /// format to stdout. Only one format can omit FILE. Notes and the summary line always go to stderr.
     #[arg(long = "format", value_name = "FORMAT[=FILE]", value_parser = check_format)]
     pub formats: Vec<(CheckFormat, Option<PathBuf>)>,
-    /// The largest size of `--format markdown`: the table comes first, then details as far as they fit. GitHub takes 65536.
+    /// The maximum size of `--format markdown`. The table comes first, then as many details as fit. GitHub accepts 65536.
     #[arg(long, value_name = "BYTES", default_value_t = LIMIT, value_parser = limit)]
     pub limit: usize,
-    /// Fail only on what is new: on findings that do not stand in this file, which `--write-baseline` writes. docs/adopting.md tells
-    /// how to begin with it.
-    #[arg(long, value_name = "FILE", help_heading = "What was there before")]
+    /// Fail only on findings that are not in this file. Create it with `--write-baseline`; see docs/adopting.md.
+    #[arg(long, value_name = "FILE", help_heading = "Existing findings")]
     pub baseline: Option<PathBuf>,
-    /// Write all findings that nobody waived into the file of `--baseline`; lines of what this run does not look at stay.
-    #[arg(long, conflicts_with_all = ["since", "environment"], help_heading = "What was there before")]
+    /// Write all findings without a waiver to the `--baseline` file. Lines about inputs that this run does not check are kept.
+    #[arg(long, conflicts_with_all = ["since", "environment"], help_heading = "Existing findings")]
     pub write_baseline: bool,
-    /// Fail only on what a change brought: on findings that were not there, or said something else, where `HEAD` and this revision
-    /// of git parted. What is not committed yet belongs to the change.
-    #[arg(long, value_name = "REVISION", help_heading = "What was there before")]
+    /// Fail only on findings that are new or changed since the merge base of `HEAD` and this git revision. Uncommitted changes count
+    /// too.
+    #[arg(long, value_name = "REVISION", help_heading = "Existing findings")]
     pub since: Option<String>,
-    /// Write the values that rules know into the blueprint; comments and layout stay.
+    /// Fix the blueprint where a rule knows the right value. Comments and layout are kept.
     #[arg(long)]
     pub fix: bool,
     /// With `--fix`: show what would change, and write nothing.
     #[arg(long, requires = "fix")]
     pub diff: bool,
-    /// Templates to use instead of the built-in ones: the rules look at what they write, too.
+    /// Templates to use instead of the built-in ones. The rules check their output too.
     #[arg(long, value_name = "DIR", conflicts_with = "from")]
     pub templates: Option<PathBuf>,
-    /// The day that waivers are held against, instead of today: `2027-06-30`.
+    /// Check the expiry of waivers against this date instead of today: `2027-06-30`.
     #[arg(long, value_name = "DATE", value_parser = date)]
     pub now: Option<String>,
     /// The configuration file.
@@ -257,17 +257,17 @@ pub struct Check {
 
 /// Rules in Rego, and what belongs to them.
 #[derive(Debug, Clone, Args)]
-#[command(next_help_heading = "Rules of your own")]
+#[command(next_help_heading = "Your own rules")]
 pub struct Own {
-    /// Policies in Rego, v0 or v1: a file, or a directory with all `*.rego` below it, `*_test.rego` left out. Rules called `deny`,
-    /// `violation` and `warn` (and `deny_…`) are judged over every rendered object of Kubernetes, as conftest does it; those of
-    /// packages below `hagen` over the resolved blueprint. docs/policies.md tells how to write one.
+    /// Rego policies, v0 or v1: a file, or a directory with all `*.rego` below it except `*_test.rego`. Rules named `deny`,
+    /// `violation` and `warn` (and `deny_…`) run on every rendered Kubernetes object, as in conftest. Rules in packages below `hagen`
+    /// run on the resolved blueprint. See docs/policies.md.
     #[arg(long = "policy", value_name = "DIR")]
     pub policies: Vec<PathBuf>,
-    /// Only the rules of this package, such as `main`; of all packages when none is named.
+    /// Run only the rules of this package, such as `main`. Default: all packages.
     #[arg(long = "namespace", value_name = "PACKAGE")]
     pub namespaces: Vec<String>,
-    /// What policies see as `data`: files of JSON or YAML, or directories of them, whose names become keys.
+    /// JSON or YAML files that policies read as `data`, or directories of such files. Directory names become keys.
     #[arg(long, value_name = "PATH")]
     pub data: Vec<PathBuf>,
 }
@@ -282,16 +282,16 @@ pub enum Policy {
 /// Arguments of `policy test`.
 #[derive(Debug, Args)]
 pub struct PolicyTest {
-    /// Policies in Rego with their tests: a file, or a directory with all `*.rego` below it.
+    /// Rego policies with their tests: a file, or a directory with all `*.rego` below it.
     #[arg(required_unless_present = "named", value_name = "DIR")]
     pub policies: Vec<PathBuf>,
-    /// The same, as `check` takes it.
+    /// The same as DIR, in the form that `check` uses.
     #[arg(long = "policy", id = "named", value_name = "DIR")]
     pub named: Vec<PathBuf>,
-    /// What policies see as `data`: files of JSON or YAML, or directories of them, whose names become keys.
+    /// JSON or YAML files that policies read as `data`, or directories of such files. Directory names become keys.
     #[arg(long, value_name = "PATH")]
     pub data: Vec<PathBuf>,
-    /// How the tests are reported.
+    /// The output format.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: TestFormat,
 }
@@ -299,7 +299,7 @@ pub struct PolicyTest {
 /// How tests are reported.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum TestFormat {
-    /// What failed, and a line that counts.
+    /// The failed tests and a summary line.
     #[default]
     Human,
     /// One JSON document.
@@ -332,24 +332,24 @@ pub fn check_format(text: &str) -> Result<(CheckFormat, Option<PathBuf>), String
         .collect();
     let format = CheckFormat::from_str(format, false).map_err(|_| format!("formats are {}", names.join(", ")))?;
     match file {
-        Some("") => Err("behind `=` stands the file to write".to_owned()),
+        Some("") => Err("write the name of the output file after `=`".to_owned()),
         file => Ok((format, file.map(PathBuf::from))),
     }
 }
 
 fn limit(text: &str) -> Result<usize, String> {
     let bytes = text.parse().ok().filter(|bytes| *bytes >= 1000);
-    bytes.ok_or_else(|| "write a number of bytes, at least 1000: the shortest table needs them".to_owned())
+    bytes.ok_or_else(|| "write a number of bytes, at least 1000: the shortest table needs that much".to_owned())
 }
 
 fn date(text: &str) -> Result<String, String> {
-    if is_date(text) { Ok(text.to_owned()) } else { Err("write a day such as 2027-06-30".to_owned()) }
+    if is_date(text) { Ok(text.to_owned()) } else { Err("write a date such as 2027-06-30".to_owned()) }
 }
 
 /// Arguments of `rules`.
 #[derive(Debug, Args)]
 pub struct Rules {
-    /// How they are printed.
+    /// The output format.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: RulesFormat,
 }
@@ -372,13 +372,13 @@ pub struct Render {
     /// The blueprint.
     #[command(flatten)]
     pub blueprint: Blueprint,
-    /// The directory to write. Without it: every tree that `.hagen.yaml` names, or that of `--environment`.
+    /// The output directory. Default: every rendered tree that `.hagen.yaml` names, or the tree of `--environment`.
     #[arg(short, long, value_name = "DIR", conflicts_with = "stdout")]
     pub output: Option<PathBuf>,
-    /// Compare only: exit 1 and say what is stale.
+    /// Write nothing; list the stale files and exit with 1 if there are any.
     #[arg(long, conflicts_with_all = ["stdout", "force"])]
     pub check: bool,
-    /// With --check: print what differs in each stale file, as a unified diff.
+    /// With --check: print a unified diff of each stale file.
     #[arg(long, requires = "check")]
     pub diff: bool,
     /// Print the Kubernetes objects instead of writing files.
@@ -390,7 +390,7 @@ pub struct Render {
     /// What is rendered, and with which templates.
     #[command(flatten)]
     pub rendering: Rendering,
-    /// How findings are printed.
+    /// The output format of findings.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: FindingsFormat,
     /// The trees of the environments that the configuration names, where the command names no single tree.
@@ -404,62 +404,65 @@ pub struct Diff {
     /// The blueprint.
     #[command(flatten)]
     pub blueprint: Blueprint,
-    /// What is deployed: what `kubectl get … -o yaml` (or json) printed, best with --show-managed-fields; what `aws route53
-    /// list-resource-record-sets` and `list-health-checks` printed; what `patronictl show-config`, `redis-cli CONFIG GET '*'`, `CLUSTER NODES` or `SENTINEL REPLICAS` printed; `/api/v1/rules` of Prometheus, or rule files; a directory of such
-    /// files; a directory that `hagen render` wrote; `git:REVISION[:DIRECTORY]`. `NAME=PATH` says of which region or cluster a file is:
-    /// `us-east-1=dump.yaml`, `us-east-1/patroni-main=config.json`.
+    /// The deployed state to compare with. hagen reads the output of `kubectl get … -o yaml` (or json; best with
+    /// --show-managed-fields), `aws route53 list-resource-record-sets` and `list-health-checks`, `patronictl show-config`,
+    /// `redis-cli CONFIG GET '*'`, `CLUSTER NODES` and `SENTINEL REPLICAS`. It also reads `/api/v1/rules` of Prometheus, rule files,
+    /// a directory of any such files, a rendered tree, and `git:REVISION[:DIRECTORY]`. Use `NAME=PATH` to name the region or cluster
+    /// of a file: `us-east-1=dump.yaml`, `us-east-1/patroni-main=config.json`.
     #[arg(long, num_args = 1.., value_name = "PATH")]
     pub against: Vec<String>,
-    /// What is deployed, asked of what runs it: of all that the blueprint and `--endpoint` have an address of, or of these kinds.
-    /// Nothing is changed: Kubernetes is asked for dry runs of an apply.
+    /// Query the running systems of these kinds. Default: all that have an address in the blueprint or in `--endpoint`. hagen changes
+    /// nothing: it sends each apply to Kubernetes as a dry run.
     #[arg(long, value_enum, num_args = 0.., value_delimiter = ',', value_name = "KIND")]
     pub live: Option<Vec<LiveKind>>,
-    /// Where a live source is: 'prometheus/us-east-1=https://prometheus.example.com', 'patroni/us-east-1/patroni-main=http://10.0.1.11:8008',
-    /// 'kubernetes/us-east-1=CONTEXT', 'route53=HOSTED-ZONE-ID'. Without a name, of all of the kind.
+    /// The address of a live source: 'prometheus/us-east-1=https://prometheus.example.com',
+    /// 'patroni/us-east-1/patroni-main=http://10.0.1.11:8008', 'kubernetes/us-east-1=CONTEXT', 'route53=HOSTED-ZONE-ID'. Without
+    /// NAME, it applies to all sources of that kind.
     #[arg(long = "endpoint", value_name = "KIND[/NAME]=ADDRESS", value_parser = endpoint, requires = "live")]
     pub endpoints: Vec<Endpoint>,
-    /// The longest that one request to a live source may take.
+    /// The timeout of each request to a live source.
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "15s")]
     pub timeout: std::time::Duration,
-    /// Write what was found as metrics of Prometheus to a file, such as one that node_exporter's textfile collector reads.
+    /// Write the result to a file as Prometheus metrics, for example for node_exporter's textfile collector.
     #[arg(long, value_name = "FILE")]
     pub metrics: Option<PathBuf>,
-    /// Put the same to a Pushgateway: 'http://HOST:9091/metrics/job/hagen_diff'.
+    /// Push the same metrics to a Pushgateway: 'http://HOST:9091/metrics/job/hagen_diff'.
     #[arg(long, value_name = "URL", value_parser = url)]
     pub push: Option<String>,
-    /// The tree that was rendered before, a directory or `git:REVISION[:DIRECTORY]`: what is rendered no more was hagen's.
+    /// The previous rendered tree: a directory or `git:REVISION[:DIRECTORY]`. Objects in this tree that are no longer rendered count
+    /// as hagen's.
     #[arg(long, value_name = "DIR|git:REV")]
     pub previous: Option<String>,
-    /// The field manager that applies the objects, where it is not `hagen`: `argocd-controller` for Argo CD, `kustomize-controller`
-    /// for Flux. What it owns and is not rendered goes with its next sync.
+    /// The field manager that applies the objects, if it is not `hagen`: `argocd-controller` for Argo CD, `kustomize-controller` for
+    /// Flux. Its next sync removes whatever it owns that is not rendered.
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     pub field_manager: Option<String>,
-    /// Differences up to this risk are shown, and are no reason for status 1.
+    /// Accept differences up to this risk: they are shown, but do not cause exit status 1.
     #[arg(long, value_enum, value_name = "RISK")]
     pub max_risk: Option<Risk>,
-    /// The share of the records of a zone that may change at once, in percent, from 10 records on: more is status 1, whatever
-    /// `--max-risk` says.
+    /// The percentage of a zone's records that may change at once, if it has 10 records or more. A larger change causes exit status
+    /// 1, regardless of `--max-risk`.
     #[arg(long, value_name = "PERCENT", default_value = "30%", value_parser = percent)]
     pub change_budget: u8,
-    /// Status 0 even if there are differences.
+    /// Exit with 0 even if there are differences.
     #[arg(long)]
     pub exit_zero: bool,
-    /// Show labels, annotations and fields that others wrote, too, although they change nothing that runs.
+    /// Also show labels, annotations and fields that others wrote and that affect nothing that runs.
     #[arg(long)]
     pub show_unmanaged: bool,
     /// Show the values that differ line by line, as a unified diff.
     #[arg(long)]
     pub unified: bool,
-    /// Print to the terminal without a pager: HAGEN_PAGER, PAGER or less.
+    /// Do not use a pager (HAGEN_PAGER, PAGER or less).
     #[arg(long)]
     pub no_pager: bool,
     /// What is rendered, and with which templates.
     #[command(flatten)]
     pub rendering: Rendering,
-    /// How differences are printed.
+    /// The output format.
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT")]
     pub format: DiffFormat,
-    /// The largest size of `--format markdown`: the table comes first, then details as far as they fit. GitHub takes 65536.
+    /// The maximum size of `--format markdown`. The table comes first, then as many details as fit. GitHub accepts 65536.
     #[arg(long, value_name = "BYTES", default_value_t = LIMIT, value_parser = limit)]
     pub limit: usize,
 }
@@ -488,7 +491,7 @@ fn endpoint(text: &str) -> Result<Endpoint, String> {
     let kind = LiveKind::from_str(kind, false)
         .ok()
         .filter(|kind| *kind != LiveKind::Redis)
-        .ok_or("the kind is one of kubernetes, route53, prometheus, patroni: nodes of Redis are asked where the blueprint has them")?;
+        .ok_or("the kind is one of kubernetes, route53, prometheus, patroni; the addresses of Redis nodes come from the blueprint")?;
     if address.is_empty() {
         return Err("the address is empty".to_owned());
     }
@@ -504,34 +507,32 @@ fn url(text: &str) -> Result<String, String> {
         return Err(FORM.to_owned());
     }
     if rest.split(['/', '?', '#']).next().is_some_and(|host| host.contains('@')) {
-        return Err(
-            "write no credentials into an address: HAGEN_PROMETHEUS_AUTHORIZATION, HAGEN_PATRONI_AUTHORIZATION and \
-                    HAGEN_PUSH_AUTHORIZATION hold what the Authorization header should say"
-                .to_owned(),
-        );
+        return Err("the address contains credentials; put the value of the Authorization header into \
+             HAGEN_PROMETHEUS_AUTHORIZATION, HAGEN_PATRONI_AUTHORIZATION or HAGEN_PUSH_AUTHORIZATION"
+            .to_owned());
     }
     Ok(text.to_owned())
 }
 
 fn percent(text: &str) -> Result<u8, String> {
     let number = text.strip_suffix('%').unwrap_or(text).parse::<u8>().ok().filter(|percent| *percent <= 100);
-    number.ok_or_else(|| "write a share from 0% to 100%".to_owned())
+    number.ok_or_else(|| "write a percentage from 0% to 100%".to_owned())
 }
 
 fn duration(text: &str) -> Result<std::time::Duration, String> {
     let duration: Duration = text.parse().map_err(|error: UnitError| error.fix)?;
     let duration = std::time::Duration::from_millis(duration.millis());
-    if duration.is_zero() { Err("it must be longer than nothing".to_owned()) } else { Ok(duration) }
+    if duration.is_zero() { Err("the duration must be greater than zero".to_owned()) } else { Ok(duration) }
 }
 
 /// Arguments of `explain`.
 #[derive(Debug, Args)]
 pub struct Explain {
-    /// The path of a field, where `*` stands for any name: 'services.*.replicas.min'; or an id that a message, a comment or a
-    /// page cites: BP048, F-PT-02, X-PG-6, R-PG-32.
+    /// A field path, in which `*` matches any name: 'services.*.replicas.min'. Or an id from a message, a comment or the
+    /// documentation: BP048, F-PT-02, X-PG-6, R-PG-32.
     #[arg(value_name = "PATH|ID")]
     pub path: String,
-    /// A blueprint, and overlays: for `postgres.NAME.pool` the connections that it adds up to, each number with its field.
+    /// A blueprint and its overlays. With `postgres.NAME.pool`, hagen adds up the connections and shows the field behind each number.
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
     /// The environment of the blueprint.
@@ -542,16 +543,16 @@ pub struct Explain {
 /// Arguments of `schema`.
 #[derive(Debug, Args)]
 pub struct Schema {
-    /// The schema of overlays instead: nothing is required, `null` deletes.
+    /// Print the schema of overlays: no field is required, and `null` deletes a field.
     #[arg(long)]
     pub overlay: bool,
-    /// The schema of what `--format json` prints instead.
+    /// Print the schema of `--format json` reports.
     #[arg(long, conflicts_with = "overlay")]
     pub report: bool,
-    /// The schema of what `diff --format json` prints instead.
+    /// Print the schema of `diff --format json` reports.
     #[arg(long, conflicts_with_all = ["overlay", "report"])]
     pub diff: bool,
-    /// The schema of `.hagen.yaml` instead.
+    /// Print the schema of `.hagen.yaml`.
     #[arg(long, conflicts_with_all = ["overlay", "report", "diff"])]
     pub config: bool,
 }
@@ -567,7 +568,7 @@ pub struct Completions {
 /// Arguments of `man`.
 #[derive(Debug, Args)]
 pub struct Man {
-    /// The command that the page is for: `hagen man render`; all of hagen when there is none.
+    /// The command to describe: `hagen man render`. Default: hagen itself.
     #[arg(value_name = "COMMAND")]
     pub command: Option<String>,
 }

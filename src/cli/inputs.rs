@@ -16,7 +16,7 @@ pub fn read(files: &[PathBuf]) -> Result<Vec<Decoded>, Failure> {
     for file in files {
         if file.as_os_str() == "-" {
             if inputs.iter().any(|decoded: &Decoded| decoded.input.name == "-") {
-                return Err(Failure::new("`-` stands twice").hint("standard input can be read once"));
+                return Err(Failure::new("`-` is given twice").hint("standard input can be read only once"));
             }
             let mut bytes = Vec::new();
             let read = std::io::stdin().lock().take(MOST).read_to_end(&mut bytes);
@@ -44,7 +44,7 @@ fn directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
     files.sort();
     if files.is_empty() {
         return Err(Failure::new(format!("{shown}: no *.yaml in this directory"))
-            .hint("name a file, or `hagen init` to start one"));
+            .hint("name a file, or run `hagen init` to create one"));
     }
     files.iter().map(|file| one(file, Some(shown.clone()))).collect()
 }

@@ -45,20 +45,24 @@ impl Failure {
         {
             let (path, directory) = (path.display(), directory.display());
             return Self::new(format!("cannot write {path}: there is no directory {directory}"))
-                .hint("make it first, or name another one");
+                .hint("create it first, or name another directory");
         }
         let (words, hint) = match error.kind() {
-            ErrorKind::NotFound => ("it is not there", "check the name"),
+            ErrorKind::NotFound => ("it does not exist", "check the name"),
             ErrorKind::PermissionDenied => {
-                ("this user may not", "check the owner and the mode of the file and its directory")
+                ("permission denied", "check the owner and the mode of the file and its directory")
             }
             ErrorKind::AlreadyExists => {
-                ("it is there already", "it is left as it is; name another directory, or move it away")
+                ("it already exists", "hagen did not change it; name another directory, or move it away")
             }
             ErrorKind::IsADirectory => ("it is a directory", "name a file in it"),
             ErrorKind::NotADirectory => ("a part of the path is a file", "name another directory"),
-            ErrorKind::ReadOnlyFilesystem => ("the file system can only be read", "name a directory on another one"),
-            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => ("no room is left", "make room there, and run again"),
+            ErrorKind::ReadOnlyFilesystem => {
+                ("the file system is read-only", "name a directory on a writable file system")
+            }
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+                ("no space is left", "free some space, and run the command again")
+            }
             _ => return Self::new(format!("cannot {doing} {}: {error}", path.display())),
         };
         Self::new(format!("cannot {doing} {}: {words}", path.display())).hint(hint)

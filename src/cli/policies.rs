@@ -42,7 +42,7 @@ pub fn data(paths: &[PathBuf], tell: impl Fn(&str)) -> Result<Vec<serde_json::Va
         let files = below(path, &["json", "yaml", "yml"])?;
         if files.is_empty() {
             return Err(Failure::new(format!("there is no data in {}", path.display()))
-                .hint("data are files `*.json`, `*.yaml` or `*.yml`"));
+                .hint("data files are named `*.json`, `*.yaml` or `*.yml`"));
         }
         for file in files {
             tell(&file.display().to_string());
@@ -56,8 +56,8 @@ pub fn data(paths: &[PathBuf], tell: impl Fn(&str)) -> Result<Vec<serde_json::Va
             let value: serde_json::Value =
                 keys.iter().rev().fold(value, |value, key| serde_json::json!({ key.as_str(): value }));
             if !value.is_object() {
-                return Err(Failure::new(format!("{}: it is no map, so that nothing has a name", file.display()))
-                    .hint("`data` is a map: put it below a key, or below a directory of a name"));
+                return Err(Failure::new(format!("{}: it is not a map, so its values have no names", file.display()))
+                    .hint("`data` is a map: put the content under a key, or the file into a subdirectory"));
             }
             values.push(value);
         }
@@ -72,7 +72,7 @@ fn value(file: &Path, text: String) -> Result<serde_json::Value, Failure> {
         match serde_json::from_str(&text) {
             Ok(value) => return Ok(value),
             Err(error) if ending.is_some() => {
-                return Err(Failure::new(format!("{}: no JSON: {error}", file.display())));
+                return Err(Failure::new(format!("{}: invalid JSON: {error}", file.display())));
             }
             Err(_) => {}
         }
@@ -84,7 +84,7 @@ fn value(file: &Path, text: String) -> Result<serde_json::Value, Failure> {
             Place::Span(span) => format!(":{}", source.position(span.start).line),
             _ => String::new(),
         };
-        return Err(Failure::new(format!("{}{line}: no YAML for data: {}", source.name, problem.title)));
+        return Err(Failure::new(format!("{}{line}: invalid YAML data: {}", source.name, problem.title)));
     }
     match documents.as_slice() {
         [] => Ok(serde_json::Value::Null),
@@ -123,9 +123,9 @@ fn text(file: &Path, left: &mut u64) -> Result<String, Failure> {
     let read = std::fs::File::open(file).and_then(|opened| opened.take(most + 1).read_to_end(&mut bytes));
     let read = read.map_err(|error| Failure::system("read", file, &error))? as u64;
     if read > most {
-        return Err(Failure::new(format!("{}: more than policies may have", file.display()))
-            .hint("1 MiB a file, 16 MiB together"));
+        return Err(Failure::new(format!("{}: the size limit for policies is exceeded", file.display()))
+            .hint("the limits are 1 MiB per file and 16 MiB in total"));
     }
     *left -= read;
-    text::decode(bytes).map_err(|_| Failure::new(format!("{}: no text in UTF-8", file.display())))
+    text::decode(bytes).map_err(|_| Failure::new(format!("{}: not UTF-8 text", file.display())))
 }

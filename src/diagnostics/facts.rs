@@ -61,9 +61,10 @@ impl Fact {
 
 /// The catalogue as a page, `docs/facts.md`.
 pub fn page() -> String {
-    let mut out = "# Facts, formulas and rules\n\nWhat the ids in messages, comments and templates stand for; `hagen explain F-PT-02` prints one. \
-                   The page is made from `src/diagnostics/facts.txt`: `just bless` writes it anew.\n"
-        .to_owned();
+    let mut out =
+        "# Facts, formulas and rules\n\nThis page explains the ids in messages, comments and templates; `hagen \
+     explain F-PT-02` prints one entry. `just bless` generates the page from `src/diagnostics/facts.txt`.\n"
+            .to_owned();
     // The only character that ends a cell, also between backticks.
     let cell = |text: &str| text.replace('|', "\\|");
     for (kind, title) in [("F-", "Facts and constants"), ("X-", "Formulas"), ("R-", "Rules")] {

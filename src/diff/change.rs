@@ -11,25 +11,25 @@ use crate::document::Path;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Risk {
-    /// Nothing that runs notices.
+    /// No running program is affected.
     None,
-    /// Only what people and tools read of it changes.
+    /// Only metadata for people and tools changes.
     Metadata,
-    /// It is taken over while everything runs.
+    /// The change takes effect without a restart.
     Reload,
     /// Processes are restarted, some at a time.
     RollingRestart,
-    /// Clients are sent elsewhere, once what they keep of DNS has run out.
+    /// Clients go elsewhere when their cached DNS answers expire.
     DnsVisible,
     /// Requests fail for seconds.
     BriefOutage,
     /// A primary changes.
     Failover,
-    /// What others run is cut off, until somebody lets it through.
+    /// Workloads that others run are cut off until you allow them again.
     Outage,
-    /// It cannot be changed where it is: it is deleted and made anew.
+    /// The object cannot be changed in place: it must be deleted and recreated.
     Recreate,
-    /// Data is lost, unless somebody keeps it.
+    /// Data is lost unless you save it first.
     DataLoss,
 }
 

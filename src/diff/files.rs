@@ -43,7 +43,8 @@ pub fn compare(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<
             all.differences.extend(gone(path, file, text)?);
             continue;
         }
-        let graded = Graded::new(Risk::Metadata, "the file goes; what it was applied to keeps what it has");
+        let graded =
+            Graded::new(Risk::Metadata, "the file is removed; this does not change the systems that it was applied to");
         let before = Some(Value::from(text.clone()));
         let change = Change { at: String::new(), what: What::Left, before, after: None, owner: None, graded };
         all.differences.push(Difference {
@@ -208,16 +209,17 @@ fn risk(kind: ArtifactKind) -> Graded {
         | ArtifactKind::Alertmanager
         | ArtifactKind::Blackbox
         | ArtifactKind::Haproxy
-        | ArtifactKind::Pgbouncer => Graded::new(Risk::Reload, "its reader reloads it while it runs"),
+        | ArtifactKind::Pgbouncer => Graded::new(Risk::Reload, "the program reloads it without a restart"),
         ArtifactKind::Patroni => Graded::new(Risk::RollingRestart, "members reload it; some parameters need a restart")
-            .by("`patronictl reload`, then `patronictl list`: a `*` asks for a restart; `bootstrap.dcs` is not applied to a living cluster: `patronictl edit-config`"),
+            .by("run `patronictl reload`, then `patronictl list`: a `*` marks a pending restart; `bootstrap.dcs` \
+             does not apply to a running cluster, so use `patronictl edit-config` for it"),
         ArtifactKind::Etcd | ArtifactKind::Systemd => {
-            Graded::new(Risk::RollingRestart, "it is read when the service starts").by("one host at a time")
+            Graded::new(Risk::RollingRestart, "the service reads it only at startup").by("one host at a time")
         }
-        ArtifactKind::Redis => Graded::new(Risk::RollingRestart, "it is read when the server starts")
-            .by("one node at a time, replicas first; many settings can be set by CONFIG SET as well"),
+        ArtifactKind::Redis => Graded::new(Risk::RollingRestart, "the server reads it only at startup")
+            .by("one node at a time, replicas first; CONFIG SET can also change many settings"),
         ArtifactKind::Route53Changes | ArtifactKind::Route53HealthCheck => {
-            Graded::new(Risk::DnsVisible, "clients follow once what they keep has run out")
+            Graded::new(Risk::DnsVisible, "clients follow when their cached DNS answers expire")
         }
         ArtifactKind::Kubernetes => Graded::new(Risk::RollingRestart, "objects differ"),
         ArtifactKind::Pgbackrest => Graded::new(Risk::Reload, "the next backup reads it"),
@@ -226,6 +228,6 @@ fn risk(kind: ArtifactKind) -> Graded {
         | ArtifactKind::Shell
         | ArtifactKind::Markdown
         | ArtifactKind::Json
-        | ArtifactKind::Text => Graded::new(Risk::Metadata, "nothing that runs reads it"),
+        | ArtifactKind::Text => Graded::new(Risk::Metadata, "no running program reads it"),
     }
 }

@@ -64,7 +64,7 @@ pub fn compare(set: &ArtifactSet, live: &Layout) -> Result<Comparison, String> {
     counted.sort_by_key(|(count, one)| (std::cmp::Reverse(*count), one.artifact.clone()));
     let Some((_, declared)) = counted.first().filter(|(count, _)| *count > 0) else {
         let some: Vec<String> = live.nodes.iter().take(3).map(address).collect();
-        return Err(format!("{}: no rendered cluster of Redis has its nodes: {}", live.source, some.join(", ")));
+        return Err(format!("{}: no rendered Redis cluster has its nodes: {}", live.source, some.join(", ")));
     };
     let changes = changes(declared, live);
     if changes.is_empty() {
@@ -120,27 +120,27 @@ fn membership(
         let at = format!("nodes[{name}]");
         match by_name.get(name) {
             None => {
-                let graded = Graded::new(Risk::Reload, "the shard has a copy less than was promised")
+                let graded = Graded::new(Risk::Reload, "the shard has one copy fewer than the blueprint declares")
                     .by(if declared.watched() {
-                        "start it: with its old directory or an empty one it comes back by itself"
+                        "start it: it rejoins automatically, with its old data directory or an empty one"
                     } else {
-                        "start it: with its old directory it comes back by itself; the README tells how an empty one is taken in"
+                        "start it: with its old data directory it rejoins automatically; the README explains how to add an empty node"
                     });
                 push(at, None, Some(node.clone()), graded);
             }
             Some(member) if member.failed => {
-                let graded = Graded::new(Risk::None, "the others found that it does not answer");
+                let graded = Graded::new(Risk::None, "the other nodes report that it does not answer");
                 push(format!("{at}.state"), Some(Value::from("failed")), Some(Value::from("ok")), graded);
             }
             Some(_) => {}
         }
     }
     for member in live.nodes.iter().filter(|member| !names.contains_key(member.id.as_str())) {
-        let graded = Graded::new(Risk::Reload, "it is no node of the blueprint, and a member of the cluster").by(
+        let graded = Graded::new(Risk::Reload, "it is a member of the cluster, but is not in the blueprint").by(
             if declared.watched() {
-                "once it is stopped: `SENTINEL RESET` on one sentinel after another"
+                "once it is stopped, run `SENTINEL RESET` on one sentinel at a time"
             } else {
-                "once it serves no slots: `CLUSTER FORGET` its id on every node"
+                "once it serves no slots, run `CLUSTER FORGET` with its id on every node"
             },
         );
         push(format!("nodes[{}]", address(member)), Some(Value::from(member.id.clone())), None, graded);
@@ -172,12 +172,13 @@ fn changes(declared: &Declared, live: &Layout) -> Vec<Change> {
         };
         let Some(primary) = live.nodes.iter().find(|member| serves(member) && member.primary.is_none()) else {
             let graded =
-                Graded::new(Risk::BriefOutage, "nobody serves these slots: their keys are neither read nor written")
-                    .by(if declared.watched() {
-                        "start the nodes; README.md tells what to do when every copy is lost"
+                Graded::new(Risk::BriefOutage, "no node serves these slots: their keys cannot be read or written").by(
+                    if declared.watched() {
+                        "start the nodes; README.md explains what to do when every copy is lost"
                     } else {
-                        "start the nodes of the shard; bootstrap.sh assigns slots that nobody has"
-                    });
+                        "start the nodes of the shard; bootstrap.sh assigns unassigned slots"
+                    },
+                );
             push(format!("shards[{number}].primary"), None, Some(Value::from(wanted)), graded);
             continue;
         };
@@ -203,8 +204,10 @@ fn changes(declared: &Declared, live: &Layout) -> Vec<Change> {
         }
         let ranges = |all: &[(u16, u16)]| all.iter().map(|(a, b)| format!("{a}-{b}")).collect::<Vec<_>>().join(" ");
         if primary.slots != [range] {
-            let graded = Graded::new(Risk::BriefOutage, "slots move: clients are sent on while their keys are copied")
-                .by("`redis-cli --cluster reshard`; bootstrap.sh touches no cluster that has another layout");
+            let graded =
+                Graded::new(Risk::BriefOutage, "slots move: clients are redirected while their keys are copied").by(
+                    "`redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout",
+                );
             let (before, after) = (Value::from(ranges(&primary.slots)), Value::from(ranges(&[range])));
             push(format!("shards[{number}].slots"), Some(before), Some(after), graded);
         }
@@ -212,10 +215,10 @@ fn changes(declared: &Declared, live: &Layout) -> Vec<Change> {
             live.nodes.iter().filter(|member| member.primary.as_ref() == Some(&primary.id)).map(called).collect();
         if copies != replicas {
             let graded =
-                Graded::new(Risk::Reload, "another node copies the shard, or none does").by(if declared.watched() {
+                Graded::new(Risk::Reload, "a different node replicates the shard, or none does").by(if declared.watched() {
                     "Sentinel makes it follow the primary; bootstrap.sh says what it waits for"
                 } else {
-                    "`CLUSTER REPLICATE` on the node that should; bootstrap.sh sets it where a node copies nobody"
+                    "run `CLUSTER REPLICATE` on the declared replica; bootstrap.sh does this for a node that has no primary"
                 });
             push(format!("shards[{number}].replicas"), Some(json!(copies)), Some(json!(replicas)), graded);
         }

@@ -221,5 +221,5 @@ fn unseen(set: &ArtifactSet, state: &State, regions: &BTreeSet<&str>, dns: bool)
     if redis::is_rendered(set) && !shows(|deployed| matches!(deployed, Deployed::Redis(_) | Deployed::Layout(_))) {
         parts.push("the settings and the layout of Redis".to_owned());
     }
-    (!parts.is_empty()).then(|| format!("no source shows, and so nothing is known of: {}", parts.join(", ")))
+    (!parts.is_empty()).then(|| format!("not compared, because no source shows them: {}", parts.join(", ")))
 }

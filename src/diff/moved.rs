@@ -1,4 +1,4 @@
-//! What goes by another name or to another place: found by what it says, so that nobody reads it as a loss and something new.
+//! Detects renamed and moved items by their content, so that they are not reported as one removal and one addition.
 
 use std::collections::BTreeSet;
 

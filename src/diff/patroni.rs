@@ -39,8 +39,8 @@ pub fn compare(set: &ArtifactSet, live: &Dynamic) -> Result<Comparison, String> 
             })
             .collect();
         return Err(match names.len() {
-            0 => format!("{}: the configuration of Patroni, and none is rendered", live.source),
-            _ => format!("{}: of which cluster is it? Write one of: {}", live.source, names.join(", ")),
+            0 => format!("{}: this is a Patroni configuration, but none is rendered", live.source),
+            _ => format!("{}: its cluster is unknown; write one of: {}", live.source, names.join(", ")),
         });
     };
     let mut changes = Vec::new();
@@ -181,7 +181,7 @@ fn change(path: &[String], what: What, before: Option<&Value>, after: Option<&Va
     let graded = risk(path, &what).by(match (after, &what) {
         _ if !plain => "`patronictl edit-config`".to_owned(),
         (Some(value), _) if !value.is_object() => format!("`patronictl edit-config --set {at}={}`", shown(value)),
-        (_, What::Foreign(_)) => format!("`patronictl edit-config --set {at}=null`, unless somebody needs it"),
+        (_, What::Foreign(_)) => format!("`patronictl edit-config --set {at}=null`, unless you need the setting"),
         _ => "`patronictl edit-config`".to_owned(),
     });
     Change { at, what, before: before.cloned(), after: after.cloned(), owner: None, graded }
@@ -273,23 +273,23 @@ fn risk(path: &[String], what: &What) -> Graded {
     match keys[..] {
         ["standby_cluster", ..] => Graded::new(
             Risk::Failover,
-            "without it the cluster promotes itself; with it, it follows another one and its data may be copied anew",
+            "without it the cluster promotes itself; with it, the cluster follows another one and its data may be copied again",
         ),
         ["slots", _] if *what == What::Missing => {
-            Graded::new(Risk::Reload, "the primary makes the slot, and keeps WAL for it from then on")
+            Graded::new(Risk::Reload, "the primary creates the slot and then retains WAL for it")
         }
         ["slots", _, ..] => {
-            Graded::new(Risk::Recreate, "a slot that goes is dropped: who streams from it may have to be built anew")
+            Graded::new(Risk::Recreate, "a removed slot is dropped: you may have to rebuild whatever streams from it")
         }
-        ["pause"] => Graded::new(Risk::Reload, "while it is paused there is no failover by itself"),
+        ["pause"] => Graded::new(Risk::Reload, "there is no automatic failover while the cluster is paused"),
         ["postgresql", "parameters", name, ..] if AT_START.contains(&name) => Graded::new(
             Risk::BriefOutage,
-            "PostgreSQL reads it when it starts: members wait with `Pending restart`, and the primary is restarted too",
+            "PostgreSQL reads it only at startup: members show `Pending restart`, and the primary must restart too",
         ),
         ["synchronous_mode" | "synchronous_mode_strict" | "synchronous_node_count", ..] => {
-            Graded::new(Risk::Reload, "what an acknowledged commit is worth changes within a loop of Patroni")
+            Graded::new(Risk::Reload, "the durability of acknowledged commits changes within one Patroni loop")
         }
-        _ => Graded::new(Risk::Reload, "members take it over within a loop of Patroni"),
+        _ => Graded::new(Risk::Reload, "members apply it within one Patroni loop"),
     }
 }
 

@@ -83,7 +83,7 @@ fn region(blueprint: &Blueprint, set: &ArtifactSet, loaded: &Loaded) -> Result<O
                 .iter()
                 .map(|region| format!("{}={}", region.as_deref().unwrap_or("global"), loaded.source))
                 .collect();
-            Err(format!("{}: of which region are these rules? Write one of: {}", loaded.source, names.join(", ")))
+            Err(format!("{}: the region of these rules is unknown; write one of: {}", loaded.source, names.join(", ")))
         }
     }
 }
@@ -131,7 +131,7 @@ fn of_region(
                 others.next().filter(|_| others.next().is_none())
             };
             let Some(other) = exact.or_else(named) else {
-                let graded = Graded::new(Risk::Reload, "until it is loaded nobody is told");
+                let graded = Graded::new(Risk::Reload, "it raises no alert until it is loaded");
                 let after = Some(Value::Object(wanted.fields.clone()));
                 let change =
                     Change { at: String::new(), what: What::Missing, before: None, after, owner: None, graded };
@@ -161,7 +161,7 @@ fn of_region(
             let own = rule.labels.get("system").and_then(Value::as_str) == Some(blueprint.name.as_str())
                 && region.as_deref().is_none_or(|region| rule.labels.get("region").is_none_or(|own| own == region));
             if own && !known.contains(rule.name.as_str()) {
-                let graded = Graded::new(Risk::Reload, "it goes on firing until its file is gone");
+                let graded = Graded::new(Risk::Reload, "it can still fire until its file is removed");
                 let before = Some(Value::Object(rule.fields));
                 let change = Change { at: String::new(), what: What::Left, before, after: None, owner: None, graded };
                 all.differences.push(Difference {
@@ -300,8 +300,8 @@ fn changed(at: &str, before: Option<Value>, after: Option<Value>) -> Change {
         _ => What::Changed,
     };
     let graded = match at {
-        at if at.starts_with("annotations.") => Graded::new(Risk::Metadata, "only what people read changes"),
-        _ => Graded::new(Risk::Reload, "Prometheus takes it over when it reads its rules anew"),
+        at if at.starts_with("annotations.") => Graded::new(Risk::Metadata, "only descriptive text changes"),
+        _ => Graded::new(Risk::Reload, "it takes effect when Prometheus reloads its rules"),
     };
     Change { at: at.to_owned(), what, before, after, owner: None, graded }
 }

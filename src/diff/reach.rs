@@ -1,4 +1,4 @@
-//! What is to be asked of live sources, and where they are: as the blueprint says it and the rendered files have it.
+//! Derives the live sources to query, and their addresses, from the blueprint and the rendered files.
 
 use std::collections::BTreeMap;
 
@@ -31,10 +31,7 @@ pub fn reach(
         let known = names(blueprint, set, *kind);
         if let Some(name) = name.as_ref().filter(|name| !known.contains(name)) {
             let known = if known.is_empty() { "nothing".to_owned() } else { known.join(", ") };
-            return Err(format!(
-                "--endpoint {}/{name}: there is none of that name; the blueprint has: {known}",
-                kind.name()
-            ));
+            return Err(format!("--endpoint {}/{name}: this name is unknown; the blueprint has: {known}", kind.name()));
         }
     }
     let given = |kind: LiveKind, name: &str| {
@@ -52,8 +49,8 @@ pub fn reach(
             // The current context is one cluster, and cannot be that of several regions.
             if several && context.is_none() && region.spec.kube_context.is_none() {
                 reach.unreached.push(format!(
-                    "which cluster is that of {name} is not known: write `regions.{name}.kubeContext`, or `--endpoint \
-                     kubernetes/{name}=CONTEXT`, or ask for one `--region`",
+                    "the cluster of {name} is unknown: write `regions.{name}.kubeContext`, or `--endpoint \
+                     kubernetes/{name}=CONTEXT`, or select one `--region`",
                     name = region.name
                 ));
                 continue;
@@ -82,8 +79,8 @@ pub fn reach(
             }
             match server.addresses.is_empty() {
                 true => reach.unreached.push(format!(
-                    "{shown} runs on Kubernetes, where hagen has no address of it: `patronictl show-config` in one of its \
-                     pods shows it, and `--against {}=FILE` takes that",
+                    "{shown} runs on Kubernetes, so hagen has no address for it: run `patronictl show-config` in \
+                     one of its pods, and pass the output with `--against {}=FILE`",
                     server.name
                 )),
                 false => reach.wanted.patroni.push(server),
@@ -95,8 +92,8 @@ pub fn reach(
         reach.wanted.redis.extend(servers);
         reach.unreached.extend(inside.into_iter().map(|artifact| {
             format!(
-                "the nodes of {artifact} run on Kubernetes, where hagen has no address of them: `redis-cli CONFIG GET '*'` in a \
-                 pod shows one, and `--against REGION=FILE` takes that"
+                "the nodes of {artifact} run on Kubernetes, so hagen has no address for them: run `redis-cli \
+                 CONFIG GET '*'` in a pod, and pass the output with `--against REGION=FILE`"
             )
         }));
     }
@@ -158,7 +155,7 @@ fn prometheus(
                 reach.wanted.prometheus.push(Server { name: name.to_owned(), addresses, tls: false });
             }
             None => reach.unreached.push(format!(
-                "where the Prometheus of {name} answers is not known: `--endpoint prometheus/{name}=URL` says it"
+                "the Prometheus address of {name} is unknown: set it with `--endpoint prometheus/{name}=URL`"
             )),
         }
     }

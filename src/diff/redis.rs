@@ -44,7 +44,7 @@ pub fn compare(set: &ArtifactSet, live: &Node) -> Result<Comparison, String> {
     let [rendered] = found[..] else {
         let of = |key: &str| live.settings.get(key).map_or("nothing", String::as_str);
         return Err(format!(
-            "{}: {} rendered nodes of Redis announce `{}` and listen at `{}` port {}{}",
+            "{}: {} rendered Redis nodes announce `{}` and listen at `{}` port {}{}",
             live.source,
             if found.is_empty() { "no".to_owned() } else { found.len().to_string() },
             if of("cluster-announce-hostname").is_empty() {
@@ -241,21 +241,21 @@ const AT_START: [&str; 31] = [
 ];
 
 fn risk(name: &str, value: &str) -> Graded {
-    let set = || format!("`CONFIG SET {name} '{value}'` on the node; the file is for its next start");
+    let set = || format!("`CONFIG SET {name} '{value}'` on the node; the file takes effect at the next start");
     match name {
         "maxmemory-policy" if value != "noeviction" => {
             Graded::new(Risk::DataLoss, "keys are evicted from then on when memory is full").by(set())
         }
         "maxmemory" => {
-            Graded::new(Risk::Reload, "below what is used, keys are evicted or writes refused, by `maxmemory-policy`")
+            Graded::new(Risk::Reload, "if the limit is below the memory in use, Redis evicts keys or refuses writes, depending on `maxmemory-policy`")
                 .by(set())
         }
         "appendonly" | "save" => {
-            Graded::new(Risk::Reload, "what a restart brings back is another thing from then on").by(set())
+            Graded::new(Risk::Reload, "it changes which data survives a restart").by(set())
         }
-        name if AT_START.contains(&name) => Graded::new(Risk::RollingRestart, "the server reads it when it starts")
+        name if AT_START.contains(&name) => Graded::new(Risk::RollingRestart, "the server reads it only at startup")
             .by("one node at a time, replicas before primaries"),
-        _ => Graded::new(Risk::Reload, "the server takes it over while it runs").by(set()),
+        _ => Graded::new(Risk::Reload, "the server applies it without a restart").by(set()),
     }
 }
 

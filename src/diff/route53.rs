@@ -42,8 +42,7 @@ pub fn compare(set: &ArtifactSet, live: &Live<'_>, budget: usize) -> Result<Comp
         of_checks(&checks, live, &references, &mut all);
     } else if !checks.is_empty() {
         all.unknown.push(
-            "no source shows health checks (`aws route53 list-health-checks`): whether they are as rendered is not known"
-                .to_owned(),
+            "no source shows health checks (`aws route53 list-health-checks`), so they were not compared".to_owned(),
         );
     }
     if let Some(there) = &live.records {
@@ -51,7 +50,7 @@ pub fn compare(set: &ArtifactSet, live: &Live<'_>, budget: usize) -> Result<Comp
         all.over_budget.extend(over(&records, there, &all.differences, budget));
     } else if !records.is_empty() {
         all.unknown.push(
-            "no source shows record sets (`aws route53 list-resource-record-sets`): whether they are as rendered is not known"
+            "no source shows record sets (`aws route53 list-resource-record-sets`), so they were not compared"
                 .to_owned(),
         );
     }
@@ -146,7 +145,7 @@ fn of_checks(
             hunks: Vec::new(),
         };
         let Some(found) = by_reference.get(reference.as_str()) else {
-            let graded = Graded::new(Risk::None, "it is new: no record asks it yet");
+            let graded = Graded::new(Risk::None, "it is new: no record uses it yet");
             let change = change(String::new(), What::Missing, None, Some(wanted.value.clone()), graded);
             all.differences.push(difference(What::Missing, vec![change]));
             continue;
@@ -159,9 +158,9 @@ fn of_checks(
             let graded = match at.as_str() {
                 "Type" | "RequestInterval" | "MeasureLatency" => Graded::new(
                     Risk::DnsVisible,
-                    "Route 53 cannot change this of a check that is there",
+                    "Route 53 cannot change this field of an existing health check",
                 )
-                .by("make a new check, let the records use it, delete the old one: apply.sh does so for a new reference"),
+                .by("create a new check, point the records to it, then delete the old one: apply.sh does this for a new reference"),
                 _ => graded,
             };
             changes.push(change(at, what(before, after), before.cloned(), after.cloned(), graded));
@@ -178,7 +177,7 @@ fn of_checks(
         let Some(reference) = reference(check) else { continue };
         let own = prefix(reference).is_some_and(|prefix| prefixes.contains(prefix));
         if own && !rendered.contains_key(reference) {
-            let graded = Graded::new(Risk::Metadata, "no rendered record asks it; it costs and may alarm");
+            let graded = Graded::new(Risk::Metadata, "no rendered record uses it; it costs money and may raise alarms");
             let change = change(String::new(), What::Left, Some((*check).clone()), None, graded);
             all.differences.push(Difference {
                 region: None,
@@ -216,7 +215,7 @@ fn of_records(
         let Some(found) = by_key.get(known) else {
             let graded = if names.contains(&(&*known.0, &*known.1)) {
                 Graded::new(Risk::DnsVisible, "the name has other answers already").by(
-                    "where the old ones have another routing policy: delete them and create the new ones in one batch",
+                    "if the old records have another routing policy, delete them and create the new ones in one batch",
                 )
             } else {
                 Graded::new(Risk::None, "it is new: the name has no answer yet")
@@ -233,7 +232,7 @@ fn of_records(
             let graded = Graded::new(Risk::DnsVisible, kept(found));
             let graded = if policy && (before.is_none() || after.is_none()) {
                 graded.by(
-                    "another routing policy: delete the old records of the name and create the new ones in one batch",
+                    "the routing policy changes: delete the old records of the name and create the new ones in one batch",
                 )
             } else {
                 graded
@@ -251,8 +250,8 @@ fn of_records(
     for (source, record) in there {
         let known = key(record);
         if own.contains(&(&*known.0, &*known.1)) && !rendered.contains_key(&known) {
-            let graded = Graded::new(Risk::DnsVisible, "it still answers beside what is rendered")
-                .by("delete it once nothing has to answer there: apply.sh deletes nothing");
+            let graded = Graded::new(Risk::DnsVisible, "Route 53 still serves it in addition to the rendered records")
+                .by("delete it when it is no longer needed: apply.sh deletes nothing");
             let change = change(String::new(), What::Left, Some((*record).clone()), None, graded);
             all.differences.push(Difference {
                 region: None,
@@ -272,7 +271,7 @@ fn of_records(
 fn kept(record: &Value) -> String {
     match record.get("TTL").and_then(Value::as_u64) {
         Some(ttl) => format!("clients keep the old answer for up to {ttl} s"),
-        None => "clients keep the old answer for as long as its target says: 60 s for a load balancer".to_owned(),
+        None => "clients keep the old answer for the TTL of the alias target: 60 s for a load balancer".to_owned(),
     }
 }
 

@@ -114,7 +114,7 @@ pub fn evaluate(
 /// What a rule gives. A panic of the engine is an error like others: what is left of the engine is asked nothing more.
 pub(super) fn asked(engine: &mut Engine, rule: &Rule) -> anyhow::Result<Value> {
     std::panic::catch_unwind(AssertUnwindSafe(|| engine.eval_rule(rule.path())))
-        .unwrap_or_else(|_| Err(anyhow::anyhow!("the engine breaks down on it; that is a mistake of the engine's own")))
+        .unwrap_or_else(|_| Err(anyhow::anyhow!("the policy engine crashed on it; this is a bug in the engine")))
 }
 
 /// The rules in the midst of being judged.
@@ -164,7 +164,7 @@ impl Run<'_> {
     /// What a rule gives cannot be reported.
     fn fault(&self, rule: &Rule, fault: &str) -> Diagnostic {
         Diagnostic::error(said::FAILED, Place::Span(rule.span), format!("`{}` cannot be reported: {fault}", rule.name))
-            .fix("write `deny contains msg if { … }` (v0: `deny[msg] { … }`), where `msg` is a text or an object with `msg`")
+            .fix("write `deny contains msg if { … }` (v0: `deny[msg] { … }`), where `msg` is a string or an object with `msg`")
     }
 }
 

@@ -32,12 +32,11 @@ pub fn messages(value: &Value) -> Result<Vec<Message>, String> {
     let items: Vec<&Value> = match value {
         Value::Set(set) => set.iter().collect(),
         Value::Array(list) => list.iter().collect(),
-        _ => return Err("it gives neither a set nor a list of messages, and could never fail".to_owned()),
+        _ => return Err("it returns neither a set nor a list of messages, so it could never fail".to_owned()),
     };
     let mut messages = Vec::new();
     for item in items {
-        let json =
-            serde_json::to_value(item).map_err(|error| format!("a result of it is no value of JSON: {error}"))?;
+        let json = serde_json::to_value(item).map_err(|error| format!("a result is not a JSON value: {error}"))?;
         messages.extend(message(&json)?);
     }
     Ok(messages)
@@ -47,8 +46,8 @@ fn message(json: &Json) -> Result<Option<Message>, String> {
     let text = |key: &str| json.get(key).and_then(Json::as_str);
     let said = match json {
         Json::String(said) => said,
-        Json::Object(_) => text("msg").ok_or("a result of it is an object without a text `msg`")?,
-        _ => return Err("a result of it is neither a text nor an object with `msg`".to_owned()),
+        Json::Object(_) => text("msg").ok_or("a result is an object without a string `msg`")?,
+        _ => return Err("a result is neither a string nor an object with `msg`".to_owned()),
     };
     let said = shortened(said.trim());
     let mut lines = said.lines();
@@ -81,12 +80,12 @@ fn path(json: &Json) -> Result<Path, String> {
                 Json::String(key) => Ok(path.key(key)),
                 Json::Number(index) => {
                     let index = index.as_u64().and_then(|index| usize::try_from(index).ok());
-                    index.map(|index| path.index(index)).ok_or("its `path` has a number that is no place in a list")
+                    index.map(|index| path.index(index)).ok_or("its `path` has a number that is not a list index")
                 }
                 _ => Err("its `path` has a step that is neither a name nor a number"),
             })?
         }
-        _ => return Err("its `path` is neither a text nor a list".to_owned()),
+        _ => return Err("its `path` is neither a string nor a list".to_owned()),
     };
     Ok(path)
 }
@@ -158,7 +157,7 @@ impl Found {
                 if others.len() > SHOWN {
                     named.push(&rest);
                 }
-                why.push(format!("the same holds for {}", named.join(", ")));
+                why.push(format!("this also applies to {}", named.join(", ")));
             }
         }
         why.push(format!("rule {}", self.rule));

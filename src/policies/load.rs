@@ -134,24 +134,24 @@ fn refuse(file: usize, word: &Word<'_>) -> Option<Diagnostic> {
     let place = Place::Span(messages::span(file, word.start, word.start + word.text.len()));
     let problem =
         Diagnostic::error(messages::REFUSES, place, format!("`{}` is refused: it {}", refused.name, refused.asks));
-    Some(problem.because("a policy sees its input and its data, and nothing else").fix(refused.instead))
+    Some(problem.because("a policy may read only its input and its data").fix(refused.instead))
 }
 
 /// Brackets in brackets in brackets, or signs before signs.
 fn too_deep(file: usize, start: usize) -> Diagnostic {
     let place = Place::Span(messages::span(file, start, start + 1));
-    let title = format!("brackets or signs stand more than {} deep in each other", limits::DEPTH);
+    let title = format!("brackets or operators are nested more than {} deep", limits::DEPTH);
     Diagnostic::error(messages::BROKEN, place, title)
-        .fix("give the inner part a name of its own; values belong into a file for `--data`")
+        .fix("assign the inner part to a variable; put values into a file for `--data`")
 }
 
 /// A function that calls itself.
 fn circle(circle: &Circle) -> Diagnostic {
     let name = circle.name.rsplit('.').next().unwrap_or_default();
     let place = Place::Span(messages::span(circle.file, circle.start, circle.start + name.len()));
-    Diagnostic::error(messages::BROKEN, place, format!("`{name}` comes back to itself, by way of `{}`", circle.by))
-        .because("Rego has no recursion: every policy ends")
-        .fix("`walk` and `graph.reachable` go through what is nested")
+    Diagnostic::error(messages::BROKEN, place, format!("`{name}` calls itself through `{}`", circle.by))
+        .because("Rego has no recursion, so that every policy terminates")
+        .fix("use `walk` or `graph.reachable` to traverse nested values")
 }
 
 /// Parses a file into the engine: as Rego v1, or as v0 where only that can be. The package, or the error and the version that it is of.

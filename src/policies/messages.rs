@@ -72,27 +72,27 @@ pub fn span(file: usize, start: usize, end: usize) -> Span {
 
 /// The file cannot be read as Rego.
 pub fn broken(said: &Said, place: Place, version: &str) -> Diagnostic {
-    Diagnostic::error(BROKEN, place, format!("this is no policy: {}", said.text))
+    Diagnostic::error(BROKEN, place, format!("this is not a valid policy: {}", said.text))
         .because(format!("it was read as {version}"))
-        .fix("`opa check` or `conftest verify` say the same at more length; docs/policies.md has what differs here")
+        .fix("run `opa check` or `conftest verify` for more detail; docs/policies.md lists how hagen differs")
 }
 
 /// A rule could not be judged to its end.
 pub fn failed(said: &Said, place: Place, of: &str) -> Diagnostic {
     if said.late {
         let limit = super::limits::ONE.as_secs();
-        return Diagnostic::error(FAILED, place, format!("{of} runs longer than {limit}s over one input"))
-            .because("a policy that does not end would keep the gate closed for ever")
-            .fix("look for a comprehension over a comprehension, and bind what both have in common first");
+        return Diagnostic::error(FAILED, place, format!("{of} runs longer than {limit}s on one input"))
+            .because("a policy that does not terminate would block the check forever")
+            .fix("look for nested comprehensions, and assign their common part to a variable first");
     }
     let unknown = said.text.strip_prefix("could not find function ");
     let title = match unknown {
         Some(name) => format!("the function `{name}` does not exist here"),
-        None => format!("{of} cannot be judged: {}", said.text),
+        None => format!("{of} cannot be evaluated: {}", said.text),
     };
     let fix = match unknown {
-        Some(_) => "docs/policies.md lists the functions of OPA that are left out, and why",
-        None => "mend the policy; `hagen policy test` runs its tests",
+        Some(_) => "docs/policies.md lists the OPA functions that hagen omits, and why",
+        None => "fix the policy; `hagen policy test` runs its tests",
     };
     Diagnostic::error(FAILED, place, title).fix(fix)
 }

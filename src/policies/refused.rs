@@ -13,54 +13,58 @@ pub struct Refused {
     pub instead: &'static str,
 }
 
-const FILES: &str =
-    "write what the test needs into it as a value; `data` files can be read once and for all with `--data`";
+const FILES: &str = "write the value into the test itself, or load the files as `data` with `--data`";
 
 /// The functions that are refused, by name.
 pub const REFUSED: &[Refused] = &[
     Refused {
         name: "http.send",
         arguments: 1,
-        asks: "asks the network",
-        instead: "fetch the answer before, and give it to the policy as a file with `--data`",
+        asks: "uses the network",
+        instead: "fetch the response first, and pass it to the policy as a file with `--data`",
     },
     Refused {
         name: "net.lookup_ip_addr",
         arguments: 1,
-        asks: "asks the network",
-        instead: "give the addresses to the policy as a file with `--data`",
+        asks: "uses the network",
+        instead: "pass the addresses to the policy as a file with `--data`",
     },
     Refused {
         name: "opa.runtime",
         arguments: 0,
         asks: "reads the environment of the process",
-        instead: "give what the policy needs as a file with `--data`",
+        instead: "pass the values to the policy as a file with `--data`",
     },
-    Refused { name: "parse_combined_config_files", arguments: 1, asks: "reads files beside the input", instead: FILES },
+    Refused {
+        name: "parse_combined_config_files",
+        arguments: 1,
+        asks: "reads files other than the input",
+        instead: FILES,
+    },
     Refused {
         name: "parse_config",
         arguments: 2,
-        asks: "is conftest's own and reads other languages than YAML and JSON",
+        asks: "is specific to conftest and reads formats other than YAML and JSON",
         instead: FILES,
     },
-    Refused { name: "parse_config_file", arguments: 1, asks: "reads a file beside the input", instead: FILES },
+    Refused { name: "parse_config_file", arguments: 1, asks: "reads a file other than the input", instead: FILES },
     Refused {
         name: "rand.intn",
         arguments: 2,
-        asks: "answers by chance",
-        instead: "leave it out: two runs over one blueprint must find the same",
+        asks: "returns a random value",
+        instead: "remove the call: two runs on one blueprint must report the same findings",
     },
     Refused {
         name: "time.now_ns",
         arguments: 0,
         asks: "reads the clock",
-        instead: "give the day as a file with `--data`: two runs over one blueprint must find the same",
+        instead: "pass the date as a file with `--data`: two runs on one blueprint must report the same findings",
     },
     Refused {
         name: "uuid.rfc4122",
         arguments: 1,
-        asks: "answers by chance",
-        instead: "leave it out: two runs over one blueprint must find the same",
+        asks: "returns a random value",
+        instead: "remove the call: two runs on one blueprint must report the same findings",
     },
 ];
 

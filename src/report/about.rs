@@ -1,4 +1,4 @@
-//! What there is to say of an id beside its findings, for formats that describe what was looked for.
+//! Describes a rule id, for report formats that list their rules.
 
 use crate::diagnostics::registry;
 use crate::rules::{self, policy};
@@ -45,8 +45,8 @@ pub fn about(id: &str) -> About {
 fn own(id: &str) -> About {
     let (package, rule) = id.rsplit_once('.').unwrap_or(("", id));
     let package = package.trim_start_matches(policy::OWN).trim_start_matches('.');
-    let summary = format!("the rule `{rule}` of the package `{package}`, a policy in Rego");
-    let fix = "do what its message says, or accept the finding for a time with `policy.waive`";
+    let summary = format!("the rule `{rule}` of the package `{package}`, in a Rego policy");
+    let fix = "follow its message, or waive the finding for a limited time with `policy.waive`";
     About {
         id: id.to_owned(),
         name: rule.to_owned(),

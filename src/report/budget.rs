@@ -45,11 +45,11 @@ pub fn text(budget: &Budget<'_>, document: &Document) -> String {
         let verdict = if budget.pooled.iter().any(|share| share.each.is_none()) {
             "not all are known"
         } else if all <= clients {
-            "one pool alone takes them all"
+            "a single pool can accept them all"
         } else if all <= clients * budget.pools {
-            "they fit where all pools are there and share them evenly"
+            "they fit if all pools are up and share them evenly"
         } else {
-            "more than all pools take: the last ones are refused"
+            "more than all pools accept: the rest are refused"
         };
         let fits =
             format!("of {clients} at each of {}: {verdict}; {}", count(budget.pools), from(&pool.key("clients")));

@@ -78,7 +78,7 @@ fn beside(kind: &Kind<'_>, places: Places) -> (Vec<(Level<'static>, String)>, us
     }
     let untold = kind.others(places).1;
     if untold > 0 {
-        texts.push((Level::NOTE, format!("{untold} more findings of this rule say something else")));
+        texts.push((Level::NOTE, format!("{untold} more findings of this rule have a different message")));
     }
     (texts, left)
 }

@@ -14,14 +14,14 @@ use crate::diagnostics::{Label, Past};
 #[derive(Serialize, JsonSchema)]
 #[schemars(title = "hagen report")]
 struct Report<'a> {
-    /// The version of this form. It rises when a field changes its meaning or goes; new fields may come at any time.
+    /// The version of this format. It rises when a field changes its meaning or is removed. New fields may appear at any time.
     #[schemars(range(min = 1, max = 1))]
     version: u32,
     /// How many findings there are, by level.
     summary: Summary,
     /// The findings: in the order of the environments, and of the places in the blueprint.
     findings: Vec<Finding<'a>>,
-    /// What else the command has to tell: `files` and `stale` of `render`.
+    /// Additional results of the command: `files` and `stale` of `render`.
     #[serde(flatten)]
     more: BTreeMap<&'a str, Value>,
 }
@@ -49,19 +49,19 @@ const fn is_none(count: &usize) -> bool {
 
 #[derive(Serialize, JsonSchema)]
 struct Finding<'a> {
-    /// The id of what found it, for ever: `K8012`, `BP004`. `hagen explain ID` tells all of it.
+    /// The permanent id of the rule or check: `K8012`, `BP004`. `hagen explain ID` describes it.
     id: &'a str,
     /// `error`, `warning` or `info`.
     #[schemars(extend("enum" = ["error", "warning", "info"]))]
     level: &'a str,
     /// What is wrong, in a phrase.
     title: &'a str,
-    /// The environment of the blueprint in which it was found; absent for what the base has by itself.
+    /// The environment that has this finding; absent if the base blueprint has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     environment: Option<&'a str>,
     #[serde(flatten)]
     place: Place<'a>,
-    /// What it is about, by names that stay when lines move: `Deployment/shop/api:spec.replicas`.
+    /// The subject of the finding, by names that do not change when lines move: `Deployment/shop/api:spec.replicas`.
     #[serde(skip_serializing_if = "Option::is_none")]
     about: Option<&'a str>,
     /// Why it is wrong.
@@ -70,19 +70,19 @@ struct Finding<'a> {
     /// What to change.
     #[serde(skip_serializing_if = "Option::is_none")]
     fix: Option<&'a str>,
-    /// Other places that take part, such as the other end of a conflict.
+    /// Related places, such as the other side of a conflict.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     related: Vec<Place<'a>>,
-    /// The one right value, where it is known: what `hagen check --fix` writes.
+    /// The value that `hagen check --fix` writes, if the rule knows it.
     #[serde(skip_serializing_if = "Option::is_none")]
     edit: Option<Edit<'a>>,
-    /// Who decided the level, where it is not the rule's own.
+    /// The setting that changed the level, if it is not the rule's default.
     #[serde(skip_serializing_if = "Option::is_none")]
     decided: Option<&'a str>,
-    /// The waiver that it falls under: it fails nothing.
+    /// The waiver that covers the finding. A waived finding does not fail the check.
     #[serde(skip_serializing_if = "Option::is_none")]
     waived: Option<Waived<'a>>,
-    /// How it stands to the baseline or the revision that was compared with: `new`, or `unchanged`, which fails nothing.
+    /// The state relative to the baseline or revision: `new`, or `unchanged`, which does not fail the check.
     #[serde(rename = "baselineState", skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = ["new", "unchanged"]))]
     past: Option<&'a str>,
@@ -100,9 +100,9 @@ struct Edit<'a> {
 struct Waived<'a> {
     /// Why it is accepted.
     reason: &'a str,
-    /// Who answers for it.
+    /// Who is responsible for it.
     owner: &'a str,
-    /// The last day on which it holds: `2027-06-30`.
+    /// The last day on which it applies: `2027-06-30`.
     until: &'a str,
 }
 
@@ -118,10 +118,10 @@ struct Place<'a> {
     /// The line of its end.
     #[serde(rename = "endLine")]
     end_line: usize,
-    /// The column behind its last character.
+    /// The column after its last character.
     #[serde(rename = "endColumn")]
     end_column: usize,
-    /// What is to be said of this place.
+    /// The note on this place.
     #[serde(skip_serializing_if = "str::is_empty")]
     label: &'a str,
 }

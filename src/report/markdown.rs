@@ -103,7 +103,7 @@ fn details(out: &mut String, kind: &Kind<'_>, places: Places) {
         }
     }
     if untold > 0 {
-        let _ = writeln!(out, "\n{untold} more findings of this rule say something else");
+        let _ = writeln!(out, "\n{untold} more findings of this rule have a different message");
     }
     out.push_str("\n</details>\n");
 }

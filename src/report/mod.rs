@@ -42,7 +42,7 @@ pub enum CheckFormat {
     /// For people: excerpts with carets.
     #[default]
     Human,
-    /// One line a finding.
+    /// One line per finding.
     Concise,
     /// For programs: one JSON document, with a versioned schema.
     Json,
@@ -52,7 +52,7 @@ pub enum CheckFormat {
     Junit,
     /// Workflow commands, for annotations by GitHub Actions.
     Github,
-    /// A Code Quality report, for merge requests of GitLab.
+    /// A Code Quality report, for GitLab merge requests.
     Gitlab,
     /// A comment on a pull request.
     Markdown,

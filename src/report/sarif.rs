@@ -84,7 +84,7 @@ fn result(section: &Section<'_>, finding: &Diagnostic, ids: &[&str]) -> Value {
         let justification = format!("{} ({}, until {})", waived.reason, waived.owner, waived.until);
         result["suppressions"] = json!([{"kind": "external", "status": "accepted", "justification": justification}]);
     } else if finding.past == Some(Past::Recorded) {
-        let justification = "it stands in the baseline";
+        let justification = "it is in the baseline";
         result["suppressions"] = json!([{"kind": "external", "status": "accepted", "justification": justification}]);
     }
     if let Some(past) = finding.past {

@@ -1,4 +1,4 @@
-//! What was there before: findings of another day, which a check is held against, and the file that keeps them.
+//! Baselines: the existing findings that a check compares with, and the file that stores them.
 //!
 //! The file has a line for each place: file, rule, what it is about. It holds names and no values, is in the order in which `sort`
 //! puts it, and a line means the same wherever it stands, so that two branches are merged by keeping the lines of both.

@@ -1,5 +1,5 @@
-//! What facts.md §12 asks for and no rule here does: what sees to it instead, or why it has to wait. Together with the rules
-//! these are all of its numbers; a test counts them.
+//! The known mistakes (`R-…` ids) that no rule finds, each with what prevents it instead or why its rule has to wait. These and
+//! the rules cover all such ids; a test counts them.
 
 use super::Group;
 
@@ -33,9 +33,9 @@ impl Why {
     /// What it means.
     pub const fn meaning(self) -> &'static str {
         match self {
-            Self::Language => "a blueprint with the mistake is refused",
-            Self::Renderer => "only hagen could make it, and tests keep it from that",
-            Self::Document => "it needs something that hagen does not read yet",
+            Self::Language => "hagen rejects a blueprint with this mistake",
+            Self::Renderer => "only hagen could make this mistake, and its tests prevent that",
+            Self::Document => "it needs input that hagen does not read yet",
             Self::Assessment => "it compares a derived time with a target",
             Self::Open => "not built yet",
         }

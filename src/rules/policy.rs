@@ -1,4 +1,4 @@
-//! What a policy makes of findings: levels that differ from the rules' own, who decided so, waivers, and what fails.
+//! Applies rule levels and waivers to findings, records who set each level, and decides whether the check fails.
 
 use std::collections::BTreeMap;
 
@@ -45,7 +45,7 @@ impl From<PolicyLevel> for Option<Level> {
 /// Checks that only warn where a blueprint is used, and that `check` fails on unless somebody answers for them.
 const ANSWERED_FOR: [&str; 1] = ["BP285"];
 
-/// Whether a finding means that the blueprint cannot be used: no policy changes that.
+/// Whether a finding means that the blueprint cannot be used: no waiver or rule level changes that.
 pub fn is_fixed(finding: &Diagnostic) -> bool {
     finding.level == Level::Error
         && registry::find(&finding.id).is_some()
@@ -131,7 +131,7 @@ pub fn misnamed(place: Place, name: &str) -> Option<Diagnostic> {
     (!is_known(name)).then(|| Diagnostic::error("BP171", place, title).fix(instead(name)))
 }
 
-/// What is wrong with the policy of a blueprint: names that mean nothing, days that do not exist.
+/// What is wrong with the waivers and rule levels of a blueprint: names that mean nothing, days that do not exist.
 pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let policy = &blueprint.spec.policy;
     let mut problems = Vec::new();
@@ -148,9 +148,9 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 Diagnostic::error(
                     "BP172",
                     Place::Value(path!["policy", "waive"].index(index).key("until")),
-                    format!("`{}` is no day of the calendar", written.until.escape_debug()),
+                    format!("`{}` is not a valid date", written.until.escape_debug()),
                 )
-                .fix("write the last day on which it holds: `2027-06-30`"),
+                .fix("write the last day on which the waiver applies: `2027-06-30`"),
             );
         }
     }
@@ -178,7 +178,7 @@ enum By<'a> {
     Flag(&'a str),
 }
 
-/// The level that a policy gives to a finding, and who decided so; the blueprint's group, its id, the flags in their order.
+/// The level that is configured for a finding, and who decided so; the blueprint's group, its id, the flags in their order.
 fn decided<'a>(
     finding: &Diagnostic,
     levels: &'a BTreeMap<String, PolicyLevel>,
@@ -200,7 +200,7 @@ fn decided<'a>(
     }
 }
 
-/// The findings with the levels that the policy gives them; without those that it turns off.
+/// The findings with their configured levels; without those that are turned off.
 pub fn leveled(
     policy: &Policy,
     document: &Document,

@@ -7,25 +7,25 @@ use crate::diagnostics::{Diagnostic, Level, Place};
 /// What a rule is about: the family that its id and its file stand in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Group {
-    /// Kubernetes objects (facts.md §12.1).
+    /// Kubernetes objects.
     Kubernetes,
-    /// PostgreSQL and Patroni (§12.2).
+    /// PostgreSQL and Patroni.
     Postgres,
-    /// Backup and restore (§12.3).
+    /// Backup and restore.
     Backup,
-    /// Redis (§12.4).
+    /// Redis.
     Redis,
-    /// DNS (§12.5).
+    /// DNS.
     Dns,
-    /// Load balancers (§12.6).
+    /// Load balancers.
     Edge,
-    /// Retries, timeouts, breakers (§12.7).
+    /// Retries, timeouts, breakers.
     Resilience,
-    /// Alerts (§12.8).
+    /// Alerts.
     Alerts,
-    /// Targets, claims, capacity (§12.9).
+    /// Targets, claims, capacity.
     Targets,
-    /// Runbooks and managed platforms (§12.10).
+    /// Runbooks and managed platforms.
     Runbooks,
 }
 

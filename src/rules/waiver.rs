@@ -98,7 +98,7 @@ fn comments(
                 let scope = Scope::Lines { file, from: target + 1, to: block_end(&lines, target) + 1, path: None };
                 waivers.push(Waiver { rule, scope, waived, place: Place::Span(span) });
             }
-            (Ok((rule, _)), None) => problems.push(broken(span, &rule, "there is nothing behind it")),
+            (Ok((rule, _)), None) => problems.push(broken(span, &rule, "no line follows it")),
             (Err(why), _) => {
                 let rule = line[mark + MARK.len()..].split_whitespace().next().unwrap_or_default();
                 problems.push(broken(span, rule, &why));
@@ -140,10 +140,10 @@ fn unknown(span: Span, rule: &str) -> Diagnostic {
 
 fn broken(span: Span, rule: &str, why: &str) -> Diagnostic {
     let rule = if is_known(rule) { rule } else { "K8024" };
-    Diagnostic::error("BP172", Place::Span(span), format!("this waiver holds for nothing: {why}"))
-        .because("a waiver of which a part is missing would be forgotten: nobody would know why, who, or until when")
+    Diagnostic::error("BP172", Place::Span(span), format!("this waiver has no effect: {why}"))
+        .because("a waiver needs a reason, an owner and an end date, so that it is not forgotten")
         .fix(format!(
-            "write `# hagen: waive {rule} reason=\"…\" owner=TEAM until=2027-06-30` on the line, or on one of its own above it"
+            "write `# hagen: waive {rule} reason=\"…\" owner=TEAM until=2027-06-30` on the line, or on a separate line above it"
         ))
 }
 
@@ -244,7 +244,7 @@ fn read(text: &str) -> Result<(String, Waived), String> {
     let text = text.trim();
     let (rule, mut rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     if rule.is_empty() || rule.contains('=') {
-        return Err("it does not say for which rule".to_owned());
+        return Err("it names no rule".to_owned());
     }
     let (mut reason, mut owner, mut until) = (None, None, None);
     // The part that was read last, when it stood without quotes.
@@ -258,7 +258,7 @@ fn read(text: &str) -> Result<(String, Waived), String> {
         let Some((key, value)) = rest.split_once('=').filter(|_| word.contains('=')) else {
             return Err(match bare {
                 Some(key) => format!("`{key}` is more than one word; put it in quotes: `{key}=\"…\"`"),
-                None => format!("`{}` is no `name=value`", word.escape_debug()),
+                None => format!("`{}` is not `name=value`", word.escape_debug()),
             });
         };
         let quoted = value.strip_prefix('"');
@@ -270,13 +270,13 @@ fn read(text: &str) -> Result<(String, Waived), String> {
             "reason" => &mut reason,
             "owner" => &mut owner,
             "until" => &mut until,
-            other => return Err(format!("it knows no `{}`", other.escape_debug())),
+            other => return Err(format!("`{}` is not a waiver field", other.escape_debug())),
         };
         if value.trim().is_empty() {
             return Err(format!("`{key}` is empty"));
         }
         if slot.replace(value.to_owned()).is_some() {
-            return Err(format!("`{key}` stands twice"));
+            return Err(format!("`{key}` appears twice"));
         }
         bare = quoted.is_none().then_some(key);
         rest = after;
@@ -284,7 +284,7 @@ fn read(text: &str) -> Result<(String, Waived), String> {
     let part = |value: Option<String>, name: &str| value.ok_or_else(|| format!("`{name}` is missing"));
     let waived = Waived { reason: part(reason, "reason")?, owner: part(owner, "owner")?, until: part(until, "until")? };
     if !is_date(&waived.until) {
-        return Err(format!("`{}` is no date such as 2027-06-30", waived.until.escape_debug()));
+        return Err(format!("`{}` is not a date such as 2027-06-30", waived.until.escape_debug()));
     }
     Ok((rule.to_owned(), waived))
 }
@@ -416,15 +416,15 @@ pub fn apply(
         let warning = |id, title: String| Diagnostic::warning(id, waiver.place.clone(), title);
         if !used {
             said.unused.push(
-                warning("BP174", format!("nothing falls under this waiver of {}", waiver.rule))
-                    .because("what it was for is mended, or stands elsewhere; left in place it would hide the next one")
+                warning("BP174", format!("no finding matches this waiver of {}", waiver.rule))
+                    .because("the finding was fixed or has moved; the waiver would hide the next one")
                     .fix("remove it"),
             );
         } else if ended {
             said.ended.push(
-                warning("BP173", format!("this waiver of {} ended on {until}", waiver.rule))
+                warning("BP173", format!("this waiver of {} expired on {until}", waiver.rule))
                     .because(format!("{owner} accepted it until then; the finding counts again"))
-                    .fix("mend what it was for, or have it accepted anew with a later day"),
+                    .fix("fix the finding, or renew the waiver with a later date"),
             );
         }
     }
@@ -440,16 +440,16 @@ mod tests {
         let (rule, waived) = read(r#" PG007 owner=data reason="a test, with = in it" until=2027-06-30"#).unwrap();
         assert_eq!((rule.as_str(), waived.reason.as_str()), ("PG007", "a test, with = in it"));
         for (text, why) in [
-            ("", "which rule"),
+            ("", "names no rule"),
             ("PG007", "`reason` is missing"),
             (r#"PG007 reason="x" owner=y"#, "`until` is missing"),
-            (r#"PG007 reason="x" owner=y until=tomorrow"#, "no date"),
+            (r#"PG007 reason="x" owner=y until=tomorrow"#, "not a date"),
             (r#"PG007 reason="x owner=y"#, "not closed"),
             (r#"PG007 reason="x" reason="y""#, "twice"),
             (r#"PG007 because="x""#, "`because`"),
             ("PG007 reason=is flat owner=x until=2027-06-30", "`reason` is more than one word; put it in quotes"),
             ("PG007 owner=x until=2027-06-30 reason=it is flat", "put it in quotes: `reason="),
-            (r#"PG007 reason="x" owner"#, "`owner` is no `name=value`"),
+            (r#"PG007 reason="x" owner"#, "`owner` is not `name=value`"),
         ] {
             let error = read(text).unwrap_err();
             assert!(error.contains(why), "{text}: {error}");

@@ -129,7 +129,7 @@ fn found(
     prefer(&|prefix| texts.contains_key(&format!("{prefix}{LOCK}")));
     if owned.len() > 1 {
         let all: Vec<String> = owned.iter().map(|prefix| format!("{prefix}{LOCK}")).collect();
-        let why = format!("several trees of `{}` are in it: {}", whose.blueprint(), all.join(", "));
+        let why = format!("it contains several trees of `{}`: {}", whose.blueprint(), all.join(", "));
         return Err(Unread::new(source, why, format!("write `git:{revision}:DIRECTORY`")));
     }
     Ok(owned.pop_first())
@@ -171,7 +171,9 @@ pub(super) fn contents(
 
 /// What a command of git prints; `input` is what it reads.
 pub(super) fn git(source: &str, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, Unread> {
-    let unread = |why: String| Unread::new(source, why, "run hagen inside of the repository; is the revision fetched?");
+    let unread = |why: String| {
+        Unread::new(source, why, "run hagen inside the repository, and check that the revision is fetched")
+    };
     let mut command = Command::new("git");
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().map_err(|error| unread(format!("git: {error}")))?;

@@ -179,7 +179,7 @@ fn content(path: &Path) -> Result<Vec<u8>, String> {
 /// The content of a file that was not named itself: a link in a directory may lead anywhere, and a pipe never ends.
 fn content_within(path: &Path) -> Result<Vec<u8>, String> {
     let kind = std::fs::symlink_metadata(path).map_err(|error| error.to_string())?.file_type();
-    if kind.is_file() { content(path) } else { Err("it is no regular file".to_owned()) }
+    if kind.is_file() { content(path) } else { Err("it is not a regular file".to_owned()) }
 }
 
 /// Reads the tree that was rendered before: a directory, or `git:REVISION[:DIRECTORY]`.
@@ -192,8 +192,8 @@ pub fn tree_of(source: &str, whose: Whose<'_>) -> Result<Tree, Unread> {
     if let Some(revision) = source.strip_prefix("git:") {
         let tree = git::tree(source, revision, whose)?;
         if tree.written == Written::Nowhere {
-            let why = format!("no {} of `{}` is in it", crate::write::LOCK, whose.blueprint());
-            return Err(Unread::new(source, why, "name a revision that has what `hagen render` wrote"));
+            let why = format!("it contains no {} of `{}`", crate::write::LOCK, whose.blueprint());
+            return Err(Unread::new(source, why, "name a revision that contains the rendered tree"));
         }
         return Ok(tree);
     }
@@ -213,10 +213,10 @@ fn one(source: &str, whose: Whose<'_>) -> Vec<Result<Deployed, Unread>> {
     if path.is_dir() {
         if path.join(crate::write::LOCK).is_file() {
             if let Some(name) = region {
-                let hint = "name it alone; `--region` compares the files of one region";
+                let hint = "remove the prefix; use `--region` to compare the files of one region";
                 return vec![Err(Unread::new(
                     source,
-                    format!("a rendered tree has all regions, and `{name}=` before it says nothing"),
+                    format!("a rendered tree has all regions, so the prefix `{name}=` does not apply"),
                     hint,
                 ))];
             }

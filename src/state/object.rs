@@ -1,4 +1,4 @@
-//! What an object of Kubernetes is known by.
+//! The identity of a Kubernetes object.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! What a file is that a program printed.
+//! Recognises which program's output a file contains.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,24 +8,22 @@ use serde_json::Value;
 use super::{Deployed, Dump, Dynamic, Layout, Loaded, Node, Unread, content, content_within, layout};
 use crate::document::{Source, plain, text, yaml};
 
-const KNOWN: &str = "hagen knows: what `kubectl get … -o yaml` or `-o json` prints, `aws route53 list-resource-record-sets` and \
-                     `list-health-checks`, `patronictl show-config`, `redis-cli CONFIG GET '*'` and `CLUSTER NODES`, `--json CLUSTER SHARDS` or `SENTINEL REPLICAS`, `/api/v1/rules` of Prometheus or rule files, a directory that `hagen render` wrote, `git:REVISION`";
+const KNOWN: &str = "hagen reads the output of `kubectl get … -o yaml` or `-o json`, `aws route53 list-resource-record-sets` and \
+ `list-health-checks`, `patronictl show-config`, `redis-cli CONFIG GET '*'` and `CLUSTER NODES`, `--json CLUSTER \
+ SHARDS` or `SENTINEL REPLICAS`; it also reads `/api/v1/rules` of Prometheus, rule files, a rendered tree and \
+ `git:REVISION`";
 
 /// All files of a directory that is no rendered tree.
 pub fn directory(source: &str, path: &Path, region: Option<String>) -> Vec<Result<Deployed, Unread>> {
     let entries = std::fs::read_dir(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut names: Vec<String> = match entries {
         Ok(entries) => entries.iter().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect(),
-        Err(error) => return vec![Err(Unread::new(source, error.to_string(), "name a directory that can be read"))],
+        Err(error) => return vec![Err(Unread::new(source, error.to_string(), "name a readable directory"))],
     };
     names.retain(|name| [".yaml", ".yml", ".json", ".txt"].iter().any(|end| name.ends_with(end)));
     names.sort();
     if names.is_empty() {
-        return vec![Err(Unread::new(
-            source,
-            "nothing in it is YAML, JSON or text, and it has no hagen.lock.json",
-            KNOWN,
-        ))];
+        return vec![Err(Unread::new(source, "it contains no YAML, JSON or text file, and no hagen.lock.json", KNOWN))];
     }
     let one = |name: String| {
         let named = format!("{source}/{name}");
@@ -43,7 +41,7 @@ pub fn file(source: &str, path: &Path, region: Option<String>) -> Result<Deploye
 
 fn of_bytes(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<Deployed, Unread> {
     // What PowerShell writes to a file is UTF-16.
-    let text = text::decode(bytes).map_err(|_| Unread::new(source, "it is no UTF-8", KNOWN))?;
+    let text = text::decode(bytes).map_err(|_| Unread::new(source, "it is not UTF-8", KNOWN))?;
     if let Some(settings) = settings(&text) {
         return Ok(Deployed::Redis(Node { source: source.to_owned(), name: region, settings }));
     }
@@ -62,7 +60,7 @@ fn of_bytes(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<Depl
         let is_part =
             one.get("IsTruncated") == Some(&Value::Bool(true)) || one.get("NextToken").is_some_and(Value::is_string);
         if is_part && (list("ResourceRecordSets").is_some() || list("HealthChecks").is_some()) {
-            let hint = "print all of it: without --max-items, --page-size alone or --no-paginate";
+            let hint = "print the complete list: omit --max-items and --no-paginate";
             return Err(Unread::new(source, "it is only the first part of the answer", hint));
         }
         if let Some(records) = list("ResourceRecordSets") {
@@ -94,7 +92,7 @@ fn of_bytes(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<Depl
                     (false, _) => objects.push(Value::Object(map)),
                 }
             }
-            _ => return Err(Unread::new(source, "what stands in it is nothing that is known", KNOWN)),
+            _ => return Err(Unread::new(source, "hagen does not recognise its content", KNOWN)),
         }
     }
     Ok(Deployed::Kubernetes(Dump { source: source.to_owned(), region, objects, asked: None }))
@@ -121,21 +119,27 @@ fn bare(line: &str) -> &str {
 
 fn documents(source: &str, text: String) -> Result<Vec<Value>, Unread> {
     if text.trim().is_empty() {
-        return Err(Unread::new(source, "it is empty", "did the program that was to write it fail?"));
+        return Err(Unread::new(source, "it is empty", "check whether the program that wrote it failed"));
     }
     if text.trim_start().starts_with(['{', '[']) {
         let values = serde_json::Deserializer::from_str(&text).into_iter::<Value>();
-        let broken = |error: serde_json::Error| Unread::new(source, format!("no JSON: {error}"), "was it cut off?");
+        let broken = |error: serde_json::Error| {
+            Unread::new(source, format!("invalid JSON: {error}"), "check whether the file is truncated")
+        };
         return values.collect::<Result<_, _>>().map_err(broken);
     }
     let text = Source::new(source.to_owned(), text);
     let (trees, problems) = yaml::parse_foreign(&text, 0);
     if let Some(problem) = problems.first() {
         let crate::diagnostics::Place::Span(span) = problem.primary.place else {
-            return Err(Unread::new(source, problem.title.clone(), "was it cut off?"));
+            return Err(Unread::new(source, problem.title.clone(), "check whether the file is truncated"));
         };
         let line = text.position(span.start).line;
-        return Err(Unread::new(source, format!("line {line}: {}", problem.title), "was it cut off?"));
+        return Err(Unread::new(
+            source,
+            format!("line {line}: {}", problem.title),
+            "check whether the file is truncated",
+        ));
     }
     Ok(trees.iter().map(plain::json).collect())
 }

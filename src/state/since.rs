@@ -29,7 +29,7 @@ pub fn read(revision: &str, directory: &Path) -> Result<Since, Unread> {
     }
     let directory = directory.to_string_lossy();
     let top = git(&source, &["-C", &directory, "rev-parse", "--show-toplevel"], &[]).map_err(|error| {
-        let hint = if error.why.starts_with("git: ") { "install git" } else { "name files of a checkout of git" };
+        let hint = if error.why.starts_with("git: ") { "install git" } else { "name files in a git checkout" };
         unread(error.why, hint)
     })?;
     let top = line(&top);
@@ -38,29 +38,24 @@ pub fn read(revision: &str, directory: &Path) -> Result<Since, Unread> {
     let shallow = || run(&["rev-parse", "--is-shallow-repository"]).is_ok_and(|said| line(&said) == "true");
     let Ok(commit) = run(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")]) else {
         return Err(if shallow() {
-            unread(format!("`{revision}` is not in this clone, which holds a part of the history only"), DEEPER)
+            unread(format!("`{revision}` is not in this shallow clone"), DEEPER)
         } else if run(&["rev-parse", "--verify", "--quiet", &format!("origin/{revision}^{{commit}}")]).is_ok() {
-            let hint = format!("the branch was fetched, and has no local one: `--since origin/{revision}`");
+            let hint = format!("the branch exists only as a remote branch: use `--since origin/{revision}`");
             unread(format!("there is no revision `{revision}`"), &hint)
         } else {
             unread(
                 format!("there is no revision `{revision}`"),
-                "`git fetch` brings the branches of the others: `origin/main`",
+                "run `git fetch` to get remote branches such as `origin/main`",
             )
         });
     };
     let Ok(base) = run(&["merge-base", &line(&commit), "HEAD"]) else {
         return Err(if shallow() {
-            unread(
-                format!(
-                    "where `HEAD` and `{revision}` parted is not in this clone, which holds a part of the history only"
-                ),
-                DEEPER,
-            )
+            unread(format!("the merge base of `HEAD` and `{revision}` is not in this shallow clone"), DEEPER)
         } else {
             unread(
                 format!("`HEAD` and `{revision}` have no common history"),
-                "name a revision that this branch began at",
+                "name a revision that this branch started from",
             )
         });
     };
@@ -97,4 +92,5 @@ fn changes(words: &[String]) -> Vec<(String, Option<String>)> {
 }
 
 /// What helps a clone without its history.
-const DEEPER: &str = "fetch all of it: `git fetch --unshallow`; in GitHub Actions `fetch-depth: 0` of actions/checkout";
+const DEEPER: &str =
+    "fetch the full history with `git fetch --unshallow`; in GitHub Actions, set `fetch-depth: 0` on actions/checkout";

@@ -85,7 +85,7 @@ impl Tree {
             // A file that is gone, or that is none, is one that is missing, which the comparison says.
             let Ok(bytes) = read(&file.path) else { continue };
             let text = String::from_utf8(bytes)
-                .map_err(|_| Unread::new(source, format!("{}: it is no UTF-8", file.path), HINT))?;
+                .map_err(|_| Unread::new(source, format!("{}: it is not UTF-8", file.path), HINT))?;
             files.insert(file.path.clone(), (file, with_line_feeds(text)));
         }
         let written = Written::By { hagen: lock.hagen, environment: lock.environment };

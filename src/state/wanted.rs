@@ -15,7 +15,7 @@ pub enum LiveKind {
     Prometheus,
     /// The dynamic configuration of each Patroni cluster on hosts.
     Patroni,
-    /// The settings of each node of Redis on hosts.
+    /// The settings of each Redis node on hosts.
     Redis,
 }
 

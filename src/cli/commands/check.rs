@@ -131,7 +131,7 @@ fn held(
     output: &mut Output,
 ) -> Result<Option<String>, Failure> {
     if args.write_baseline && runs.iter().any(|run| run.loaded.blueprint.is_none()) {
-        return Ok(Some("no baseline is written: rules look only at a blueprint that can be used".to_owned()));
+        return Ok(Some("no baseline is written: the rules run only on a valid blueprint".to_owned()));
     }
     let mut revision = None;
     if let Some(since) = &args.since {
@@ -139,7 +139,7 @@ fn held(
         let judged = former.map(|former| read(former, args, flags, judges, &mut Output::silent()).unwrap_or_default());
         if judged.as_ref().is_some_and(|runs| runs.iter().all(|run| run.loaded.blueprint.is_none())) {
             output
-                .note(&format!("where `HEAD` and `{since}` parted, no blueprint could be used: every finding is new"));
+                .note(&format!("the merge base of `HEAD` and `{since}` has no valid blueprint: every finding is new"));
         }
         let parts = judged.as_deref().unwrap_or(runs).iter().map(|run| (&run.loaded.document, run.findings.as_slice()));
         revision = Some(past::found(parts));

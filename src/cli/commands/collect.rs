@@ -1,4 +1,4 @@
-//! The hand-written files below the paths that were named, read: as they are, and as they were.
+//! Reads the hand-written files below the named paths, in their current state and at an earlier revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -75,11 +75,11 @@ fn link(root: &Path, error: &walkdir::Error) -> Result<String, Failure> {
     let at = error.path().unwrap_or(root);
     let is_below = error.depth() > 0;
     match error.io_error() {
-        None if is_below => Ok(format!("{}: this link leads in a circle, left out", at.display())),
-        None => Err(Failure::new(format!("cannot read {}: its links lead in a circle", at.display()))),
+        None if is_below => Ok(format!("{}: skipped, this symbolic link forms a loop", at.display())),
+        None => Err(Failure::new(format!("cannot read {}: its symbolic links form a loop", at.display()))),
         // A link to itself, or to another one that leads back, is one that the system gives up on.
         Some(_) if is_below && at.is_symlink() && std::fs::metadata(at).is_err_and(|why| leads_nowhere(&why)) => {
-            Ok(format!("{}: this link leads to no file, left out", at.display()))
+            Ok(format!("{}: skipped, this symbolic link points to no file", at.display()))
         }
         Some(why) => Err(Failure::system("read", at, why)),
     }
@@ -98,7 +98,7 @@ pub(super) fn collect(
     output: &mut Output,
 ) -> Result<(), Failure> {
     if args.excluded.has(path) {
-        output.note(&format!("{}: excluded, not judged", path.display()));
+        output.note(&format!("{}: excluded, not checked", path.display()));
         return Ok(());
     }
     let visible = |entry: &walkdir::DirEntry| {
@@ -130,9 +130,9 @@ pub(super) fn collect(
             let is_touched = args.touched.iter().any(|file| paths::plain(file) == paths::plain(entry.path()));
             if is_configuration(entry.path()) && (is_touched || !args.changed) {
                 return Err(Failure::new(format!("{name} is larger than 16 MiB"))
-                    .hint("split it, or name the files that are to be read instead of the directory"));
+                    .hint("split it, or name the files to read instead of the directory"));
             }
-            output.note(&format!("{name}: larger than 16 MiB, left out"));
+            output.note(&format!("{name}: skipped, larger than 16 MiB"));
             continue;
         }
         let bytes = std::fs::read(entry.path()).map_err(failed)?;
@@ -140,13 +140,13 @@ pub(super) fn collect(
         let text = match text::decode(bytes) {
             Ok(text) => text,
             Err(broken) if broken.text.contains('\0') => {
-                output.detail(&format!("{name}: no text, left out"));
+                output.detail(&format!("{name}: skipped, not a text file"));
                 continue;
             }
             // Servers read comments in any encoding.
             Err(broken) => {
-                let wanted = if encoding.is_wide() { "UTF-16, as its first bytes say," } else { "UTF-8" };
-                output.note(&format!("{name}: not {wanted} in some places; the rest of it is read"));
+                let wanted = if encoding.is_wide() { "UTF-16 (which its first bytes indicate)" } else { "UTF-8" };
+                output.note(&format!("{name}: not {wanted} in some places; hagen reads the rest"));
                 broken.text
             }
         };

@@ -22,8 +22,10 @@ pub fn run(args: &Diff, output: &mut Output) -> Result<ExitStatus, Failure> {
 
 fn compared(args: &Diff, output: &mut Output, has_metrics: &mut bool) -> Result<ExitStatus, Failure> {
     if args.against.is_empty() && args.live.is_none() {
-        return Err(Failure::new("what the blueprint is to be compared with was not said")
-            .hint("`--against FILE…` takes what other programs printed, a rendered tree or `git:REVISION`; `--live` asks what runs"));
+        return Err(Failure::new("there is no source to compare the blueprint with").hint(
+            "use `--against FILE…` for the output of other programs, a rendered tree or `git:REVISION`; use \
+             `--live` to query the running systems",
+        ));
     }
     let loaded = rendering::one(&args.blueprint)?;
     let Some(blueprint) = &loaded.blueprint else {
@@ -36,7 +38,7 @@ fn compared(args: &Diff, output: &mut Output, has_metrics: &mut bool) -> Result<
         output.findings(&[section], FindingsFormat::Human);
         // Status 1 means differences alone.
         return Err(Failure::new("the blueprint cannot be rendered, so there is nothing to compare")
-            .hint("mend what is said above; `hagen validate` says it alone"));
+            .hint("fix the errors above; `hagen validate` reports them too"));
     };
     let Rendered { set, selection, .. } = rendering::rendered(&args.rendering, blueprint)?;
     let whose = state::Whose::Environment(&blueprint.name, blueprint.environment.as_deref());
@@ -63,7 +65,7 @@ fn compared(args: &Diff, output: &mut Output, has_metrics: &mut bool) -> Result<
     print(args, &shown, output);
     if comparison.is_elsewhere() {
         output
-            .note("nothing that is rendered is there: a new system, or the wrong one; `--max-risk` lets neither pass");
+            .note("nothing that is rendered is deployed: this is a new system or the wrong one; `--max-risk` does not accept either case");
     }
     for said in &comparison.over_budget {
         output.note(&format!("over the budget: {}", report::one_line(said)));
@@ -78,7 +80,7 @@ fn compared(args: &Diff, output: &mut Output, has_metrics: &mut bool) -> Result<
     // The others were compared and shown.
     let refused = comparison.refused.iter().map(|why| {
         Failure::new(report::one_line(&Masks::default().text(why)))
-            .hint("`NAME=PATH` says of which region or cluster a file is; `hagen help diff` tells more")
+            .hint("use `NAME=PATH` to name the region or cluster of a file; see `hagen help diff`")
     });
     let mut failures = unread.iter().map(failure).chain(refused).chain(kept.err());
     if let Some(first) = failures.next() {
@@ -86,8 +88,8 @@ fn compared(args: &Diff, output: &mut Output, has_metrics: &mut bool) -> Result<
         return Err(first);
     }
     if comparison.is_nothing() {
-        return Err(Failure::new("nothing that is rendered is in these sources, so nothing was compared")
-            .hint("`hagen help diff` lists the sources; `--only` and `--region` may leave out what they show"));
+        return Err(Failure::new("these sources contain nothing that is rendered, so nothing was compared")
+            .hint("`hagen help diff` lists the sources; check whether `--only` or `--region` excludes their content"));
     }
     Ok(status(args, &comparison))
 }

@@ -25,12 +25,10 @@ pub fn run(args: &Explain, output: &mut Output) -> Result<ExitStatus, Failure> {
     }
     if policy::is_own(&args.path) {
         return Err(Failure::new(format!(
-            "`{}` is a rule of your own: hagen knows nothing of it",
+            "`{}` is a rule of your own: hagen has no documentation for it",
             args.path.escape_debug()
         ))
-        .hint(
-            "what it means stands in its policy file, which the finding names; docs/policies.md tells of such rules",
-        ));
+        .hint("read the policy file that the finding names; docs/policies.md describes such rules"));
     }
     match explain::explain(&args.path) {
         Ok(text) => {
@@ -46,8 +44,8 @@ pub fn run(args: &Explain, output: &mut Output) -> Result<ExitStatus, Failure> {
 fn of_blueprint(args: &Explain, output: &mut Output) -> Result<ExitStatus, Failure> {
     let wanted = args.path.strip_prefix("postgres.").and_then(|rest| rest.strip_suffix(".pool"));
     let Some(name) = wanted.filter(|name| !name.contains('.')) else {
-        return Err(Failure::new(format!("`{}` adds up to nothing", args.path.escape_debug()))
-            .hint("with a blueprint behind it, `postgres.NAME.pool` is explained; other fields without one"));
+        return Err(Failure::new(format!("there is no calculation for `{}`", args.path.escape_debug()))
+            .hint("only `postgres.NAME.pool` takes a blueprint; omit the blueprint for other fields"));
     };
     let files = load::parse_decoded(inputs::read(&args.files)?);
     super::known_environment(&files, args.environment.as_deref())?;
@@ -64,16 +62,16 @@ fn of_blueprint(args: &Explain, output: &mut Output) -> Result<ExitStatus, Failu
         return Ok(ExitStatus::DoesNotPass);
     };
     let Some(cluster) = blueprint.postgres.iter().find(|cluster| cluster.name == name) else {
-        return Err(Failure::new(format!("there is no PostgreSQL `{}` in it", name.escape_debug()))
-            .hint("`postgres.NAME.pool`, with the name of one"));
+        return Err(Failure::new(format!("the blueprint has no PostgreSQL `{}`", name.escape_debug()))
+            .hint("write `postgres.NAME.pool` with the name of a cluster"));
     };
     if !cluster.is_rendered() {
         return Err(Failure::new(format!("no pool of `{name}` is rendered: its manager is not Patroni"))
-            .hint("what its manager opens and takes stands in that one's own configuration"));
+            .hint("look up the connection limits in the configuration of its manager"));
     }
     match Budget::of(&blueprint.regions, cluster, &blueprint.services) {
         Some(budget) => output.result(&report::budget::text(&budget, &loaded.document)),
-        None => return Err(Failure::new(format!("max_connections of `{name}` is no number"))),
+        None => return Err(Failure::new(format!("max_connections of `{name}` is not a number"))),
     }
     Ok(ExitStatus::Ok)
 }

@@ -38,8 +38,8 @@ pub(super) fn checked(
     for (chart, count) in &collected.charts {
         let (files, chart) = (counted(*count, "file"), chart.display());
         output.note(&format!(
-            "{files} of the Helm chart `{chart}` left out: templates are no YAML yet; render it first: \
-             `helm template {chart} > DIR/FILE.yaml`"
+            "{files} of the Helm chart `{chart}` skipped: templates are not YAML; render it first: `helm \
+             template {chart} > DIR/FILE.yaml`"
         ));
     }
     let since = args.since.as_ref().map(|revision| Since::read(revision, &args.from)).transpose()?;
@@ -49,9 +49,9 @@ pub(super) fn checked(
     let roots: Vec<String> = args.from.iter().map(|root| name_of(root)).collect();
     let mut judged = judge(collected, &roots, flags, own, output)?;
     if judged.is_nothing && !may_be_nothing {
-        let failure = Failure::new("there is nothing that hagen knows how to read");
+        let failure = Failure::new("hagen found no file of a supported kind");
         return Err(if judged.templates == 0 && !has_charts {
-            failure.hint("`hagen check --help` says what it reads; what a file is follows from its content")
+            failure.hint("`hagen check --help` lists the supported kinds; hagen recognises a file by its content")
         } else {
             failure.hint("name the directory that the templates are rendered to")
         });
@@ -70,7 +70,7 @@ pub(super) fn checked(
     if args.changed {
         let read: HashSet<PathBuf> = args.from.iter().map(|root| paths::plain(root)).collect();
         for file in args.touched.iter().filter(|file| !paths::is_within(file, &read)) {
-            output.note(&format!("{}: not judged; `files` of the configuration does not name it", file.display()));
+            output.note(&format!("{}: not checked; `files` in the configuration does not include it", file.display()));
         }
         keep_touched(&args.touched, &document, &mut findings);
     }
@@ -118,7 +118,7 @@ fn judge(
     if let Some(first) = templates.first() {
         let (files, name) = (counted(templates.len(), "file"), &estate.sources[*first as usize].name);
         let such = if templates.len() == 1 { name.clone() } else { format!("{name} and others") };
-        output.note(&format!("{files} of templates left out, which are no YAML yet ({such}): render them first"));
+        output.note(&format!("{files} skipped: templates are not YAML ({such}); render them first"));
     }
     let is_nothing = estate.files.is_empty() && found.is_empty();
     // Of templates and of files with problems something is said already.
@@ -127,8 +127,8 @@ fn judge(
     estate.unknown.retain(|index| !said.contains(index));
     for source in estate.unknown.iter().map(|index| &estate.sources[*index as usize]) {
         match meant_for(source) {
-            Some(program) => output.note(&format!("{}: not read; nothing in it is {program}'s", source.name)),
-            None => output.detail(&format!("{}: nothing is known to read this", source.name)),
+            Some(program) => output.note(&format!("{}: not read; it contains no {program} configuration", source.name)),
+            None => output.detail(&format!("{}: not a supported kind of file", source.name)),
         }
     }
     let is_readable = !found.iter().any(|problem| baseline::is_unreadable(&problem.id));
@@ -185,7 +185,7 @@ fn marked(estate: &Estate, marked: &[usize]) -> Vec<Diagnostic> {
     let problem = |index: &usize| {
         let start = Place::Span(Span { file: *index as u32, start: 0, end: 0 });
         Diagnostic::error("BP300", start, "the file begins with a byte-order mark")
-            .because("its program takes the mark for a part of the first line, and does not start")
+            .because("the program reads the mark as part of the first line and does not start")
             .fix("save it as UTF-8 without a byte-order mark")
     };
     marked.iter().filter(|index| by_lines.contains(index) && !trees.contains(index)).map(problem).collect()
@@ -198,7 +198,7 @@ fn how_much(read: usize, unknown: usize, blueprints: usize) -> String {
         said += &format!("; {} not judged", counted(blueprints, "blueprint"));
     }
     if unknown > 0 {
-        said += &format!("; {unknown} not judged: no program that hagen knows reads them (`--verbose` names them)");
+        said += &format!("; {unknown} not judged: not a supported kind of file (`--verbose` names them)");
     }
     said
 }

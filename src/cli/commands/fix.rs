@@ -62,14 +62,14 @@ pub fn run(runs: &[Run], diff: bool, output: &mut Output) -> Result<(), Failure>
             output.result(&changes.unified_diff().header(&name, &name).to_string());
         } else {
             write(Path::new(&source.name), text)?;
-            output.note(&format!("{}: mended", one_line(&source.name)));
+            output.note(&format!("{}: fixed", one_line(&source.name)));
         }
     }
     if files.is_empty() && impossible == 0 {
-        output.note("nothing that a rule knows the one right value of");
+        output.note("there is nothing to fix automatically");
     }
     if impossible > 0 {
-        output.note(&format!("{impossible} not mended: where the value belongs, the text has no safe place for it"));
+        output.note(&format!("{impossible} not fixed: hagen cannot safely edit the text where the value belongs"));
     }
     Ok(())
 }
@@ -81,7 +81,7 @@ fn editable(document: &Document) -> Result<(), Failure> {
             "-" => "standard input".to_owned(),
             name => match std::fs::metadata(name) {
                 Ok(found) if found.is_file() => continue,
-                Ok(_) => format!("{} is no regular file and", one_line(name)),
+                Ok(_) => format!("{} is not a regular file and", one_line(name)),
                 Err(error) => return Err(Failure::new(format!("{}: {error}", one_line(name)))),
             },
         };

@@ -27,7 +27,7 @@ pub fn run(args: &Init, output: &mut Output) -> Result<ExitStatus, Failure> {
     let text = SHIPPED.iter().find(|(name, _)| *name == args.from).map_or("", |(_, text)| text);
     let path = args.directory.join("blueprint.yaml");
     let made = std::fs::create_dir_all(&args.directory);
-    made.map_err(|error| Failure::system("make", &args.directory, &error))?;
+    made.map_err(|error| Failure::system("create", &args.directory, &error))?;
     create(&path, &with_schema(text)).map_err(|error| Failure::system("write", &path, &error))?;
     let schema = args.directory.join(SCHEMA);
     let text =
@@ -35,7 +35,10 @@ pub fn run(args: &Init, output: &mut Output) -> Result<ExitStatus, Failure> {
     let written = match create(&schema, &format!("{text}\n")) {
         Ok(()) => format!(" and {} (for editors)", schema.display()),
         Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {
-            output.note(&format!("{} is left as it is; `hagen schema` prints this version's", schema.display()));
+            output.note(&format!(
+                "{} already exists and is unchanged; `hagen schema` prints the schema of this version",
+                schema.display()
+            ));
             String::new()
         }
         Err(error) => return Err(Failure::system("write", &schema, &error)),

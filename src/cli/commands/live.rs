@@ -1,4 +1,4 @@
-//! Live sources of `diff`: what is to be asked, and the metrics that a watch for drift leaves behind.
+//! Queries the live sources of `diff`, and writes or pushes the drift metrics.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -39,7 +39,7 @@ pub(super) fn ask(args: &Diff, kinds: &[LiveKind], blueprint: &Blueprint, set: &
         return Ok(Live { state, unread, unreached });
     }
     // Who names a kind wants to know of it.
-    let hint = "`--live` without kinds asks what can be asked";
+    let hint = "use `--live` without kinds to query every available source";
     unread.extend(unreached.into_iter().map(|why| Unread { source: "--live".to_owned(), why, hint: hint.to_owned() }));
     Ok(Live { state, unread, unreached: Vec::new() })
 }
@@ -57,8 +57,9 @@ fn asked(_: &str, _: &crate::state::Wanted, _: Manner) -> Result<(State, Vec<Unr
 
 #[cfg(not(feature = "live"))]
 fn without(option: &str) -> Failure {
-    Failure::new(format!("this hagen was built without the clients that `{option}` needs"))
-        .hint("build it with `cargo install --path . --features live`; `--against` takes what other programs printed")
+    Failure::new(format!("this hagen was built without the clients that `{option}` needs")).hint(
+        "build it with `cargo install --path . --features live`, or pass the output of other programs to `--against`",
+    )
 }
 
 /// Removes the metrics of an earlier run, for one that ends before it compares: a collector would go on serving their counts.
@@ -80,7 +81,7 @@ pub(super) fn metrics(args: &Diff, text: &str) -> Result<(), Failure> {
         let half = PathBuf::from(half);
         Os.write(&half, text.as_bytes(), false).and_then(|()| Os.rename(&half, file)).map_err(|error| {
             let _ = Os.remove_file(&half);
-            Failure::new(format!("{}: {error}", file.display())).hint("name a file that can be written")
+            Failure::new(format!("{}: {error}", file.display())).hint("name a writable file")
         })?;
     }
     args.push.as_deref().map_or(Ok(()), |url| push(url, text, Manner { timeout: args.timeout }))

@@ -20,9 +20,9 @@ pub(super) fn blueprints(estate: &Estate, output: &mut Output) -> usize {
         let name = estate.sources.get(file.index as usize).map_or("", |source| source.name.as_str());
         count += 1;
         output.note(&if text(document, "kind") == Some("Overlay") {
-            format!("{name}: this is an overlay of a blueprint, not judged here: `hagen check BLUEPRINT {name}`")
+            format!("{name}: skipped, this is an overlay of a blueprint; run `hagen check BLUEPRINT {name}`")
         } else {
-            format!("{name}: this is a blueprint, not judged here: `hagen check {name}`")
+            format!("{name}: skipped, this is a blueprint; run `hagen check {name}`")
         });
     }
     count
@@ -42,8 +42,8 @@ pub(super) fn no_blueprint(args: &Check, inputs: &[Decoded]) -> Option<Loaded> {
         [path] if path.as_os_str() != "-" => path.display().to_string(),
         _ => "PATH".to_owned(),
     };
-    let problem = Diagnostic::error("BP017", Place::Span(place), "this is no blueprint")
-        .fix(format!("hand-written files: `hagen check --files {path}`"));
+    let problem = Diagnostic::error("BP017", Place::Span(place), "this is not a blueprint")
+        .fix(format!("to check hand-written files, run `hagen check --files {path}`"));
     let root = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
     let document = Document { sources, root };
     Some(Loaded { environment: None, document, blueprint: None, problems: vec![problem] })

@@ -1,4 +1,4 @@
-//! What the reports of `hagen check` must not be written over: what was checked, and each other.
+//! Keeps the reports of `hagen check` from overwriting its inputs or each other.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -15,11 +15,13 @@ pub(super) fn nothing(args: &Check, sections: &[Section<'_>]) -> Result<(), Fail
         let Some(path) = place(file) else { continue };
         let shown = one_line(&file.display().to_string());
         if reports.contains(&path) {
-            return Err(Failure::new(format!("{shown}: two reports cannot share a file")).hint("give each its own"));
+            return Err(
+                Failure::new(format!("{shown}: two reports cannot share a file")).hint("give each report its own file")
+            );
         }
         if path.is_file() && is_input(args, sections, &path) {
-            return Err(Failure::new(format!("{shown}: this is what is checked, and the report would take its place"))
-                .hint("name another file behind `=`"));
+            return Err(Failure::new(format!("{shown}: the report would overwrite an input of the check"))
+                .hint("name another file after `=`"));
         }
         reports.push(path);
     }

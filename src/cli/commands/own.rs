@@ -1,4 +1,4 @@
-//! The users' own rules: their files read, the rules judged on a thread that can be given up, and what is wrong with them said.
+//! Reads the user's Rego policies, evaluates them on a thread that can be abandoned, and reports their errors.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -37,13 +37,13 @@ impl Rules {
         let policies = Arc::new(policies.map_err(|problems| refused(&problems))?);
         let known = policies.namespaces();
         if let Some(absent) = args.namespaces.iter().find(|name| !known.contains(&name.as_str())) {
-            return Err(Failure::new(format!("no policy is of the package `{}`", absent.escape_debug()))
-                .hint(format!("they are of: {}", known.join(", "))));
+            return Err(Failure::new(format!("no policy has the package `{}`", absent.escape_debug()))
+                .hint(format!("the packages are: {}", known.join(", "))));
         }
         let rules = Self { policies, namespaces: args.namespaces.clone(), began };
         if rules.ids().is_empty() {
-            return Err(Failure::new("the policies have no rule that could find anything")
-                .hint("rules are called `deny`, `violation` or `warn`, or begin with one of these and `_`"));
+            return Err(Failure::new("the policies have no rule that can report a finding")
+                .hint("name a rule `deny`, `violation` or `warn`, or start its name with one of these and `_`"));
         }
         Ok(Some(rules))
     }
@@ -84,7 +84,7 @@ impl Rules {
             output.detail(&format!("a policy prints: {print}"));
         }
         if excepted > 0 {
-            output.detail(&format!("`exception` rules of the policies silence {excepted} results"));
+            output.detail(&format!("`exception` rules of the policies suppress {excepted} results"));
         }
         Ok(findings)
     }
@@ -140,7 +140,7 @@ impl Now {
     /// It in words, to be put behind what happened; nothing for what has no name.
     fn said(&self) -> String {
         match self.0.lock() {
-            Ok(now) if !now.is_empty() => format!(", in the midst of {now}"),
+            Ok(now) if !now.is_empty() => format!(", while evaluating {now}"),
             _ => String::new(),
         }
     }
@@ -157,24 +157,23 @@ fn bounded<T: Send + 'static>(began: Instant, work: impl FnOnce(&Now) -> T + Sen
             GivenUp::Memory => {
                 (format!("the policies take more than {} MiB of memory", limits::ALL.memory >> 20), ENDLESS)
             }
-            GivenUp::Broken => ("the engine of the policies broke down".to_owned(), BLAME),
+            GivenUp::Broken => ("the policy engine crashed".to_owned(), BLAME),
         };
         Failure::new(format!("{what}{}", now.said())).hint(hint)
     })
 }
 
-const BLAME: &str = "`--namespace` judges the packages one by one, which shows the one that is to blame";
+const BLAME: &str = "run one package at a time with `--namespace` to find the cause";
 
-const ENDLESS: &str = "look for a function that calls itself, also by another name of its own (`data.main.f`, an import, `with`): Rego \
-     has no recursion; or for a text or a list that grows with each step";
+const ENDLESS: &str = "look for a string or list that grows with each step, or for a function that calls itself, possibly under \
+ another name (`data.main.f`, an import, `with`): Rego has no recursion";
 
 /// What is wrong with policies, as findings are shown; it is no fault of the blueprint.
 fn refused(problems: &Problems) -> Failure {
     let section = Section { environment: None, document: &problems.document, findings: &problems.found, fail_on: None };
     let said = report(&[section], Format::Human, Look { color: false, width: 140 });
     let many = problems.found.len();
-    let count =
-        if many == 1 { "a policy is wrong".to_owned() } else { format!("{many} things are wrong with the policies") };
+    let count = if many == 1 { "a policy has an error".to_owned() } else { format!("the policies have {many} errors") };
     Failure::new(format!("{count}\n\n{}\n", said.trim_end()))
-        .hint("`hagen explain` takes the ids; docs/policies.md tells what policies may do")
+        .hint("run `hagen explain` with an id for details; docs/policies.md describes what policies may do")
 }

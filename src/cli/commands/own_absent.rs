@@ -1,4 +1,4 @@
-//! What stands in for rules in Rego in a build that leaves them out: it says so.
+//! Replaces `own` in a build without Rego: any use of a policy is an error.
 
 use super::policy::Tested;
 use crate::blueprint::Blueprint;

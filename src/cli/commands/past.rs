@@ -98,7 +98,7 @@ fn of_file(
         };
         let such = format!("{} {}", first.rule, first.file);
         format!(
-            "{}: {count} ({such}{}); `{}` writes it anew",
+            "{}: {count} ({such}{}); `{}` rewrites it",
             file.shown,
             if over.len() == 1 { "" } else { ", …" },
             command(args)
@@ -286,13 +286,14 @@ impl File {
 
     fn text(&self) -> Result<String, Failure> {
         let bytes = std::fs::read(&self.path).map_err(|error| Failure::system("read", &self.path, &error))?;
-        text::decode(bytes).map_err(|_| Failure::new(format!("{}: this is no baseline: it is no text", self.shown)))
+        text::decode(bytes)
+            .map_err(|_| Failure::new(format!("{}: this is not a baseline: it is not a text file", self.shown)))
     }
 
     /// What stands in it, for a check.
     fn read(&self, args: &Check) -> Result<Baseline, Failure> {
         if !self.path.exists() {
-            return Err(Failure::new(format!("cannot read {}: it is not there", self.shown))
+            return Err(Failure::new(format!("cannot read {}: it does not exist", self.shown))
                 .hint(format!("`{}` writes it", command(args))));
         }
         Baseline::parse(&self.text()?).map_err(|broken| self.refused(&broken, args))
@@ -305,8 +306,8 @@ impl File {
         }
         Baseline::salvage(&self.text()?).map_err(|broken| {
             let what = match broken {
-                Broken::Newer(version) => format!("a newer hagen wrote it (form {})", one_line(&version)),
-                _ => "this is no baseline, and would be written over".to_owned(),
+                Broken::Newer(version) => format!("a newer hagen wrote it (format {})", one_line(&version)),
+                _ => "this is not a baseline, and it would be overwritten".to_owned(),
             };
             Failure::new(format!("{}: {what}", self.shown)).hint("name another file, or remove this one first")
         })
@@ -315,18 +316,20 @@ impl File {
     fn refused(&self, broken: &Broken, args: &Check) -> Failure {
         let (place, what) = match broken {
             Broken::Empty => (String::new(), "the file is empty".to_owned()),
-            Broken::Foreign => (String::new(), "this is no baseline of hagen".to_owned()),
+            Broken::Foreign => (String::new(), "this is not a baseline of hagen".to_owned()),
             Broken::Newer(version) => {
-                let what = format!("a newer hagen wrote it (form {})", one_line(version));
+                let what = format!("a newer hagen wrote it (format {})", one_line(version));
                 return Failure::new(format!("{}: {what}", self.shown)).hint("use that version here, too");
             }
-            Broken::Conflict(line) => (format!(":{line}"), "a merge left its marks here".to_owned()),
-            Broken::Line(line) => (format!(":{line}"), "this line is none of a baseline: `FILE RULE PLACE`".to_owned()),
+            Broken::Conflict(line) => (format!(":{line}"), "the file has merge conflict markers".to_owned()),
+            Broken::Line(line) => {
+                (format!(":{line}"), "this line does not have the baseline format `FILE RULE PLACE`".to_owned())
+            }
         };
-        let anew = format!("`{}` writes it anew", command(args));
+        let anew = format!("`{}` rewrites it", command(args));
         let hint = match broken {
             Broken::Conflict(_) => {
-                format!("keep the lines of both sides, and remove the marks; {anew}, with all that is found now")
+                format!("keep the lines of both sides, and remove the markers; {anew} with all current findings")
             }
             Broken::Foreign => "name the file that `--write-baseline` wrote".to_owned(),
             _ => anew,

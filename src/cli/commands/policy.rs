@@ -55,7 +55,7 @@ fn human(tests: &[Tested]) -> String {
     let mut out = String::new();
     for test in tests.iter().filter(|test| test.passed == Some(false)) {
         let why = test.why.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
-        let _ = writeln!(out, "{}:{}: {} does not hold{why}", test.file, test.line, test.name);
+        let _ = writeln!(out, "{}:{}: {} failed{why}", test.file, test.line, test.name);
         for print in &test.prints {
             let _ = writeln!(out, "    it prints {print}");
         }
@@ -98,7 +98,7 @@ fn junit(tests: &[Tested]) -> String {
         let (file, name) = (escaped(&paths::in_repository(&test.file)), escaped(&test.name));
         let _ =
             write!(out, "    <testcase classname=\"{file}\" name=\"{name}\" file=\"{file}\" line=\"{}\"", test.line);
-        let why = escaped(test.why.as_deref().unwrap_or("it does not hold"));
+        let why = escaped(test.why.as_deref().unwrap_or("the test failed"));
         let _ = match test.passed {
             Some(true) => writeln!(out, "/>"),
             Some(false) => {

@@ -112,7 +112,7 @@ fn report_written(root: &Path, outcome: &write::Outcome, before: &Before, output
     match outcome.recovered {
         Some(write::Recovery::Finished) => output.note("an interrupted run was finished first"),
         Some(write::Recovery::Undone) => {
-            output.note("an interrupted run had changed nothing; what it left was removed")
+            output.note("an interrupted run had changed nothing; its temporary files were removed")
         }
         None => {}
     }
@@ -152,7 +152,7 @@ fn stream(
 ) -> Result<ExitStatus, Failure> {
     if blueprint.regions.len() > 1 && selection.regions.len() != 1 {
         let names: Vec<&str> = blueprint.regions.iter().map(|r| r.name.as_str()).collect();
-        return Err(Failure::new("the objects of several regions cannot stand in one stream")
+        return Err(Failure::new("one stream cannot hold the objects of several regions")
             .hint(format!("pick one with --region: {}", names.join(", "))));
     }
     for artifact in set.values().filter(|artifact| artifact.kind == ArtifactKind::Kubernetes) {

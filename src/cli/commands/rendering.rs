@@ -1,4 +1,4 @@
-//! What several commands begin with: one blueprint, and what it renders to, accepted by the readers.
+//! The first steps of several commands: load one blueprint, render it, and verify the result.
 
 use std::collections::BTreeMap;
 

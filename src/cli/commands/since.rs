@@ -17,7 +17,7 @@ impl Since {
         let mut places = Vec::new();
         for input in inputs {
             if input.as_os_str() == "-" {
-                return Err(Failure::new("standard input has no revision").hint("name the file, without `-`"));
+                return Err(Failure::new("standard input has no revision").hint("name the file instead of `-`"));
             }
             places.push(input.canonicalize().map_err(|error| Failure::system("read", input, &error))?);
         }
@@ -26,8 +26,8 @@ impl Since {
         let changes = since::read(revision, directory).map_err(|problem| super::diff::failure(&problem))?;
         if let Some(at) = places.iter().position(|place| !place.starts_with(&changes.top)) {
             let (input, top) = (inputs[at].display(), changes.top.display());
-            return Err(Failure::new(format!("{input} lies outside of the repository {top}"))
-                .hint("check each repository by itself"));
+            return Err(Failure::new(format!("{input} is outside the repository {top}"))
+                .hint("check each repository separately"));
         }
         Ok(Self { changes })
     }

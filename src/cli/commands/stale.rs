@@ -60,7 +60,7 @@ fn cause(difference: &Difference, before: &Before) -> String {
         (_, Some(version)) => {
             &format!("differs, and another version wrote the tree: hagen {version}; this is hagen {VERSION}")
         }
-        (Staleness::Stale, None) => "is not what the blueprint says",
+        (Staleness::Stale, None) => "does not match the blueprint",
         (Staleness::Missing, None) => "is missing",
         (Staleness::Extra, None) => "is no longer rendered",
     };
@@ -68,7 +68,7 @@ fn cause(difference: &Difference, before: &Before) -> String {
 }
 
 const BY_HAND: &str =
-    "was changed by hand; carry the change into the blueprint, or drop it with `hagen render --force`";
+    "was changed by hand; move the change into the blueprint, or discard it with `hagen render --force`";
 
 /// A file that is not as it should be, for programs.
 fn stale(difference: &Difference, diff: &str) -> serde_json::Value {
@@ -98,6 +98,6 @@ fn verdict(root: &Path, differences: &[(Difference, String)], before: &Before) -
             "another version wrote {root}: hagen {version}, and this is hagen {VERSION}\n\
              Check it with hagen {version}, or upgrade it: `hagen render` without --check; {CHANGES}"
         ),
-        None => format!("{root} is not what the blueprint says; `hagen render` without --check writes it"),
+        None => format!("{root} does not match the blueprint; run `hagen render` without --check to update it"),
     }
 }

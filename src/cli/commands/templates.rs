@@ -31,20 +31,20 @@ fn overrides(directory: Option<&Path>) -> Result<BTreeMap<String, String>, Failu
         if entry.path().extension().is_none_or(|e| e != "tera") {
             let whole = format!("{name}.tera");
             if known::embedded_paths().any(|known| known == whole) {
-                return Err(Failure::new(format!("{}: nothing would read it", entry.path().display()))
+                return Err(Failure::new(format!("{}: hagen would not use this file", entry.path().display()))
                     .hint(format!("call it `{whole}`")));
             }
             continue;
         }
         let bytes = std::fs::read(entry.path()).map_err(|error| Failure::system("read", entry.path(), &error))?;
         let text = text::decode(bytes).map_err(|_| {
-            Failure::new(format!("{}: it is no text in UTF-8", entry.path().display())).hint("save it as UTF-8")
+            Failure::new(format!("{}: it is not UTF-8 text", entry.path().display())).hint("save it as UTF-8")
         })?;
         found.insert(name, text);
     }
     if found.is_empty() {
         return Err(Failure::new(format!("{}: no *.tera in this directory", directory.display()))
-            .hint("its files are called as the built-in ones are, such as `kubernetes/deployment.yaml.tera`"));
+            .hint("name the files like the built-in templates, such as `kubernetes/deployment.yaml.tera`"));
     }
     Ok(found)
 }
@@ -62,6 +62,6 @@ pub(super) fn refused(problems: &[VerifyProblem]) -> Failure {
     if problems.len() > SHOWN {
         lines.push(format!("and {} more", problems.len() - SHOWN));
     }
-    Failure::new(format!("what was rendered would not be accepted\n{}", lines.join("\n")))
-        .hint("nothing was written; with --templates mend the template that is named, otherwise report this with the blueprint")
+    Failure::new(format!("the rendered files are invalid\n{}", lines.join("\n")))
+        .hint("nothing was written; if you use --templates, fix the named template; otherwise report this as a bug and attach the blueprint")
 }

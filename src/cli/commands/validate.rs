@@ -8,7 +8,7 @@ use crate::cli::{ExitStatus, Failure, inputs};
 use crate::loading;
 use crate::report::Section;
 
-/// Validates every base with its overlays, alone and in every environment (decision 3).
+/// Validates every base with its overlays, alone and in every environment, so that no broken environment goes unnoticed.
 pub fn run(args: &Validate, output: &mut Output) -> Result<ExitStatus, Failure> {
     let files = load::parse_decoded(inputs::read(&args.blueprint.files)?);
     let environment = args.blueprint.environment.as_deref();

@@ -50,7 +50,7 @@ fn missing(command: &Command) -> Option<(&'static str, &'static str, &'static st
             } else {
                 "this `blueprint` and `output: DIR`"
             };
-            ("directory to write", "`--output DIR`", field)
+            ("output directory", "`--output DIR`", field)
         }
         Command::Check(args) if args.blueprint.is_empty() && args.from.is_empty() && !args.changed => {
             ("blueprint or file", "a blueprint <FILE> or `--files PATH…`", "`blueprint: FILE` or `files: [PATH]`")

@@ -47,7 +47,7 @@ impl Config {
 
     /// Reads a file. What is wrong with it is said at its lines.
     fn read(file: &Path, format: FindingsFormat, output: &mut Output) -> Result<Self, Failure> {
-        const HINT: &str = "mend it, or run without it: `--no-config`";
+        const HINT: &str = "fix it, or ignore it with `--no-config`";
         if file.ends_with(MISSPELT) {
             return Err(Failure::new(format!("{} is not read", file.display())).hint("call it .hagen.yaml"));
         }

@@ -17,19 +17,19 @@ use crate::document::Node;
 use crate::path;
 use crate::rules::policy;
 
-/// What hagen does in this repository where no flag says otherwise. Paths begin at the directory of this file.
+/// The defaults for hagen in this repository. Flags override them. Paths are relative to the directory of this file.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 #[schemars(title = "hagen configuration")]
 pub struct Settings {
-    /// The version of hagen that this repository wants; any other one refuses to run. `0.2.0` is that version, `"0.2"` any that
-    /// begins so, `">=0.2, <0.4"` a range.
+    /// The version of hagen that this repository requires; other versions refuse to run. `0.2.0` means exactly that version, `"0.2"`
+    /// any version with that prefix, and `">=0.2, <0.4"` a range.
     #[schemars(extend("type" = ["string", "number"]))]
     version: Option<String>,
-    /// The blueprint, a file or a directory, for commands that name none.
+    /// The default blueprint: a file or a directory.
     #[schemars(extend("examples" = ["blueprint.yaml"]))]
     pub blueprint: Option<String>,
-    /// The overlays of that blueprint; a later one wins.
+    /// The overlays of that blueprint; a later one overrides an earlier one.
     #[schemars(extend("examples" = [["images.yaml"]]))]
     pub overlays: Vec<String>,
     /// The directory that `hagen render` writes for the blueprint without an environment.
@@ -44,7 +44,7 @@ pub struct Settings {
     /// The hand-written files and directories that `hagen check` reads, as `--files`.
     #[schemars(extend("examples" = [["k8s"]]))]
     pub files: Vec<String>,
-    /// The hand-written files that are left out: patterns as in `.gitignore`.
+    /// The hand-written files to skip, as patterns in `.gitignore` syntax.
     #[schemars(extend("examples" = [["vendor/"]]))]
     pub exclude: Vec<String>,
     /// Levels by rule or group, as `--level`.
@@ -52,7 +52,7 @@ pub struct Settings {
     pub levels: BTreeMap<String, PolicyLevel>,
     /// The lowest level that fails `hagen check`, as `--fail-on`.
     pub fail_on: Option<PolicyLevel>,
-    /// The file of the findings that were there before, as `--baseline`.
+    /// The file of existing findings, as `--baseline`.
     #[schemars(extend("examples" = ["hagen-baseline.txt"]))]
     pub baseline: Option<String>,
     /// The reports of `hagen check`, as `--format`: FORMAT, or FORMAT=FILE.
@@ -61,7 +61,7 @@ pub struct Settings {
     /// Your own rules in Rego, as `--policy`.
     #[schemars(extend("examples" = [["policy"]]))]
     pub policies: Vec<String>,
-    /// What those rules see as `data`, as `--data`.
+    /// The files that those rules read as `data`, as `--data`.
     #[schemars(extend("examples" = [["data"]]))]
     pub data: Vec<String>,
     /// The field manager that applies the objects, as `--field-manager` of `hagen diff`.
@@ -111,7 +111,7 @@ impl Settings {
         let mut problems: Vec<Diagnostic> = self.levels.keys().filter_map(misnamed).collect();
         let item = |list: &str, at: usize| Place::Value(path![list].index(at));
         for (at, format) in self.formats.iter().enumerate() {
-            let problem = Diagnostic::error("BP303", item("formats", at), "this is no format of reports");
+            let problem = Diagnostic::error("BP303", item("formats", at), "this is not a report format");
             problems.extend(check_format(format).err().map(|fix| problem.fix(fix)));
         }
         for (at, _) in self.formats.iter().enumerate().filter(|(_, format)| !format.contains('=')).skip(1) {

@@ -220,15 +220,15 @@ impl<'w> Walk<'w> {
     fn replicas(&mut self, live: &'w Value) {
         let owner = self.owners.at(&self.path);
         let graded = if live.as_i64() == Some(0) {
-            Graded::new(Risk::Reload, "at 0 replicas the autoscaler is switched off: nobody starts pods again")
+            Graded::new(Risk::Reload, "at 0 replicas the autoscaler is switched off, so it starts no pods")
                 .by("`kubectl scale` it to the autoscaler's minimum")
         } else if owner == Owner::Hagen && self.against.deployed {
             Graded::new(
                 Risk::BriefOutage,
-                "applying gives the field up: the server sets 1, and the autoscaler raises it when it next looks",
+                "applying releases the field: the API server sets it to 1 until the autoscaler next raises it",
             )
-            .by("hand it over first: apply `spec.replicas` alone, with its present value, as another field manager (Kubernetes, \
-                 \"Server-Side Apply\", transferring ownership)")
+            .by("transfer the field first: apply only `spec.replicas`, with its current value, as another field \
+             manager (Kubernetes, \"Server-Side Apply\", transferring ownership)")
         } else {
             return;
         };
@@ -372,8 +372,8 @@ impl<'w> Walk<'w> {
         let mut graded = risk::of(self.subject, &keys(&steps), &what);
         let fewer = before.and_then(Value::as_i64) > after.and_then(Value::as_i64);
         if self.subject.kind == "StatefulSet" && keys(&steps) == ["spec", "replicas"] && fewer {
-            graded = Graded::new(Risk::Failover, "the last pods go, and one of them may be the primary")
-                .by("see who is what, and move the primary to a pod that stays, before applying");
+            graded = Graded::new(Risk::Failover, "the last pods are removed, and one of them may be the primary")
+                .by("before you apply, check the roles and move the primary to a pod that stays");
         }
         if let (Some(how), Some(name)) = (&graded.how, self.rendered.pointer("/metadata/name").and_then(Value::as_str))
         {

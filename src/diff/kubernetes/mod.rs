@@ -175,7 +175,7 @@ pub fn compare(
         if changes.is_empty() {
             match standing::behind(subject, &rendered.value, live.object, &shown) {
                 Some(Ok(change)) => changes.push(change),
-                Some(Err(note)) => all.notes.push(format!("of {region}, {note}")),
+                Some(Err(note)) => all.notes.push(format!("in {region}, {note}")),
                 None => {}
             }
         }
@@ -185,11 +185,11 @@ pub fn compare(
             all.differences.push(difference(What::Changed, changes));
         }
     }
-    all.unknown.extend(asked.iter().flat_map(|asked| &asked.unsure).map(|why| format!("of {region}, {why}")));
+    all.unknown.extend(asked.iter().flat_map(|asked| &asked.unsure).map(|why| format!("in {region}, {why}")));
     all.adopted.extend(adoption.said(region, manager));
     if !unseen.is_empty() {
         let kinds: Vec<&str> = unseen.into_iter().collect();
-        all.unknown.push(format!("of {region} no source has any {}: were they asked for?", kinds.join(", ")));
+        all.unknown.push(format!("in {region}, no source has any {}: did the query include them?", kinds.join(", ")));
     }
     // With a part of the output only, what is not rendered may be of the other parts.
     if selection.only.is_empty() && selection.skip.is_empty() {
@@ -207,7 +207,7 @@ fn deployed<'a>(region: &str, dumps: &[&'a Dump], refused: &mut Vec<String>) -> 
             let known = live.get(&id).filter(|known| compare::stripped(known.object) != compare::stripped(object));
             if let Some(known) = known {
                 refused.push(format!(
-                    "{} of {region} is in {} and in {}, and is another one in each: which of them is deployed?",
+                    "{} of {region} differs between {} and {}: which of them is deployed?",
                     id.shown(),
                     known.source,
                     dump.source

@@ -138,7 +138,7 @@ impl<'a> Pods<'a> {
     /// Those of others that a policy cuts off when it is applied, as a risk; none where the sources show none.
     fn cut_off(&self, policy: &Value, live: Option<&Value>) -> Option<Graded> {
         let mut cut: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (direction, how) in [("Ingress", "nobody reaches"), ("Egress", "these reach nothing but DNS:")] {
+        for (direction, how) in [("Ingress", "no traffic reaches"), ("Egress", "these reach only DNS:")] {
             let closed = |pod: &&Pod<'_>| {
                 selects(policy, pod, direction)
                     && !self.now.iter().any(|now| selects(now, pod, direction))
@@ -156,15 +156,15 @@ impl<'a> Pods<'a> {
         };
         let refused: Vec<&str> = self.others.iter().filter(refused).map(|pod| &*pod.shown).collect();
         if !refused.is_empty() {
-            cut.insert("it lets in no more:", refused);
+            cut.insert("it no longer admits:", refused);
         }
         let said: Vec<String> = cut.iter().map(|(how, pods)| format!("{how} {}", some(pods))).collect();
         (!said.is_empty()).then(|| {
             Graded::new(
                 Risk::Outage,
-                format!("it cuts off pods that hagen does not render, at once: {}", said.join("; ")),
+                format!("it immediately cuts off pods that hagen does not render: {}", said.join("; ")),
             )
-            .by("write a NetworkPolicy that opens what they need, or move them to another namespace, before applying")
+            .by("before you apply, write a NetworkPolicy that allows their traffic, or move them to another namespace")
         })
     }
 
@@ -176,8 +176,9 @@ impl<'a> Pods<'a> {
         let (namespace, name) = (namespace(policy), text(policy, "/metadata/name"));
         (whole && closes && !self.new.contains(namespace)).then(|| {
             format!(
-                "NetworkPolicy {namespace}/{name} closes the network of every pod in the namespace, whoever runs it; no source shows \
-                 one that it would cut off (`kubectl get pods -n {namespace}` shows all)"
+                "NetworkPolicy {namespace}/{name} isolates every pod in the namespace, including pods that hagen \
+                 does not render; no source shows a pod that it would cut off (`kubectl get pods -n {namespace}` \
+                 shows all)"
             )
         })
     }
@@ -189,11 +190,11 @@ impl<'a> Pods<'a> {
             self.others.iter().filter(|pod| pod.namespace == namespace && !fits(pod)).map(|pod| &*pod.shown).collect();
         (!refused.is_empty()).then(|| {
             let why = format!(
-                "pods that hagen does not render run on, and are refused when they are started anew: {}",
+                "pods that hagen does not render keep running, but are rejected when they are recreated: {}",
                 some(&refused)
             );
             Graded::new(Risk::Outage, why).by(format!(
-                "make them fit the pod security level `{level}`, or move them to another namespace, before applying"
+                "before you apply, make them meet the pod security level `{level}`, or move them to another namespace"
             ))
         })
     }

@@ -36,7 +36,7 @@ pub fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &'a Dump
         let regions: Vec<&String> = beside.get(directory(dump)).into_iter().flatten().collect();
         if let ([region], false) = (&regions[..], directory(dump).is_empty()) {
             all.notes.push(format!(
-                "nothing in {} says of which region it is: it was taken for one of {region}, as what is beside it",
+                "{} does not name its region: hagen assumes {region}, the region of the files beside it",
                 dump.source
             ));
             all.dumps.entry((*region).clone()).or_default().push(dump);
@@ -44,11 +44,7 @@ pub fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &'a Dump
         }
         let names: Vec<String> =
             blueprint.regions.iter().map(|region| format!("{}={}", region.name, dump.source)).collect();
-        all.refused.push(format!(
-            "{}: nothing in it says of which region it is; write one of: {}",
-            dump.source,
-            names.join(", ")
-        ));
+        all.refused.push(format!("{}: it does not name its region; write one of: {}", dump.source, names.join(", ")));
     }
     all
 }
@@ -72,7 +68,7 @@ fn region(blueprint: &Blueprint, dump: &Dump) -> Result<Option<String>, String> 
         (None, several, _) => {
             let several = several.join(", ");
             return Err(format!(
-                "objects of several regions are in it ({several}); one source holds the objects of one cluster"
+                "it contains objects of several regions ({several}); a source must hold the objects of one cluster"
             ));
         }
     };
@@ -88,7 +84,7 @@ fn region(blueprint: &Blueprint, dump: &Dump) -> Result<Option<String>, String> 
     if !elsewhere.is_empty() && !elsewhere.contains(region) {
         let elsewhere: Vec<&str> = elsewhere.into_iter().collect();
         return Err(format!(
-            "its objects say that they are of region {}, not of {region}: is it the right cluster?",
+            "its objects belong to region {}, not to {region}: is it the right cluster?",
             elsewhere.join(", ")
         ));
     }

@@ -14,7 +14,7 @@ pub struct Subject<'a> {
 }
 
 const IMMUTABLE: &str = "the API server refuses to change it";
-const ANEW: &str = "delete it and apply it anew";
+const ANEW: &str = "delete it and apply it again";
 
 /// The risk of a change at a path.
 pub fn of(subject: Subject<'_>, keys: &[&str], what: &What) -> Graded {
@@ -24,7 +24,7 @@ pub fn of(subject: Subject<'_>, keys: &[&str], what: &What) -> Graded {
             Graded::new(Risk::Reload, "it decides what pods may do there, and which mesh they are in")
         }
         ["metadata", "annotations", name, ..] if is_right(name) => {
-            Graded::new(Risk::Reload, "it decides which rights its pods have in the cloud")
+            Graded::new(Risk::Reload, "it sets the cloud permissions of its pods")
         }
         ["metadata", ..] => Graded::new(Risk::Metadata, "labels and annotations restart nothing"),
         _ => field(subject, keys),
@@ -60,39 +60,38 @@ pub fn is_right(annotation: &str) -> bool {
 fn whole(subject: Subject<'_>, what: &What) -> Graded {
     if matches!(what, What::Missing) {
         return match subject.kind {
-            "NetworkPolicy" => {
-                Graded::new(Risk::Reload, "pods that it selects may do only what policies allow, at once")
-            }
+            "NetworkPolicy" => Graded::new(
+                Risk::Reload,
+                "the pods that it selects are immediately limited to the traffic that NetworkPolicies allow",
+            ),
             "PodDisruptionBudget" | "HorizontalPodAutoscaler" | "ScaledObject" => {
-                Graded::new(Risk::Reload, "it acts on pods that run")
+                Graded::new(Risk::Reload, "it affects running pods")
             }
             "AuthorizationPolicy" | "PeerAuthentication" => {
-                Graded::new(Risk::Reload, "who may call the pods of the mesh that it selects is another thing, at once")
+                Graded::new(Risk::Reload, "it immediately changes who may call the mesh pods that it selects")
             }
-            "LimitRange" | "ResourceQuota" => {
-                Graded::new(Risk::Reload, "every pod that is started in the namespace from now on is judged by it")
-            }
+            "LimitRange" | "ResourceQuota" => Graded::new(Risk::Reload, "it applies to every new pod in the namespace"),
             "PriorityClass" => Graded::new(
                 Risk::None,
-                "it changes nothing that runs; pods that are started with it take the place of lesser ones where nodes are full",
+                "it changes nothing that runs; new pods that use it preempt pods of lower priority when nodes are full",
             ),
-            _ => Graded::new(Risk::None, "it is not there: applying makes it, and changes nothing that runs"),
+            _ => Graded::new(Risk::None, "it does not exist: applying creates it and changes nothing that runs"),
         };
     }
     match subject.kind {
-        "Namespace" => Graded::new(Risk::DataLoss, "everything in it goes with it").by(STAYS),
+        "Namespace" => Graded::new(Risk::DataLoss, "deleting it deletes everything in it").by(STAYS),
         "PersistentVolumeClaim" | "PersistentVolume" | "StatefulSet" => {
-            Graded::new(Risk::DataLoss, "its volumes may go with it").by(STAYS)
+            Graded::new(Risk::DataLoss, "deleting it may delete its volumes").by(STAYS)
         }
         "Deployment" | "DaemonSet" | "Service" | "Ingress" | "HTTPRoute" | "Gateway" | "VirtualService" => {
-            Graded::new(Risk::BriefOutage, "who still calls it gets no answer once it is deleted").by(STAYS)
+            Graded::new(Risk::BriefOutage, "its remaining clients get no answer once it is deleted").by(STAYS)
         }
-        _ => Graded::new(Risk::Reload, "it goes on acting until it is deleted").by(STAYS),
+        _ => Graded::new(Risk::Reload, "it stays in effect until it is deleted").by(STAYS),
     }
 }
 
 /// What becomes of an object that is rendered no more.
-const STAYS: &str = "`kubectl apply` leaves it there; who deletes it should know what it does";
+const STAYS: &str = "`kubectl apply` leaves it there; check what it does before you delete it";
 
 /// Says of an object that is rendered no more what a tool does with it that, other than kubectl, deletes.
 pub fn pruned_by(manager: &str, change: &mut Change) {
@@ -104,29 +103,29 @@ pub fn pruned_by(manager: &str, change: &mut Change) {
     let is_kept =
         change.before.as_ref().and_then(|object| object.pointer(KEPT)).is_some_and(|prune| prune == "disabled");
     change.graded.how = Some(if is_kept {
-        "its annotations keep Argo CD and Flux from deleting it; a person decides".into()
+        "its annotations keep Argo CD and Flux from deleting it; decide yourself whether to delete it".into()
     } else {
         format!("the next sync of {manager} deletes it, if pruning is on").into()
     });
 }
 
 fn field(subject: Subject<'_>, keys: &[&str]) -> Graded {
-    let reload = || Graded::new(Risk::Reload, "it is taken over while everything runs");
+    let reload = || Graded::new(Risk::Reload, "it takes effect without a restart");
     match (subject.kind, keys) {
         ("Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job", ["spec", "selector", ..]) => {
             Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW)
         }
         ("Job", ["spec", "template" | "completions" | "completionMode", ..]) => Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW),
         ("StatefulSet", ["spec", "volumeClaimTemplates", ..]) => Graded::new(Risk::Recreate, IMMUTABLE).by(
-            "`kubectl delete statefulset NAME --cascade=orphan`, then apply; volumes that are there keep their size: grow each claim",
+            "`kubectl delete statefulset NAME --cascade=orphan`, then apply; existing volumes keep their size, so expand each claim",
         ),
         ("StatefulSet", ["spec", "serviceName" | "podManagementPolicy", ..]) => {
             Graded::new(Risk::Recreate, IMMUTABLE).by("`kubectl delete statefulset NAME --cascade=orphan`, then apply")
         }
         ("StatefulSet", ["spec", "template", ..]) if subject.on_delete => match subject.name {
-            "postgres" => Graded::new(Risk::BriefOutage, "members are restarted by hand, and the primary has to move once")
+            "postgres" => Graded::new(Risk::BriefOutage, "you must restart the members by hand, and the primary has to move once")
                 .by("REGION/patroni/CLUSTER/README.md, \"Roll a change\": replicas first, switchover, then the old primary"),
-            "redis" => Graded::new(Risk::BriefOutage, "nodes are restarted by hand, and each primary has to move once")
+            "redis" => Graded::new(Risk::BriefOutage, "you must restart the nodes by hand, and each primary has to move once")
                 .by("REGION/redis/CLUSTER/roll.sh: replicas before primaries"),
             _ => Graded::new(Risk::RollingRestart, "pods are restarted when they are deleted").by("delete its pods one at a time"),
         },
@@ -138,40 +137,41 @@ fn field(subject: Subject<'_>, keys: &[&str]) -> Graded {
             Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW)
         }
         ("Service", ["spec", "selector" | "ports" | "type" | "externalName", ..]) => {
-            Graded::new(Risk::BriefOutage, "connections go elsewhere, or nowhere, from one moment to the next")
+            Graded::new(Risk::BriefOutage, "connections immediately go to other endpoints, or fail")
         }
         ("HTTPRoute" | "GRPCRoute" | "Gateway" | "Ingress" | "VirtualService", ["spec", ..]) => {
-            Graded::new(Risk::BriefOutage, "requests take another way from one moment to the next")
+            Graded::new(Risk::BriefOutage, "requests immediately take another route")
         }
         ("PriorityClass", ["value" | "preemptionPolicy"]) | ("StorageClass", _) => {
             Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW)
         }
         ("PersistentVolumeClaim", ["spec", "resources", ..]) => {
-            Graded::new(Risk::Reload, "a volume grows while it is used, where its class allows it; it never shrinks")
+            Graded::new(Risk::Reload, "a volume can grow while in use if its storage class allows it; it never shrinks")
         }
         ("RoleBinding" | "ClusterRoleBinding", ["roleRef", ..]) => Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW),
         ("ConfigMap", ["immutable"]) => Graded::new(Risk::Recreate, IMMUTABLE).by(ANEW),
         ("ConfigMap", ["data", "patroni.yml", ..]) => {
-            Graded::new(Risk::Reload, "Patroni reads it when it starts, and what stands below `bootstrap.dcs` never again (F-PT-11)")
-                .by("`patronictl edit-config` for what stands below `bootstrap.dcs`; the rest is there after a restart of each member")
+            Graded::new(Risk::Reload, "Patroni reads it at startup, but reads `bootstrap.dcs` only when it creates the cluster (F-PT-11)")
+                .by("use `patronictl edit-config` for the settings under `bootstrap.dcs`; restart each member for the rest")
         }
         ("ConfigMap", ["data", "redis.conf", ..]) => {
-            Graded::new(Risk::RollingRestart, "Redis reads it when it starts")
-                .by("restart one node after the other, replicas before primaries (REGION/redis/CLUSTER/roll.sh); many settings can be set by `CONFIG SET` as well")
+            Graded::new(Risk::RollingRestart, "Redis reads it only at startup")
+                .by("restart one node at a time, replicas before primaries (REGION/redis/CLUSTER/roll.sh); `CONFIG \
+                 SET` can also change many settings")
         }
         ("ConfigMap", ["data" | "binaryData", ..]) => {
-            Graded::new(Risk::Reload, "pods that read it when they start keep what they have until they are restarted")
-                .by("`kubectl rollout restart` what reads it, where its own template stays the same")
+            Graded::new(Risk::Reload, "pods that read it at startup keep the old values until they restart")
+                .by("run `kubectl rollout restart` on each workload that reads it, unless its pod template changes too")
         }
         ("Role" | "RoleBinding" | "ClusterRole" | "ClusterRoleBinding", _) => {
-            Graded::new(Risk::Reload, "whoever holds it may do other things, at once")
+            Graded::new(Risk::Reload, "the permissions of its holders change immediately")
         }
-        ("NetworkPolicy", ["spec", ..]) => Graded::new(Risk::Reload, "who may talk to whom is another thing, at once"),
+        ("NetworkPolicy", ["spec", ..]) => Graded::new(Risk::Reload, "the allowed connections change immediately"),
         ("CronJob", ["spec", "suspend"]) => Graded::new(Risk::Reload, "while it is suspended it starts no job")
-            .by("`kubectl patch` its `spec.suspend` to false; applying leaves what is not rendered"),
-        ("Deployment", ["spec", "paused"]) => Graded::new(Risk::Reload, "while it is paused no change of it rolls out")
-            .by("`kubectl rollout resume`; applying leaves what is not rendered"),
-        ("PodDisruptionBudget", ["spec", ..]) => Graded::new(Risk::Reload, "the next eviction is judged by it"),
+            .by("`kubectl patch` its `spec.suspend` to false; applying does not change fields that are not rendered"),
+        ("Deployment", ["spec", "paused"]) => Graded::new(Risk::Reload, "no change rolls out while it is paused")
+            .by("`kubectl rollout resume`; applying does not change fields that are not rendered"),
+        ("PodDisruptionBudget", ["spec", ..]) => Graded::new(Risk::Reload, "it applies to the next eviction"),
         _ => reload(),
     }
 }

@@ -15,7 +15,7 @@ use crate::state::HAGEN;
 pub fn refused(why: &str) -> Change {
     // Nothing happens to what runs, and no gate may let it pass: it is known before that the rollout will fail.
     let graded = Graded::new(Risk::Recreate, format!("the API server refuses to apply it: {why}"))
-        .by("mend what it names; where that is a field that cannot change, delete the object and apply it anew");
+        .by("fix the reported problem; if the field is immutable, delete the object and apply it again");
     Change { at: String::new(), what: What::Changed, before: None, after: None, owner: None, graded }
 }
 
@@ -29,8 +29,9 @@ pub fn deleted(live: &Value) -> Option<Change> {
         .filter_map(Value::as_str)
         .collect();
     let waits = if finalizers.is_empty() { String::new() } else { format!(" and waits for {}", finalizers.join(", ")) };
-    let graded = Graded::new(Risk::Recreate, format!("it is being deleted{waits}: nothing that is applied keeps it"))
-        .by("see what waits (`kubectl describe`), let it go, then apply it anew");
+    let graded =
+        Graded::new(Risk::Recreate, format!("it is being deleted{waits}: applying does not stop the deletion"))
+            .by("find what blocks the deletion (`kubectl describe`), let it finish, then apply the object again");
     Some(Change {
         at: "metadata.deletionTimestamp".to_owned(),
         what: What::Changed,
@@ -69,7 +70,7 @@ pub fn behind(
     let waits = format!("{} of {pods} pods of {} {namespace}/{name} wait for a restart", pods - updated, subject.kind);
     if old.is_empty() {
         return Some(Err(format!(
-            "{waits}; no source shows them, so that it is not known whether it would change them"
+            "{waits}; no source shows these pods, so hagen cannot tell whether a restart would change them"
         )));
     }
     let template = rendered.pointer("/spec/template").cloned().unwrap_or_default();
@@ -78,7 +79,7 @@ pub fn behind(
     // What only the pod has, others put into it: its account's token, its volumes.
     let differs = |pod: &&&Value| object(of_pod, &template, pod, &against).iter().any(|change| change.after.is_some());
     if !old.iter().any(differs) {
-        return Some(Err(format!("{waits}, which changes nothing that they run")));
+        return Some(Err(format!("{waits}, which would not change what they run")));
     }
     Some(Ok(Change {
         at: "status.updatedReplicas".to_owned(),
@@ -128,7 +129,7 @@ pub fn told(
         if change.what == What::Left && change.owner.is_none() && !replicas {
             // It was rendered before, and another manager applied it: the server would leave it.
             change.what = What::Foreign(None);
-            change.graded = change.graded.by("it was rendered before: take it away by hand if nobody else needs it");
+            change.graded = change.graded.by("it was rendered before: remove it by hand if nothing else needs it");
         }
         all.push(change);
     }
@@ -164,15 +165,19 @@ impl<'a> Adoption<'a> {
             let syncing = self.managers.keys().find(|name| GITOPS.contains(name));
             if syncing.is_some() || manager != HAGEN {
                 return format!(
-                    "of {region}, {} of {} objects that are there were not applied by {manager} (field managers: {}). Name the one \
-                     that applies this tree: `--field-manager {}`",
-                    self.objects, self.there, whose.join(", "), syncing.unwrap_or(&"NAME")
+                    "in {region}, {} of {} existing objects were not applied by {manager} (field managers: {}). \
+                     Name the one that applies this tree: `--field-manager {}`",
+                    self.objects,
+                    self.there,
+                    whose.join(", "),
+                    syncing.unwrap_or(&"NAME")
                 );
             }
             format!(
-                "of {region}, {} of {} objects that are there are not hagen's yet (field managers: {}). The first apply, `kubectl apply \
-                 --server-side --field-manager=hagen --force-conflicts`, takes over what is rendered of them, takes away what \
-                 `kubectl apply` without `--server-side` wrote beside it, and leaves what others added",
+                "in {region}, {} of {} existing objects are not hagen's yet (field managers: {}). The first \
+                 apply, `kubectl apply --server-side --field-manager=hagen --force-conflicts`, takes over the \
+                 rendered fields. It removes other fields that `kubectl apply` without `--server-side` wrote, \
+                 and keeps fields that others added",
                 self.objects,
                 self.there,
                 whose.join(", ")

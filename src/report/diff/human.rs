@@ -83,13 +83,13 @@ fn one(change: &Change, unified: bool, paint: Paint, out: &mut String) {
         // What becomes of all of an object is said with the risk.
         (What::Left, _) if change.at.is_empty() => String::new(),
         (What::Left, Some(name)) if name != CLIENT_SIDE => {
-            format!("  (applied by {}, rendered no more; its next sync removes it)", one_line(name))
+            format!("  (applied by {}, no longer rendered; its next sync removes it)", one_line(name))
         }
         (What::Left, Some(name)) => {
-            format!("  (of {}; the first apply by kubectl takes it over and removes it)", one_line(name))
+            format!("  (owned by {}; the first apply by kubectl takes it over and removes it)", one_line(name))
         }
-        (What::Left, None) => "  (hagen's, rendered no more; applying removes it)".to_owned(),
-        (_, Some(name)) => format!("  (owned by {}: applying asks for --force-conflicts)", one_line(name)),
+        (What::Left, None) => "  (hagen's, no longer rendered; applying removes it)".to_owned(),
+        (_, Some(name)) => format!("  (owned by {}: applying needs --force-conflicts)", one_line(name)),
         _ => String::new(),
     };
     let lines = |value: &Option<Value>| match value {

@@ -12,7 +12,7 @@ use crate::report::place;
 /// What `hagen diff --format json` prints.
 #[derive(Serialize, JsonSchema)]
 struct Report<'a> {
-    /// The form of this document; a form that readers of this one would misread has another name.
+    /// The name of this format. An incompatible format gets another name.
     schema: &'static str,
     /// What is different, by region, file and object.
     differences: Vec<One<'a>>,
@@ -20,15 +20,15 @@ struct Report<'a> {
     same: usize,
     /// The highest risk of all differences; null where there is none.
     risk: Option<&'static str>,
-    /// The sources that could not be read or compared, in sentences: what else is here says nothing of them.
+    /// Messages about sources that could not be read or compared. The rest of the report does not cover them.
     unread: &'a [String],
-    /// What could not be told from the sources, in sentences.
+    /// Messages about what the sources do not show.
     unknown: &'a [String],
-    /// What is not hagen's yet, and the first apply takes over, in sentences.
+    /// Messages about objects that hagen does not own yet. The first apply takes them over.
     adopted: &'a [String],
-    /// What changes more at once than the change budget allows, in sentences.
+    /// Messages about changes that exceed the change budget.
     over_budget: &'a [String],
-    /// What is worth knowing and no difference, in sentences.
+    /// Notes that are not differences.
     notes: &'a [String],
 }
 
@@ -37,17 +37,17 @@ struct Report<'a> {
 struct One<'a> {
     /// The region; null for what is global.
     region: Option<&'a str>,
-    /// The rendered file; the source that shows it, where nothing is rendered any more.
+    /// The rendered file; or the source that shows the item, if it is no longer rendered.
     artifact: &'a str,
     /// What it is: `Deployment shop/api`.
     subject: &'a str,
-    /// `missing` (to be added), `changed` or `left` (rendered no more).
+    /// `missing` (to be added), `changed` or `left` (no longer rendered).
     what: &'static str,
     /// The highest risk of its changes.
     risk: &'static str,
-    /// What is different in it; one change with an empty path when it is all of it, two when it moved.
+    /// The changes. If the whole item differs, there is one change with an empty path; if it moved, there are two.
     changes: Vec<Part<'a>>,
-    /// What it was called before, where it moved.
+    /// Its previous name, if it moved.
     #[serde(skip_serializing_if = "Option::is_none")]
     moved_from: Option<&'a str>,
     /// The part of the blueprint that it comes from.
@@ -58,22 +58,23 @@ struct One<'a> {
 /// A value that is different.
 #[derive(Serialize, JsonSchema)]
 struct Part<'a> {
-    /// Where it stands: `spec.replicas`.
+    /// The path of the value: `spec.replicas`.
     at: &'a str,
     /// `missing`, `changed`, `left` or `foreign` (somebody else added it).
     what: &'static str,
-    /// What is deployed; credentials are numbers.
+    /// The deployed value; credentials are replaced by numbers.
     before: Option<&'a Value>,
     /// What is rendered.
     after: Option<&'a Value>,
-    /// What carrying it out does: none, metadata, reload, rolling-restart, dns-visible, brief-outage, failover, outage, recreate, data-loss.
+    /// The risk of the change: none, metadata, reload, rolling-restart, dns-visible, brief-outage, failover, outage, recreate,
+    /// data-loss.
     risk: &'static str,
-    /// Why.
+    /// The reason for that risk.
     why: &'a str,
-    /// How it is carried out, where applying the file is not it.
+    /// How to make the change, if applying the file is not enough.
     #[serde(skip_serializing_if = "Option::is_none")]
     how: Option<&'a str>,
-    /// Who owns what is deployed, where it is not hagen.
+    /// The owner of the deployed value, if it is not hagen.
     #[serde(skip_serializing_if = "Option::is_none")]
     owner: Option<&'a str>,
 }

@@ -42,7 +42,7 @@ pub fn metrics(shown: &Shown<'_>, blueprint: &str, troubles: usize, now: u64) ->
     }
     family(
         "hagen_diff_artifact_differences",
-        "The same by region and rendered file; no series where nothing is different.",
+        "Differences by region and rendered file; a file without differences has no series.",
         artifacts.into_iter().collect(),
     );
     family(

@@ -23,7 +23,7 @@ pub struct Client(Agent);
 impl Client {
     /// Makes one.
     pub fn new(manner: Manner) -> Result<Self, Unread> {
-        let hint = "HAGEN_TLS_CA, HAGEN_TLS_CERT and HAGEN_TLS_KEY name files in PEM form";
+        let hint = "HAGEN_TLS_CA, HAGEN_TLS_CERT and HAGEN_TLS_KEY must name PEM files";
         let tls = Tls::read().and_then(|tls| config(&tls)).map_err(|why| Unread::new("TLS", why, hint))?;
         let config = Agent::config_builder()
             .timeout_global(Some(manner.timeout))
@@ -38,7 +38,7 @@ impl Client {
         let mut answer = self.first(source, addresses, "/api/v1/rules", "HAGEN_PROMETHEUS_AUTHORIZATION")?;
         let groups = answer.pointer_mut("/data/groups").and_then(Value::as_array_mut).map(std::mem::take);
         groups.ok_or_else(|| {
-            Unread::new(source, "the answer has no `data.groups`", "does a Prometheus answer at this address?")
+            Unread::new(source, "the response has no `data.groups`", "does a Prometheus answer at this address?")
         })
     }
 
@@ -47,7 +47,7 @@ impl Client {
         let answer = self.first(source, addresses, "/config", "HAGEN_PATRONI_AUTHORIZATION")?;
         if answer.get("loop_wait").or_else(|| answer.get("ttl")).is_none() {
             let hint = "does the REST API of Patroni answer at this address?";
-            return Err(Unread::new(source, "the answer is no configuration of Patroni", hint));
+            return Err(Unread::new(source, "the response is not a Patroni configuration", hint));
         }
         Ok(answer)
     }
@@ -63,7 +63,7 @@ impl Client {
                 Err(why) => failures.push(format!("{url}: {why}")),
             }
         }
-        let hint = format!("is it reachable from here? {variable} holds what its Authorization header should say");
+        let hint = format!("check that it is reachable from here; {variable} sets the Authorization header");
         Err(Unread::new(source, failures.join("; "), hint))
     }
 
@@ -91,14 +91,14 @@ impl Client {
             std::thread::sleep(pause);
             pause *= 2;
         }
-        Err("it was not asked".to_owned())
+        Err("no request was sent".to_owned())
     }
 }
 
 /// Puts a text to where metrics are pushed. What stood there before is replaced.
 pub fn push(url: &str, text: &str, manner: Manner) -> Result<(), Unread> {
     let client = Client::new(manner)?;
-    let hint = "the URL of a group of a Pushgateway: http://HOST:9091/metrics/job/hagen_diff";
+    let hint = "write the URL of a Pushgateway group: http://HOST:9091/metrics/job/hagen_diff";
     let mut request = client.0.put(url).header("Content-Type", "text/plain; version=0.0.4");
     if let Some(value) = env::var("HAGEN_PUSH_AUTHORIZATION").ok().filter(|value| !value.is_empty()) {
         request = request.header("Authorization", value);
@@ -127,7 +127,7 @@ fn config(tls: &Tls) -> Result<TlsConfig, String> {
         config = config.root_certs(RootCerts::new_with_certs(&trusted));
     }
     if let Some((certificate, key)) = &tls.own {
-        let key = PrivateKey::from_pem(key).map_err(|_| "HAGEN_TLS_KEY holds no key that can be read".to_owned())?;
+        let key = PrivateKey::from_pem(key).map_err(|_| "HAGEN_TLS_KEY holds no readable key".to_owned())?;
         config =
             config.client_cert(Some(ClientCert::new_with_certs(&certificates("HAGEN_TLS_CERT", certificate)?, key)));
     }

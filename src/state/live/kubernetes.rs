@@ -25,8 +25,8 @@ const PAGES: u32 = 400;
 /// The most objects of one page.
 const PAGE: u32 = 500;
 /// What is not known where pods may not be listed.
-const UNSEEN: &str = "whether pods of others would be cut off, and what pods run that wait for a restart, is not known: pods and network \
-                      policies may not be listed";
+const UNSEEN: &str = "hagen may not list pods and NetworkPolicies, so it cannot tell whether other pods would be cut off, or what the \
+ pods that wait for a restart are running";
 
 /// Asks the clusters, one beside the other.
 pub async fn ask(clusters: &[Cluster], manner: Manner, manager: &str) -> (Vec<Dump>, Vec<Unread>) {
@@ -52,7 +52,7 @@ async fn one(cluster: &Cluster, manner: Manner, manager: &str) -> (Option<Dump>,
     let client = match client(cluster, manner).await {
         Ok(client) => client,
         Err(why) => {
-            let hint = "KUBECONFIG names the file, `regions.NAME.kubeContext` or `--endpoint kubernetes/NAME=CONTEXT` the context in it";
+            let hint = "select the file with KUBECONFIG, and the context with `regions.NAME.kubeContext` or `--endpoint kubernetes/NAME=CONTEXT`";
             return (None, vec![Unread::new(&source, why, hint)]);
         }
     };
@@ -79,7 +79,8 @@ async fn client(cluster: &Cluster, manner: Manner) -> Result<Client, String> {
     let token = config.auth_info.token.as_ref().map(ExposeSecret::expose_secret);
     if token.is_some_and(|token| token.chars().any(char::is_control)) {
         return Err(
-            "the token in the kubeconfig has a line end or another sign in it that no header may have".to_owned()
+            "the token in the kubeconfig contains a line break or another character that is invalid in an HTTP header"
+                .to_owned(),
         );
     }
     config.connect_timeout = Some(manner.timeout);
@@ -171,17 +172,18 @@ impl Asker {
         }
         if self.narrowed.get() {
             asked.unsure.push(
-                "what is left over in namespaces that nothing is rendered for is not known: listing all is not allowed"
+                "hagen may not list across all namespaces, so it cannot find leftover objects in namespaces that it renders nothing for"
                     .to_owned(),
             );
         }
-        asked.unsure.extend(unlisted.said("what is left over is not known, for these may not be listed"));
+        asked.unsure.extend(unlisted.said("hagen cannot find leftover objects, because it may not list these"));
         asked
             .unsure
-            .extend(untried.said("defaults and owners are hagen's own reading, for a dry run of these is not allowed"));
+            .extend(untried.said("hagen infers defaults and owners itself, because a dry run of these is not allowed"));
         problems.extend(hidden.said("these could not be read").map(|why| self.unread(why)));
-        let again = "is a webhook down that judges them? The reason stands in brackets; `--timeout` allows more";
-        let no_answer = failed.said("the API server gave no answer on these");
+        let again =
+            "check whether an admission webhook is down; the reason is in brackets; raise `--timeout` to wait longer";
+        let no_answer = failed.said("the API server did not answer for these");
         problems.extend(no_answer.map(|why| Unread::new(&self.source, why, again)));
         let dump = Dump {
             source: self.source.clone(),
@@ -193,7 +195,7 @@ impl Asker {
     }
 
     fn unread(&self, why: String) -> Unread {
-        Unread::new(&self.source, why, "docs/diff.md names the rights that `--live` needs: get, list and patch")
+        Unread::new(&self.source, why, "docs/diff.md lists the permissions that `--live` needs: get, list and patch")
     }
 
     /// The kinds that are asked for; none for one that the server does not have. It need have no more than is rendered.
@@ -221,7 +223,7 @@ impl Asker {
                     problems.push(Unread::new(
                         &self.source,
                         format!("the server knows no {kind} of {version}"),
-                        "install its custom resource definition, or raise the version of the cluster, before applying",
+                        "before you apply, install its custom resource definition or upgrade the cluster",
                     ));
                     None
                 }
@@ -291,7 +293,7 @@ impl Asker {
                 None => return Ok(all),
             }
         }
-        Err(kube::Error::Service(format!("its pages do not end: more than {} objects", all.len()).into()))
+        Err(kube::Error::Service(format!("the paginated list does not end: more than {} objects", all.len()).into()))
     }
 
     /// An object, and what it would be after applying the rendered one.

@@ -17,7 +17,7 @@ use super::tls::Tls;
 /// The longest text and the longest list of an answer.
 const MOST: usize = 16 << 20;
 
-const HINT: &str = "REDISCLI_AUTH holds the password, HAGEN_REDIS_USER the user; HAGEN_TLS_CA, HAGEN_TLS_CERT and HAGEN_TLS_KEY name files in PEM form";
+const HINT: &str = "set the password in REDISCLI_AUTH and the user in HAGEN_REDIS_USER; HAGEN_TLS_CA, HAGEN_TLS_CERT and HAGEN_TLS_KEY must name PEM files";
 
 /// What a node tells of itself, and of the cluster.
 pub struct Told {
@@ -58,7 +58,7 @@ impl<T: Read + Write> Both for T {}
 
 fn connected(address: &str, tls: bool, manner: Manner) -> Result<Box<dyn Both>, String> {
     let resolved = address.to_socket_addrs().map_err(|error| said(&error))?;
-    let mut why = "the name has no address".to_owned();
+    let mut why = "the host name resolves to no address".to_owned();
     for socket in resolved {
         match TcpStream::connect_timeout(&socket, manner.timeout) {
             Ok(stream) => {
@@ -75,7 +75,7 @@ fn connected(address: &str, tls: bool, manner: Manner) -> Result<Box<dyn Both>, 
 
 fn encrypted(stream: TcpStream, address: &str) -> Result<Box<dyn Both>, String> {
     let tls = Tls::read()?;
-    let pem = tls.ca.ok_or("the node wants TLS, and HAGEN_TLS_CA does not say whose certificates are trusted")?;
+    let pem = tls.ca.ok_or("the node requires TLS, but HAGEN_TLS_CA names no certificate authority")?;
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(&pem) {
         let certificate = certificate.map_err(|error| format!("HAGEN_TLS_CA: {error}"))?;
@@ -121,7 +121,7 @@ fn get(stream: Box<dyn Both>, address: &str) -> Result<Told, String> {
     if settings.get("cluster-enabled").is_some_and(|value| value == "yes") {
         send(&mut stream, &["CLUSTER", "NODES"])?;
         let text = answer(&mut stream)?.into_iter().next().unwrap_or_default();
-        nodes = Some(layout::nodes(&text).ok_or("what it answers to CLUSTER NODES cannot be read")?);
+        nodes = Some(layout::nodes(&text).ok_or("its reply to CLUSTER NODES cannot be parsed")?);
     } else {
         send(&mut stream, &["INFO", "replication"])?;
         let text = answer(&mut stream)?.into_iter().next().unwrap_or_default();
@@ -140,7 +140,7 @@ fn send(stream: &mut BufReader<Box<dyn Both>>, words: &[&str]) -> Result<(), Str
 /// An answer, as the texts in it.
 fn answer(stream: &mut impl BufRead) -> Result<Vec<String>, String> {
     let head = line(stream)?;
-    let (kind, rest) = head.split_at_checked(1).ok_or("it answers nothing")?;
+    let (kind, rest) = head.split_at_checked(1).ok_or("its reply is empty")?;
     match kind {
         "+" | ":" => Ok(vec![rest.to_owned()]),
         "-" => Err(format!("it answers: {}", rest.escape_debug())),
@@ -150,17 +150,17 @@ fn answer(stream: &mut impl BufRead) -> Result<Vec<String>, String> {
             let (mut texts, mut total) = (Vec::new(), 0);
             for _ in 0..count {
                 let head = line(stream)?;
-                let rest = head.strip_prefix('$').ok_or("it answers with no list of texts")?;
+                let rest = head.strip_prefix('$').ok_or("its reply is not a list of strings")?;
                 let text = bulk(stream, rest)?;
                 total += text.len() + size_of::<String>();
                 if total > MOST {
-                    return Err("an answer of more than 16 MiB".to_owned());
+                    return Err("its reply is larger than 16 MiB".to_owned());
                 }
                 texts.push(text);
             }
             Ok(texts)
         }
-        _ => Err("what answers is no Redis".to_owned()),
+        _ => Err("the server is not Redis".to_owned()),
     }
 }
 
@@ -168,7 +168,7 @@ fn length(text: &str) -> Result<usize, String> {
     text.parse()
         .ok()
         .filter(|length| *length <= MOST)
-        .ok_or_else(|| "what answers is no Redis: a length that cannot be".to_owned())
+        .ok_or_else(|| "the server is not Redis: its reply has an invalid length".to_owned())
 }
 
 fn bulk(stream: &mut impl BufRead, length_of: &str) -> Result<String, String> {
@@ -182,7 +182,7 @@ fn line(stream: &mut impl BufRead) -> Result<String, String> {
     let mut bytes = Vec::new();
     stream.take(MOST as u64).read_until(b'\n', &mut bytes).map_err(|error| said(&error))?;
     if bytes.is_empty() {
-        return Err("it hung up; does it want TLS?".to_owned());
+        return Err("it closed the connection; does it require TLS?".to_owned());
     }
     Ok(String::from_utf8_lossy(&bytes).trim_end().to_owned())
 }

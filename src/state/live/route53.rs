@@ -15,8 +15,8 @@ use super::super::{Deployed, Manner, Unread, Zone};
 /// The most pages: a zone has at most 10,000 records unless AWS was asked for more, and a page 300.
 const PAGES: usize = 400;
 
-const HINT: &str = "credentials and region are looked for as the AWS command line does: AWS_PROFILE, AWS_ACCESS_KEY_ID, \
-                    AWS_ENDPOINT_URL_ROUTE_53, … ; route53:ListResourceRecordSets and route53:ListHealthChecks are needed";
+const HINT: &str = "hagen finds credentials and region like the AWS CLI (AWS_PROFILE, AWS_ACCESS_KEY_ID, AWS_ENDPOINT_URL_ROUTE_53, \
+ …); it needs route53:ListResourceRecordSets and route53:ListHealthChecks";
 
 /// Asks for the records of a zone, and for all health checks.
 pub async fn ask(zone: &Zone, manner: Manner) -> (Vec<Deployed>, Vec<Unread>) {
@@ -81,7 +81,7 @@ async fn records(client: &Client, zone: &str) -> Result<Vec<Value>, String> {
 }
 
 fn endless(found: usize) -> String {
-    format!("its pages do not end: more than {found} of them")
+    format!("the paginated list does not end: more than {found} items")
 }
 
 async fn checks(client: &Client) -> Result<Vec<Value>, String> {
@@ -90,7 +90,7 @@ async fn checks(client: &Client) -> Result<Vec<Value>, String> {
     for _ in 0..PAGES {
         let Some(page) = pages.next().await else { return Ok(all) };
         let page = page.map_err(|error| said(&error))?;
-        all.extend(page.health_checks.iter().map(check));
+        all.extend(page.health_checks.iter().map(health_check_json));
     }
     Err(endless(all.len()))
 }
@@ -169,7 +169,7 @@ fn record(record: &ResourceRecordSet) -> Value {
         .done()
 }
 
-fn check(check: &HealthCheck) -> Value {
+fn health_check_json(check: &HealthCheck) -> Value {
     let texts = |texts: &Vec<String>| Value::from_iter(texts.iter().map(String::as_str));
     let config = check.health_check_config.as_ref().map(|config| {
         let alarm = config.alarm_identifier.as_ref().map(|alarm| {

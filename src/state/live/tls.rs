@@ -22,7 +22,7 @@ impl Tls {
         let own = match (named("HAGEN_TLS_CERT")?, named("HAGEN_TLS_KEY")?) {
             (Some(certificate), Some(key)) => Some((certificate, key)),
             (None, None) => None,
-            _ => return Err("HAGEN_TLS_CERT and HAGEN_TLS_KEY go together, and one of them is not set".to_owned()),
+            _ => return Err("only one of HAGEN_TLS_CERT and HAGEN_TLS_KEY is set; set both".to_owned()),
         };
         Ok(Self { ca: named("HAGEN_TLS_CA")?, own })
     }
