@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-use super::commands::SHIPPED;
 use super::excluded::Excluded;
+use super::starters::SHIPPED;
 use crate::blueprint::raw::PolicyLevel;
 use crate::blueprint::units::{Duration, UnitError};
 use crate::diff::Risk;

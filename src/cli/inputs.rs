@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use super::{Failure, config};
+use super::{Failure, config_name};
 use crate::blueprint::load::Decoded;
 use crate::document::yaml;
 
@@ -37,7 +37,8 @@ fn directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(failed)? {
         let path = entry.map_err(failed)?.path();
-        if path.extension().is_some_and(|e| e == "yaml" || e == "yml") && path.is_file() && !config::is_one(&path) {
+        if path.extension().is_some_and(|e| e == "yaml" || e == "yml") && path.is_file() && !config_name::matches(&path)
+        {
             files.push(path);
         }
     }

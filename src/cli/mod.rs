@@ -3,6 +3,7 @@
 mod args;
 mod commands;
 mod config;
+mod config_name;
 mod excluded;
 pub mod exit;
 mod inputs;
@@ -10,6 +11,7 @@ mod output;
 mod paths;
 #[cfg(feature = "rego")]
 mod policies;
+mod starters;
 
 use std::ffi::OsString;
 use std::path::Path;

@@ -6,6 +6,7 @@
 pub mod about;
 pub mod baseline;
 pub mod elsewhere;
+mod own;
 pub mod policy;
 mod promised;
 pub mod rendered;

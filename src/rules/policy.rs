@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+pub use super::own::{OWN, is_own};
 use super::{Group, find, waiver};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Policy, PolicyLevel};
@@ -88,14 +89,6 @@ fn is_known(name: &str) -> bool {
 
 /// The group that lies across the families.
 pub const SECURITY: &str = "security";
-
-/// The group of all rules in Rego, and what their ids begin with.
-pub const OWN: &str = "rego";
-
-/// Whether a name is that of rules in Rego: one of them, those of a package, all of them.
-pub fn is_own(name: &str) -> bool {
-    name == OWN || name.strip_prefix(OWN).is_some_and(|rest| rest.starts_with('.'))
-}
 
 /// Whether a name means a rule in Rego: the rule itself, or what its id begins with.
 fn means_own(name: &str, id: &str) -> bool {

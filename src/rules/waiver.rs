@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{find, policy};
+use super::{find, own};
 use crate::blueprint::raw;
 use crate::diagnostics::{Diagnostic, Place, Waived, nearest, registry};
 use crate::document::{Document, Node, NodeKind, Path, Source, Span};
@@ -126,7 +126,7 @@ fn comments(
 
 /// Whether an id is that of something that can be found.
 fn is_known(id: &str) -> bool {
-    find(id).is_some_and(|rule| rule.id.eq_ignore_ascii_case(id)) || policy::is_own(id) || registry::find(id).is_some()
+    find(id).is_some_and(|rule| rule.id.eq_ignore_ascii_case(id)) || own::is_own(id) || registry::find(id).is_some()
 }
 
 fn unknown(span: Span, rule: &str) -> Diagnostic {

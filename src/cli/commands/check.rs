@@ -3,12 +3,12 @@
 use std::collections::HashSet;
 use std::path::Path;
 
+use super::checked::{Checked, Run};
 use super::own::Rules;
 use super::past::{self, Before, Part};
 use super::since::Since;
 use super::{collect, files, fix, mistaken, overwrites, templates};
 use crate::blueprint::load::Decoded;
-use crate::blueprint::raw::Policy;
 use crate::blueprint::{Blueprint, load};
 use crate::cli::args::Check;
 use crate::cli::output::Output;
@@ -22,40 +22,6 @@ use crate::rules::policy::{self, Flags};
 use crate::rules::{about, rendered};
 use crate::verify::verify;
 use crate::{loading, rules};
-
-/// One base in one environment: what was loaded, and what is reported of it.
-pub(super) struct Run {
-    pub(super) loaded: load::Loaded,
-    pub(super) findings: Vec<Diagnostic>,
-}
-
-impl Run {
-    /// Whether the check fails because of it.
-    fn fails(&self, flags: &Flags) -> bool {
-        let policy: Option<&Policy> = self.loaded.blueprint.as_ref().map(|blueprint| &blueprint.spec.policy);
-        policy.is_none_or(|policy| policy::fails(policy, flags, &self.findings))
-    }
-}
-
-/// What is reported of one base in one environment, or of hand-written files.
-pub(super) struct Checked {
-    pub environment: Option<String>,
-    pub document: Document,
-    pub findings: Vec<Diagnostic>,
-    /// The lowest level that fails.
-    pub fail_on: Option<Level>,
-    /// Whether the check fails because of it.
-    pub fails: bool,
-    /// What is said below the report.
-    pub notes: Vec<String>,
-}
-
-impl Checked {
-    fn section(&self) -> Section<'_> {
-        let environment = self.environment.as_deref();
-        Section { environment, document: &self.document, findings: &self.findings, fail_on: self.fail_on }
-    }
-}
 
 /// Checks what was named, and reports.
 pub fn run(args: &Check, output: &mut Output) -> Result<ExitStatus, Failure> {

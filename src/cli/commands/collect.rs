@@ -7,7 +7,7 @@ use super::past;
 use super::since::Since;
 use crate::cli::args::Check;
 use crate::cli::output::Output;
-use crate::cli::{Failure, config, paths};
+use crate::cli::{Failure, config_name, paths};
 use crate::document::text::{self, Encoding};
 
 /// The largest file that is read: configuration is never that large, and a dump beside it often is.
@@ -114,7 +114,7 @@ pub(super) fn collect(
         };
         if !entry.file_type().is_file()
             || past::is_baseline(args, entry.path())
-            || config::is_one(entry.path())
+            || config_name::matches(entry.path())
             || !collected.seen.insert(paths::plain(entry.path()))
         {
             continue;

@@ -2,6 +2,7 @@
 
 use super::live;
 use super::rendering::{self, Rendered};
+use super::unread::failure;
 use crate::cli::args::{Diff, FindingsFormat};
 use crate::cli::output::Output;
 use crate::cli::{ExitStatus, Failure, paths};
@@ -106,12 +107,6 @@ fn print(args: &Diff, shown: &report::diff::Shown<'_>, output: &mut Output) {
             output.result(&report::diff::markdown_within(&shown, args.limit));
         }
     }
-}
-
-pub(super) fn failure(problem: &state::Unread) -> Failure {
-    // What a server says may hold what it was asked about.
-    let why = Masks::default().text(&problem.why);
-    Failure::new(report::one_line(&format!("{}: {why}", problem.source))).hint(problem.hint.clone())
 }
 
 fn status(args: &Diff, comparison: &Comparison) -> ExitStatus {

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::check::Checked;
+use super::checked::Checked;
 use super::collect::{Collected, collect, former, name_of};
 use super::mistaken;
 use super::own::Rules;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use similar::TextDiff;
 
-use super::check::Run;
+use super::checked::Run;
 use crate::cli::Failure;
 use crate::cli::output::Output;
 use crate::document::edit::{self, Replacement};

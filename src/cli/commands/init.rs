@@ -6,17 +6,8 @@ use std::path::Path;
 use crate::blueprint::schema;
 use crate::cli::args::Init;
 use crate::cli::output::Output;
+use crate::cli::starters::SHIPPED;
 use crate::cli::{ExitStatus, Failure};
-
-/// The shipped blueprints, by name.
-pub const SHIPPED: [(&str, &str); 6] = [
-    ("minimal", include_str!("../../../blueprints/minimal.yaml")),
-    ("one-service", include_str!("../../../examples/one-service/blueprint.yaml")),
-    ("data-on-hosts", include_str!("../../../examples/data-on-hosts/blueprint.yaml")),
-    ("active-passive", include_str!("../../../examples/active-passive/blueprint.yaml")),
-    ("agentic-platform", include_str!("../../../blueprints/agentic-platform.yaml")),
-    ("loopback-hosts", include_str!("../../../blueprints/loopback-hosts.yaml")),
-];
 
 /// The schema that an editor finds beside the blueprint.
 const SCHEMA: &str = "hagen.schema.json";

@@ -89,7 +89,7 @@ pub(super) fn metrics(args: &Diff, text: &str) -> Result<(), Failure> {
 
 #[cfg(feature = "live")]
 fn push(url: &str, text: &str, manner: Manner) -> Result<(), Failure> {
-    crate::state::live::push(url, text, manner).map_err(|problem| super::diff::failure(&problem))
+    crate::state::live::push(url, text, manner).map_err(|problem| super::unread::failure(&problem))
 }
 
 #[cfg(not(feature = "live"))]

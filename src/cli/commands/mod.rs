@@ -1,6 +1,7 @@
 //! One file a command: arguments in, one function called, an exit status out.
 
 mod check;
+mod checked;
 mod collect;
 mod diff;
 mod explain;
@@ -22,9 +23,9 @@ mod shell;
 mod since;
 mod stale;
 mod templates;
+mod tested;
+mod unread;
 mod validate;
-
-pub use init::SHIPPED;
 
 use super::args::{Cli, Command};
 use super::output::Output;

@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use crate::cli::args::Check;
-use crate::cli::{Failure, config};
+use crate::cli::{Failure, config_name};
 use crate::estate::Estate;
 use crate::report::{Section, one_line};
 
@@ -53,7 +53,7 @@ fn is_input(args: &Check, sections: &[Section<'_>], report: &Path) -> bool {
     };
     named.into_iter().any(|path| is(path))
         || sources.into_iter().any(|source| is(Path::new(&source.name)) && is_known(&source.name, &source.text))
-        || config::is_one(report)
+        || config_name::matches(report)
         || args.excluded.has(report)
             && std::fs::read_to_string(report)
                 .is_ok_and(|text| !args.from.is_empty() && is_known(&report.to_string_lossy(), &text))

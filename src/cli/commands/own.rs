@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use super::policy::Tested;
+use super::tested::Tested;
 use crate::blueprint::Blueprint;
 use crate::cli::args::{Own, PolicyTest};
 use crate::cli::output::Output;

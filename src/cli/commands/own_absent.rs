@@ -1,6 +1,6 @@
 //! Replaces `own` in a build without Rego: any use of a policy is an error.
 
-use super::policy::Tested;
+use super::tested::Tested;
 use crate::blueprint::Blueprint;
 use crate::cli::Failure;
 use crate::cli::args::{Own, PolicyTest};

@@ -23,7 +23,7 @@ impl Since {
         }
         let first = places.first().map_or_else(|| Path::new("."), PathBuf::as_path);
         let directory = if first.is_dir() { first } else { first.parent().unwrap_or(first) };
-        let changes = since::read(revision, directory).map_err(|problem| super::diff::failure(&problem))?;
+        let changes = since::read(revision, directory).map_err(|problem| super::unread::failure(&problem))?;
         if let Some(at) = places.iter().position(|place| !place.starts_with(&changes.top)) {
             let (input, top) = (inputs[at].display(), changes.top.display());
             return Err(Failure::new(format!("{input} is outside the repository {top}"))

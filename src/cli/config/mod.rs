@@ -10,20 +10,11 @@ use settings::Settings;
 pub use settings::schema;
 
 use super::args::{Configured, FindingsFormat};
+use super::config_name::{MISSPELT, NAMES};
 use super::output::Output;
 use super::{Failure, inputs, paths};
 use crate::document::{Document, Node, NodeKind, Source, Span, yaml};
 use crate::report::Section;
-
-/// The name of the file, behind the one that people mistake for it.
-const NAMES: [&str; 2] = [MISSPELT, ".hagen.yaml"];
-/// The scripts for CI read the version before there is a hagen, and know one name only.
-const MISSPELT: &str = ".hagen.yml";
-
-/// Whether a file is a configuration of hagen, and so neither a blueprint nor anything to be checked.
-pub fn is_one(file: &Path) -> bool {
-    NAMES.iter().any(|name| file.ends_with(name))
-}
 
 /// A configuration that was read.
 struct Config {

@@ -1,0 +1,42 @@
+//! The results of `hagen check`, before they are fixed or reported.
+
+use crate::blueprint::load;
+use crate::blueprint::raw::Policy;
+use crate::diagnostics::{Diagnostic, Level};
+use crate::document::Document;
+use crate::report::Section;
+use crate::rules::policy::{self, Flags};
+
+/// One base in one environment: what was loaded, and what is reported of it.
+pub(super) struct Run {
+    pub(super) loaded: load::Loaded,
+    pub(super) findings: Vec<Diagnostic>,
+}
+
+impl Run {
+    /// Whether the check fails because of it.
+    pub(super) fn fails(&self, flags: &Flags) -> bool {
+        let policy: Option<&Policy> = self.loaded.blueprint.as_ref().map(|blueprint| &blueprint.spec.policy);
+        policy.is_none_or(|policy| policy::fails(policy, flags, &self.findings))
+    }
+}
+
+/// What is reported of one base in one environment, or of hand-written files.
+pub(super) struct Checked {
+    pub environment: Option<String>,
+    pub document: Document,
+    pub findings: Vec<Diagnostic>,
+    /// The lowest level that fails.
+    pub fail_on: Option<Level>,
+    /// Whether the check fails because of it.
+    pub fails: bool,
+    /// What is said below the report.
+    pub notes: Vec<String>,
+}
+
+impl Checked {
+    pub(super) fn section(&self) -> Section<'_> {
+        let environment = self.environment.as_deref();
+        Section { environment, document: &self.document, findings: &self.findings, fail_on: self.fail_on }
+    }
+}
