@@ -94,7 +94,7 @@ fn a_message_says_what_to_write_instead() {
         "`secrets: {A: {secret: api, key: token}}`",
         "`B: {secret: api, key: token}`",
         "write `postgres.main: {}`",
-        "define a destination under `backup` and name it: `backup.NAME`",
+        "define a destination under `backup` and refer to it: `backup.NAME`",
         "with `consensus: {kind: kubernetes}` it needs neither etcd nor a router",
     ] {
         assert!(said.iter().any(|said| said.contains(fix)), "{fix}\n{said:#?}");
@@ -114,8 +114,8 @@ fn directories_inside_each_other_are_said_once_with_their_machines() {
         .map(|problem| format!("{}: {}; {}", problem.title, problem.primary.text, problem.related[0].text))
         .collect();
     let expected = [
-        "/srv/pg/etcd would lie inside /srv/pg on one machine: data of etcd, on 10.0.0.11 and 2 more; data of PostgreSQL",
-        "/srv/pg/redis would lie inside /srv/pg on one machine: data of Redis, on 10.0.0.11 and 2 more; data of PostgreSQL",
+        "/srv/pg/etcd would be inside /srv/pg on one machine: data of etcd, on 10.0.0.11 and 2 more; data of PostgreSQL",
+        "/srv/pg/redis would be inside /srv/pg on one machine: data of Redis, on 10.0.0.11 and 2 more; data of PostgreSQL",
     ];
     for expected in expected {
         assert_eq!(said.iter().filter(|said| *said == expected).count(), 1, "{expected}\n{said:#?}");
@@ -127,6 +127,8 @@ fn a_port_that_is_no_field_is_said_to_be_none() {
     let found = problems("245-one-machine.yaml");
     let of = |program: &str| found.iter().find(|p| p.id == "BP245" && p.primary.text == program).unwrap();
     let exporter = of("pgbouncer_exporter");
-    assert!(exporter.why.as_ref().unwrap().contains("listens at 9127, its own default, and no field changes that"));
+    assert!(
+        exporter.why.as_ref().unwrap().contains("listens on its default port 9127, which the blueprint cannot change")
+    );
     assert!(exporter.fix.as_ref().unwrap().contains("on another machine: it runs beside the pool"));
 }

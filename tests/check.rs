@@ -139,7 +139,7 @@ fn a_waiver_that_is_written_wrong_says_how_it_is_written() {
         ("rd08 reason=\"short\" owner=web until=2027-06-30", "did you mean `RD008`?"),
         ("RD008 reason=is short owner=web until=2027-06-30", "put it in quotes: `reason=\"…\"`"),
         ("RD008 reason=\"short\"", "write `# hagen: waive RD008 reason="),
-        ("reason=\"short\"", "it does not say for which rule"),
+        ("reason=\"short\"", "it names no rule"),
     ] {
         shell.write("over.yaml", &over.replace("allkeys-lru", &format!("allkeys-lru  # hagen: waive {comment}")));
         let err = shell.run(CHECK).ends(1).err;
@@ -185,19 +185,19 @@ fn files_that_are_not_for_hagen_are_remarks() {
     shell.write("all/templates/service.yaml", service);
     let said = shell.run("check --files all --fail-on off").ends(0).err;
     for part in [
-        "3 files of the Helm chart `all/chart` left out",
+        "3 files of the Helm chart `all/chart` skipped",
         "`helm template all/chart > DIR/FILE.yaml`",
-        "2 files of templates left out, which are no YAML yet (all/jinja.yaml and others)",
-        "4 files read; 2 not judged: no program that hagen knows reads them",
+        "2 files skipped: templates are not YAML (all/jinja.yaml and others)",
+        "4 files read; 2 not judged: not a supported kind of file",
     ] {
         assert!(said.contains(part), "{part}: {said}");
     }
     assert!(!said.contains("BP0") && !said.contains("BP17"), "{said}");
     let quiet = shell.run("check --files all --fail-on off --quiet").ends(0).err;
-    assert!(!quiet.contains("left out") && !quiet.contains("files read"), "{quiet}");
+    assert!(!quiet.contains("skipped") && !quiet.contains("files read"), "{quiet}");
     for named in ["all/chart/templates", "all/chart/templates/deep/b.yaml", "all/jinja.yaml"] {
         let said = shell.run(&format!("check --files {named}")).ends(2).err;
-        assert!(said.contains("left out") && said.contains("rendered to"), "{named}: {said}");
+        assert!(said.contains("skipped") && said.contains("rendered to"), "{named}: {said}");
     }
     // Quotes that are forgotten in rules of Prometheus are no template's.
     let rules = "groups:\n  - name: a\n    rules:\n      - {alert: A, expr: up}\n      - alert: B\n        annotations:\n          \
@@ -209,7 +209,7 @@ fn files_that_are_not_for_hagen_are_remarks() {
         "{said}"
     );
     let said = shell.run("check --files nope").ends(2).err;
-    assert!(said.contains("cannot read nope: it is not there\nhelp: check the name"), "{said}");
+    assert!(said.contains("cannot read nope: it does not exist\nhelp: check the name"), "{said}");
     assert!(shell.run("check").ends(2).err.contains("--files PATH"));
     let said = shell.run("explain rego.main.deny_x").ends(2).err;
     assert!(said.contains("a rule of your own") && said.contains("docs/policies.md"), "{said}");
@@ -250,11 +250,11 @@ fn a_blueprint_among_files_and_files_as_a_blueprint_are_told() {
     shell.write("k8s/b.yaml", service);
     shell.write("values.yaml", "image: {tag: 1.2.3}\nreplicaCount: 2\nredis: {enabled: true}\n");
     let said = shell.run("check --files good.yaml k8s").ends(0).err;
-    assert!(said.contains("good.yaml: this is a blueprint, not judged here: `hagen check good.yaml`"), "{said}");
+    assert!(said.contains("good.yaml: skipped, this is a blueprint; run `hagen check good.yaml`"), "{said}");
     assert!(said.contains("3 files read; 1 blueprint not judged\n"), "{said}");
     for named in ["k8s", "k8s/a.yaml", "values.yaml"] {
         let said = shell.run(&format!("check {named}")).ends(1).err;
-        assert!(said.contains("this is no blueprint") && said.contains("\n1 error\n"), "{said}");
+        assert!(said.contains("this is not a blueprint") && said.contains("\n1 error\n"), "{said}");
         assert!(said.contains(&format!("`hagen check --files {named}`")), "{said}");
     }
     // One with faults is one.
@@ -264,7 +264,7 @@ fn a_blueprint_among_files_and_files_as_a_blueprint_are_told() {
         assert_ne!(faulty, good);
         shell.write("faulty.yaml", &faulty);
         let said = shell.run("check faulty.yaml").ends(1).err;
-        assert!(!said.contains("this is no blueprint"), "{said}");
+        assert!(!said.contains("this is not a blueprint"), "{said}");
     }
 }
 
@@ -277,9 +277,13 @@ fn links_that_lead_to_no_file_are_remarks() {
         std::os::unix::fs::symlink(target, shell.path().join(link)).unwrap();
     }
     let said = shell.run("check --files k8s").ends(1).err;
-    assert!(said.contains("K8109") && said.contains("k8s/a.yaml: this link leads to no file, left out"), "{said}");
     assert!(
-        said.contains("k8s/circle: this link leads in a circle") && said.contains("k8s/itself: this link"),
+        said.contains("K8109") && said.contains("k8s/a.yaml: skipped, this symbolic link points to no file"),
+        "{said}"
+    );
+    assert!(
+        said.contains("k8s/circle: skipped, this symbolic link forms a loop")
+            && said.contains("k8s/itself: skipped, this symbolic link"),
         "{said}"
     );
     shell.run("check --files k8s/a.yaml").ends(2);
@@ -387,7 +391,7 @@ fn the_rules_look_at_what_is_rendered_and_point_at_the_blueprint() {
     shell.run(check).ends(2);
     shell.write("mine/patroni/kubernetes/pool.yaml.tera", &template.replacen("kind: ", "kind: [", 1));
     let said = shell.run(check).ends(2).err;
-    assert!(said.contains("would not be accepted") && said.contains("postgres-main-pool.yaml"), "{said}");
+    assert!(said.contains("the rendered files are invalid") && said.contains("postgres-main-pool.yaml"), "{said}");
 }
 
 /// What programs rely on: the schema that is printed accepts the reports, and refuses others.

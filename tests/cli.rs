@@ -382,9 +382,9 @@ fn what_the_system_refuses_is_said_in_words() {
     assert!(first.err.contains("fresh/blueprint.yaml and fresh/hagen.schema.json"), "{}", first.err);
     shell.write("file", "");
     for (command, words) in [
-        ("init fresh", "it is there already"),
+        ("init fresh", "it already exists"),
         ("init file/below", "a part of the path is a file"),
-        ("validate nowhere.yaml", "it is not there"),
+        ("validate nowhere.yaml", "it does not exist"),
         ("validate file/below.yaml", "a part of the path is a file"),
     ] {
         let refused = shell.run(command).ends(2);

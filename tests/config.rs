@@ -40,9 +40,9 @@ fn every_folder_finds_the_file_and_its_paths() {
     shell.run("check good.yaml --now 2027-01-01").ends(0);
     shell.run("render ./good.yaml").ends(0);
     shell.run("render warns.yaml").ends(2).says("--output");
-    shell.run("check --changed --files bad.yaml").ends(0).says("bad.yaml: not judged");
+    shell.run("check --changed --files bad.yaml").ends(0).says("bad.yaml: not checked");
     for own in [".hagen.yaml", "k8s/vendor/b.yaml"] {
-        shell.run(&format!("check --format json={own}")).ends(2).says("would take its place");
+        shell.run(&format!("check --format json={own}")).ends(2).says("would overwrite an input");
     }
     // Another repository has nothing to do with it.
     shell.git("init -q deep").ends(0);
@@ -94,8 +94,8 @@ fn a_fault_in_the_file_is_said_at_its_line() {
         ("formats: [xml]", "junit"),
         ("exclude: ['a{']", ".gitignore"),
         ("formats: [json, sarif]", "FORMAT=FILE"),
-        ("version: latest", "no version"),
-        ("version: 9.1\nofTomorrow: 1", "wants hagen 9.1"),
+        ("version: latest", "not a valid version"),
+        ("version: 9.1\nofTomorrow: 1", "requires hagen 9.1"),
     ] {
         let shell = repository(&format!("# ours\n{text}\n"));
         shell
@@ -116,7 +116,7 @@ fn a_blueprint_names_its_version_and_the_file_beside_it_is_no_overlay() {
     let shell = Shell::new();
     shell.write("ha/.hagen.yaml", "blueprint: .\n");
     shell.write("ha/b.yaml", &shell.read("good.yaml").replace("name: minimal", "name: minimal, hagenVersion: 9.0.0"));
-    shell.run_in("ha", "render -o out").ends(1).says("BP302").says("wants hagen 9.0.0");
+    shell.run_in("ha", "render -o out").ends(1).says("BP302").says("requires hagen 9.0.0");
     shell.edit("ha/b.yaml", "9.0.0", VERSION);
     shell.run_in("ha", "render -o out").ends(0);
 }

@@ -80,7 +80,7 @@ fn objects_that_are_missing_and_those_left_over_are_named() {
     });
     let said = shell.run("diff blueprint.yaml --against dump.yaml").ends(1);
     assert!(said.out.contains("+ NetworkPolicy"), "{}", said.out);
-    assert!(said.err.contains("no source has any NetworkPolicy: were they asked for?"), "{}", said.err);
+    assert!(said.err.contains("no source has any NetworkPolicy: did the query include them?"), "{}", said.err);
     dump(&shell, "dump.yaml", |text| text.clone() + "---\n" + &text.replace("name: ", "name: old-"));
     let said = shell.run("diff blueprint.yaml --against dump.yaml").ends(1).out;
     assert!(!said.contains("~ "), "{said}");
@@ -106,12 +106,12 @@ fn a_policy_that_cuts_off_what_others_run_is_an_outage_and_names_it() {
     // Without such pods it is as dangerous as it was, and a note says what it does.
     let ran = shell.run("diff blueprint.yaml --against dump.yaml --max-risk reload").ends(0);
     assert!(ran.out.contains("+ NetworkPolicy minimal/namespace.default-deny  [reload]"), "{}", ran.out);
-    assert!(ran.err.contains("closes the network of every pod in the namespace"), "{}", ran.err);
+    assert!(ran.err.contains("isolates every pod in the namespace"), "{}", ran.err);
     stranger(&shell, "pod.yaml", "Pod", "spec: {containers: [{name: a, image: a}]}\nstatus: {phase: Running}");
     let against = "diff blueprint.yaml --against dump.yaml home=pod.yaml";
     let ran = shell.run(&format!("{against} --max-risk failover --metrics m.prom")).ends(1);
     assert!(ran.out.contains("+ NetworkPolicy minimal/namespace.default-deny  [outage]"), "{}", ran.out);
-    assert!(ran.out.contains("nobody reaches Pod legacy-7"), "{}", ran.out);
+    assert!(ran.out.contains("no traffic reaches Pod legacy-7"), "{}", ran.out);
     assert!(shell.read("m.prom").contains("risk=\"outage\"} 2\n"), "{}", shell.read("m.prom"));
     shell.run(&format!("{against} --max-risk outage")).ends(0);
     let json = shell.run(&format!("{against} --format json")).ends(1).out;
@@ -182,7 +182,7 @@ fn pods_that_wait_for_a_restart_are_a_difference_where_they_run_something_else()
     pod["spec"]["containers"][0]["ports"].as_array_mut().unwrap().reverse();
     shell.write("pod.json", &pod.to_string());
     let ran = shell.run("diff blueprint.yaml --against dump.yaml home=pod.json").ends(0);
-    assert!(ran.err.contains("which changes nothing that they run"), "{}", ran.err);
+    assert!(ran.err.contains("which would not change what they run"), "{}", ran.err);
     pod["spec"]["containers"][0]["image"] = "registry.example.com/old:1".into();
     shell.write("pod.json", &pod.to_string());
     let said = shell.run("diff blueprint.yaml --against dump.yaml home=pod.json").ends(1).out;
@@ -227,8 +227,8 @@ fn a_source_that_cannot_be_read_is_named_and_the_others_are_shown() {
     shell.write("prose.yaml", "a: page\n");
     for (source, cause) in [
         ("empty.yaml", "it is empty"),
-        ("cut.json", "no JSON"),
-        ("prose.yaml", "nothing that is known"),
+        ("cut.json", "invalid JSON"),
+        ("prose.yaml", "does not recognise its content"),
         ("none.yaml", "No such file"),
     ] {
         let ran = shell.run(&format!("diff blueprint.yaml --against dump.yaml {source}")).ends(2);
@@ -269,7 +269,7 @@ fn what_no_source_shows_is_said() {
     let objects = shell.read("out/eu-west-1/kubernetes/l09-gateway.yaml");
     shell.write("eu.yaml", &objects);
     let said = shell.run("diff two.yaml --against eu.yaml --max-risk data-loss").ends(0).err;
-    assert!(said.contains("nothing is known of: objects of us-east-1, Route 53"), "{said}");
+    assert!(said.contains("no source shows them: objects of us-east-1, Route 53"), "{said}");
     // Several dumps of one cluster are one, and a file that is unknown keeps none of the others back.
     let half = |text: &str, kind: &str| {
         let kept =
@@ -283,11 +283,7 @@ fn what_no_source_shows_is_said() {
     assert_eq!(one, two);
     shell.write("dumps/c.yaml", "a: page\n");
     let ran = shell.run("diff two.yaml --against dumps").ends(2);
-    assert!(
-        ran.out == one && ran.err.contains("dumps/c.yaml: what stands in it is nothing that is known"),
-        "{}",
-        ran.err
-    );
+    assert!(ran.out == one && ran.err.contains("dumps/c.yaml: hagen does not recognise its content"), "{}", ran.err);
     // A file of no region, and one of another system.
     shell.write("none.yaml", "apiVersion: v1\nkind: List\nitems: []\n");
     let ran = shell.run("diff two.yaml --against eu.yaml none.yaml").ends(2);
@@ -297,7 +293,7 @@ fn what_no_source_shows_is_said() {
     shell.write("beside/a.yaml", &objects);
     shell.write("beside/none.yaml", "apiVersion: v1\nkind: List\nitems: []\n");
     let ran = shell.run("diff two.yaml --against beside").ends(1);
-    assert!(ran.out == one && ran.err.contains("beside/none.yaml says of which region"), "{}{}", ran.out, ran.err);
+    assert!(ran.out == one && ran.err.contains("beside/none.yaml does not name its region"), "{}{}", ran.out, ran.err);
     shell.run("diff two.yaml --against mars=none.yaml").ends(2);
 }
 
@@ -319,7 +315,7 @@ fn what_others_applied_is_told_as_an_adoption() {
         "  managedFields: [{manager: kubectl-client-side-apply, operation: Update, fieldsV1: {'f:spec': {}}}]\n";
     dump(&shell, "dump.yaml", |text| text.replace("\nmetadata:\n", &format!("\nmetadata:\n{fields}")));
     let said = shell.run("diff blueprint.yaml --against dump.yaml").ends(0).err;
-    assert!(said.contains("objects that are there are not hagen's yet"), "{said}");
+    assert!(said.contains("existing objects are not hagen's yet"), "{said}");
     assert!(said.contains("kubectl-client-side-apply ") && said.contains("--force-conflicts"), "{said}");
 }
 
@@ -433,10 +429,10 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
     // A primary that failed, and that nobody took over from, serves nothing.
     shell.write("nodes.txt", &nodes(None).replacen("master", "master,fail", 1));
     let said = shell.run("diff hosts.yaml --against nodes.txt").ends(1).out;
-    assert!(said.contains("nobody serves these slots") && said.contains("[brief-outage]"), "{said}");
+    assert!(said.contains("no node serves these slots") && said.contains("[brief-outage]"), "{said}");
     shell.write("nodes.txt", &nodes(None).replace("10.0.", "10.9."));
     let said = shell.run("diff hosts.yaml --against nodes.txt").ends(2).err;
-    assert!(said.contains("no rendered cluster of Redis has its nodes"), "{said}");
+    assert!(said.contains("no rendered Redis cluster has its nodes"), "{said}");
 }
 
 #[test]
@@ -444,14 +440,14 @@ fn live_sources_that_do_not_answer_are_named() {
     let shell = Shell::new();
     shell.write("two.yaml", include_str!("../blueprints/agentic-platform.yaml"));
     for (flags, cause) in [
-        ("--live --endpoint prometheus=http://x:c4n4ry@127.0.0.1:1", "write no credentials into an address"),
-        ("--against x --push http://x:c4n4ry@127.0.0.1:1/metrics", "write no credentials into an address"),
-        ("--live --endpoint redis=127.0.0.1:1", "nodes of Redis are asked where the blueprint has them"),
+        ("--live --endpoint prometheus=http://x:c4n4ry@127.0.0.1:1", "the address contains credentials"),
+        ("--against x --push http://x:c4n4ry@127.0.0.1:1/metrics", "the address contains credentials"),
+        ("--live --endpoint redis=127.0.0.1:1", "the addresses of Redis nodes come from the blueprint"),
         ("--live --endpoint prometheus", "KIND/NAME=ADDRESS"),
         ("--live two.yaml", "possible values: kubernetes, route53, prometheus, patroni, redis"),
         ("--live --timeout 5", "write `5s` for seconds"),
         ("--endpoint kubernetes=x", "--live"),
-        ("", "`--against FILE…` takes what other programs printed"),
+        ("", "`--against FILE…` for the output of other programs"),
     ] {
         let said = shell.run(&format!("diff two.yaml {flags}")).ends(2).err;
         assert!(said.contains(cause), "{flags}: {said}");
@@ -484,7 +480,7 @@ fn hostile_sources_end_nothing_and_smuggle_nothing() {
     // Nothing of a zone is nothing, and half of it is not all of it.
     shell.write("none.json", r#"{"ResourceRecordSets": []}"#);
     let said = shell.run("diff two.yaml --only dns --against none.json --max-risk data-loss").ends(1);
-    assert!(said.err.contains("a new system, or the wrong one"), "{}", said.err);
+    assert!(said.err.contains("a new system or the wrong one"), "{}", said.err);
     shell.write("half.json", r#"{"ResourceRecordSets": [], "IsTruncated": true}"#);
     let said = shell.run("diff two.yaml --only dns --against half.json").ends(2).err;
     assert!(said.contains("only the first part of the answer"), "{said}");
@@ -526,7 +522,7 @@ fn links_and_pipes_in_directories_are_not_followed() {
     shell.write("dumps/a.yaml", "apiVersion: v1\nkind: List\nitems: []\n");
     std::os::unix::fs::symlink(shell.path().join("outside.txt"), shell.path().join("dumps/b.txt")).unwrap();
     let said = shell.run("diff blueprint.yaml --against home=dumps").ends(2).err;
-    assert!(said.contains("dumps/b.txt: it is no regular file"), "{said}");
+    assert!(said.contains("dumps/b.txt: it is not a regular file"), "{said}");
     // A file of metrics goes to where it was named, not where a link beside it leads.
     shell.write("victim", "precious");
     std::os::unix::fs::symlink(shell.path().join("victim"), shell.path().join("h.prom.tmp")).unwrap();

@@ -39,7 +39,7 @@ fn a_database_is_shared_by_whichever_variable_names_it() {
         assert!(said.contains(&format!("the same database: {place}")), "{variable}: {said}");
     }
     let secret = "secrets: {DATABASE_URL: {secret: db, key: url}}";
-    assert!(said(&managed(secret, STAGING), "BP285").contains("db/url of the store vault"));
+    assert!(said(&managed(secret, STAGING), "BP285").contains("db/url in the store vault"));
     assert_eq!(said(&managed(secret, APART), "BP285"), "");
 }
 
@@ -97,5 +97,5 @@ fn a_copy_that_nothing_makes_is_warned_of() {
     let text = managed("env: {}", "")
         .replace("regions: {", "regions: {away: {role: secondary, zones: [d, e, f]}, ")
         .replace("manager: rds", &format!("manager: supabase, {cross}"));
-    assert!(said(&text, "BP286").contains("warning[BP286]: no copy of `postgres.main`"));
+    assert!(said(&text, "BP286").contains("warning[BP286]: the cross-region copy of `postgres.main` is not rendered"));
 }

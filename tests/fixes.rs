@@ -28,9 +28,9 @@ const STANDS_FOR: [(&str, &str); 12] = [
 
 /// Where the right answer to one complaint leads to the next question: the id, and what its title ends with.
 const LEADS_ON: [(&str, &str); 3] = [
-    ("BP017", "`services.api.exposure`"),   // A public service needs a route.
-    ("BP017", "`dns.records.api.routing`"), // By location, one region has to answer the rest.
-    ("BP118", "nobody could be promoted"),  // More replicas need more hosts.
+    ("BP017", "`services.api.exposure`"),        // A public service needs a route.
+    ("BP017", "`dns.records.api.routing`"),      // By location, one region has to answer the rest.
+    ("BP118", "there is no replica to promote"), // More replicas need more hosts.
 ];
 
 /// The errors, and how often each is said.

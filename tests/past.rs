@@ -84,7 +84,7 @@ fn only_what_is_new_fails_whatever_moved_in_the_meantime() {
     let shell = shell();
     let said = shell.run(CHECK).ends(2).err;
     assert!(
-        said.contains("old.txt: it is not there") && said.contains("--baseline old.txt --write-baseline"),
+        said.contains("old.txt: it does not exist") && said.contains("--baseline old.txt --write-baseline"),
         "{said}"
     );
     let said = shell.run(&format!("{CHECK} --write-baseline")).ends(0).err;
@@ -125,7 +125,7 @@ fn what_is_mended_is_said_and_a_new_file_has_the_same_bytes() {
     shell.write("k8s/c.yaml", &ingress("c", OLD));
     let said = shell.run(CHECK).ends(1).err;
     assert!(said.contains("1 line no longer applies (K8109 k8s/b.yaml)"), "{said}");
-    assert!(said.contains("`hagen check --files k8s --baseline old.txt --write-baseline` writes it anew"), "{said}");
+    assert!(said.contains("`hagen check --files k8s --baseline old.txt --write-baseline` rewrites it"), "{said}");
     let said = shell.run(&format!("{CHECK} --write-baseline")).ends(0).err;
     assert!(said.contains("1 of them new"), "{said}");
     assert!(!shell.read("old.txt").contains("b.yaml") && shell.read("old.txt").contains("c.yaml"));
@@ -154,10 +154,10 @@ fn a_file_that_is_no_baseline_is_neither_obeyed_nor_written_over() {
     let conflict = written.replacen("k8s/a", "<<<<<<< HEAD\nk8s/a", 1) + "=======\n>>>>>>> other\n";
     for (text, said) in [
         ("", "the file is empty"),
-        ("{\"findings\": []}", "this is no baseline of hagen"),
-        (&written.replace("baseline 1", "baseline 7"), "a newer hagen wrote it (form 7)"),
-        (&conflict, "old.txt:4: a merge left its marks here"),
-        (&format!("{written}what is this\n"), ": this line is none of a baseline"),
+        ("{\"findings\": []}", "this is not a baseline of hagen"),
+        (&written.replace("baseline 1", "baseline 7"), "a newer hagen wrote it (format 7)"),
+        (&conflict, "old.txt:4: the file has merge conflict markers"),
+        (&format!("{written}what is this\n"), ": this line does not have the baseline format"),
     ] {
         shell.write("old.txt", text);
         let err = shell.run(CHECK).ends(2).err;
@@ -168,7 +168,7 @@ fn a_file_that_is_no_baseline_is_neither_obeyed_nor_written_over() {
     assert_eq!(shell.read("old.txt"), written);
     let manifest = shell.read("k8s/a.yaml");
     let said = shell.run("check --files k8s --baseline k8s/a.yaml --write-baseline").ends(2).err;
-    assert!(said.contains("would be written over"), "{said}");
+    assert!(said.contains("would be overwritten"), "{said}");
     assert_eq!(shell.read("k8s/a.yaml"), manifest);
     shell.run("check --files k8s --write-baseline").ends(2);
 }
@@ -368,7 +368,7 @@ fn a_revision_that_cannot_be_compared_with_says_what_to_do() {
     let outside = Shell::new();
     outside.write("k8s/a.yaml", &ingress("a", OLD));
     let said = outside.run("check --files k8s --since main").ends(2).err;
-    assert!(said.contains("not a git repository") && said.contains("checkout of git"), "{said}");
+    assert!(said.contains("not a git repository") && said.contains("git checkout"), "{said}");
     outside.run("check - --since main").ends(2);
 }
 

@@ -46,7 +46,7 @@ fn policies_of_either_version_run_unchanged() {
         assert!(said.contains("error[rego.main.deny]: api stands"), "{policy}\n{said}");
         assert!(said.contains("base.yaml:28:3") && said.contains("  api:\n"), "{said}");
         assert!(said.contains("Deployment base/api in eu-west-1/kubernetes/api.yaml"), "{said}");
-        assert!(said.contains("the same holds for Deployment base/api in us-east-1/kubernetes/api.yaml"), "{said}");
+        assert!(said.contains("this also applies to Deployment base/api in us-east-1/kubernetes/api.yaml"), "{said}");
         assert!(said.contains("rule `deny` in policy/a.rego:"), "{said}");
         assert!(!said.contains("treated as identifier"), "{said}");
     }
@@ -95,7 +95,7 @@ exception[rules] { input.metadata.name == "api"; rules := ["name"] }
 "#;
     let ran = shell(&[("a.rego", policy)]).run(&format!("{CHECK} --verbose")).ends(1);
     assert!(!ran.err.contains("name of api") && ran.err.contains("other of api"), "{}", ran.err);
-    assert!(ran.err.contains("silence 2 results"), "{}", ran.err);
+    assert!(ran.err.contains("suppress 2 results"), "{}", ran.err);
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn namespaces_and_data_are_those_of_conftest() {
     let two = shell.run(&format!("{CHECK} --data data --namespace team.two")).ends(1).err;
     assert!(!two.contains("from one") && two.contains("from two"), "{two}");
     let wrong = shell.run(&format!("{CHECK} --namespace main")).ends(2).err;
-    assert!(wrong.contains("no policy is of the package `main`") && wrong.contains("one, team.two"), "{wrong}");
+    assert!(wrong.contains("no policy has the package `main`") && wrong.contains("one, team.two"), "{wrong}");
     shell.run("check base.yaml --namespace one").ends(2);
 }
 
@@ -205,8 +205,8 @@ fn what_asks_the_world_is_refused_at_its_place() {
         ("http.send({\"method\": \"get\", \"url\": \"http://127.0.0.1\"})", "network"),
         ("net.lookup_ip_addr(\"localhost\")", "network"),
         ("time.now_ns()", "clock"),
-        ("rand.intn(\"x\", 3)", "chance"),
-        ("uuid.rfc4122(\"x\")", "chance"),
+        ("rand.intn(\"x\", 3)", "random"),
+        ("uuid.rfc4122(\"x\")", "random"),
         ("opa.runtime()", "environment"),
         ("parse_config(\"hcl2\", \"x\")", "conftest"),
         ("parse_config_file(\"x.yaml\")", "file"),
@@ -247,9 +247,9 @@ fn a_broken_policy_is_the_worlds_fault_and_named() {
     for (policy, why) in [
         ("deny", "package"),
         ("", "package"),
-        ("package main\nallow { true }\n", "no rule that could find anything"),
-        ("package main\ndeny[msg] { msg := {\"x\": 1} }\n", "without a text `msg`"),
-        ("package main\ndeny[msg] { msg := 1 }\n", "neither a text nor an object"),
+        ("package main\nallow { true }\n", "no rule that can report a finding"),
+        ("package main\ndeny[msg] { msg := {\"x\": 1} }\n", "without a string `msg`"),
+        ("package main\ndeny[msg] { msg := 1 }\n", "neither a string nor an object"),
     ] {
         let said = said(policy, 2);
         assert!(said.contains(why), "{policy}: {said}");
@@ -258,10 +258,13 @@ fn a_broken_policy_is_the_worlds_fault_and_named() {
     let two =
         shell(&[("a.rego", "package a\ndeny[msg] {"), ("b.rego", "package b\ndeny[msg] { msg := time.now_ns() }")]);
     let said = two.run(CHECK).ends(2).err;
-    assert!(said.contains("2 things are wrong") && said.contains("a.rego:2") && said.contains("b.rego:2:20"), "{said}");
+    assert!(
+        said.contains("the policies have 2 errors") && said.contains("a.rego:2") && said.contains("b.rego:2:20"),
+        "{said}"
+    );
     let empty = shell(&[("a_test.rego", "package a\n")]).run(CHECK).ends(2).err;
     assert!(empty.contains("there is no policy") && empty.contains("hagen policy test"), "{empty}");
-    assert!(shell(&[]).run(CHECK).ends(2).err.contains("policy: it is not there"));
+    assert!(shell(&[]).run(CHECK).ends(2).err.contains("policy: it does not exist"));
 }
 
 #[test]
@@ -279,13 +282,13 @@ fn a_policy_without_end_is_given_up() {
     );
     assert!(range.contains("a range of more than 1000000 numbers") && range.contains("policy/a.rego:4:22"), "{range}");
     let deep = format!("package main\ndeny[msg] {{ msg := {}1{} }}\n", "[".repeat(20_000), "]".repeat(20_000));
-    assert!(said(&deep, 2).contains("brackets or signs stand more than 20 deep"));
+    assert!(said(&deep, 2).contains("brackets or operators are nested more than 20 deep"));
     let signs = format!("package main\ndeny[msg] {{ msg := {}1 }}\n", "- ".repeat(50_000));
-    assert!(said(&signs, 2).contains("brackets or signs stand more than 20 deep"));
+    assert!(said(&signs, 2).contains("brackets or operators are nested more than 20 deep"));
     let wide = format!("package main\ndeny[msg] {{ msg := {}1 }}\n", "1+".repeat(200_000));
     assert!(said(&wide, 2).contains("error[BP175]"));
     let circle = said("package main\nimport rego.v1\nf(x) := g(x)\ng(x) := f(x)\ndeny contains f(1)\n", 2);
-    assert!(circle.contains("error[BP175]: `f` comes back to itself, by way of `data.main.g`"), "{circle}");
+    assert!(circle.contains("error[BP175]: `f` calls itself through `data.main.g`"), "{circle}");
     let many = said(
         "package main\nimport rego.v1\ndeny contains msg if {\n  input.kind == \"Namespace\"\n  some n in numbers.range(1, 20000)\n  msg := sprintf(\"%d\", [n])\n}\n",
         2,
@@ -329,10 +332,10 @@ fn a_panic_of_the_engine_is_no_panic_for_users() {
     let policy = "package main\nimport rego.v1\ndeny contains m if {\n  m := sprintf(\"%.999999999f\", [1.5])\n}\ntest_it if count(deny) > 0\n";
     let shell = shell(&[("a.rego", policy)]);
     let said = shell.run(CHECK).ends(2).err;
-    assert!(said.contains("error[BP177]: `deny` cannot be judged: the engine breaks down"), "{said}");
+    assert!(said.contains("error[BP177]: `deny` cannot be evaluated: the policy engine crashed"), "{said}");
     assert!(!said.contains("panicked") && !said.contains(".rs:"), "{said}");
     let tested = shell.run("policy test policy").ends(1);
-    assert!(tested.out.contains("the engine breaks down") && !tested.err.contains("panicked"), "{}", tested.err);
+    assert!(tested.out.contains("the policy engine crashed") && !tested.err.contains("panicked"), "{}", tested.err);
 }
 
 const LIMITED: &str = "package main\nimport rego.v1\ndeny contains msg if {\n  input.kind == \"Namespace\"\n  msg := sprintf(\"%v\", [data.x])\n}\n";
@@ -348,18 +351,18 @@ fn hostile_data_ends_soon_and_names_its_file() {
     for (text, said) in [
         (bomb.as_str(), "expand to more than 100,000 values"),
         (&format!("a: &a {}\nb: [{}]\n", "x".repeat(1 << 19), vec!["*a"; 100].join(", ")), "or to long texts"),
-        (&"[".repeat(400_000), "no YAML for data"),
-        ("x: 1\nx: 2\n", "a.yaml:2: no YAML for data: `x` stands twice"),
+        (&"[".repeat(400_000), "invalid YAML data"),
+        ("x: 1\nx: 2\n", "a.yaml:2: invalid YAML data: `x` stands twice"),
         ("x: 1\n---\nx: 2\n", "it holds 2 documents"),
-        ("- x\n", "it is no map"),
-        ("", "it is no map"),
+        ("- x\n", "it is not a map"),
+        ("", "it is not a map"),
     ] {
         shell.write("a.yaml", text);
         let ran = shell.run(&format!("{CHECK} --data a.yaml")).ends(2).err;
         assert!(ran.contains("a.yaml") && ran.contains(said), "{ran}");
     }
     shell.write("a.json", &format!("{{\"x\": {}", "[".repeat(400_000)));
-    assert!(shell.run(&format!("{CHECK} --data a.json")).ends(2).err.contains("a.json: no JSON"));
+    assert!(shell.run(&format!("{CHECK} --data a.json")).ends(2).err.contains("a.json: invalid JSON"));
 }
 
 #[test]
@@ -369,7 +372,7 @@ fn data_that_is_not_there_is_said() {
     let ran = shell.run(&format!("{CHECK} --data data")).ends(2).err;
     assert!(ran.contains("there is no data in data") && ran.contains("*.yaml"), "{ran}");
     if Path::new("/dev/zero").exists() {
-        assert!(shell.run(&format!("{CHECK} --data /dev/zero")).ends(2).err.contains("/dev/zero: more than"));
+        assert!(shell.run(&format!("{CHECK} --data /dev/zero")).ends(2).err.contains("/dev/zero: the size limit"));
     }
 }
 
@@ -395,12 +398,12 @@ fn the_tests_of_policies_pass_or_say_where_they_do_not() {
     let ran = shell.run("policy test policy").ends(1);
     assert!(
         ran.out.contains(
-            "policy/a_test.rego:7: main_test.test_other does not hold\n    it prints policy/a_test.rego:8: here 1\n"
+            "policy/a_test.rego:7: main_test.test_other failed\n    it prints policy/a_test.rego:8: here 1\n"
         ),
         "{}",
         ran.out
     );
-    assert!(ran.out.contains("policy/a_test.rego:14: main_test.test_false does not hold\n"), "{}", ran.out);
+    assert!(ran.out.contains("policy/a_test.rego:14: main_test.test_false failed\n"), "{}", ran.out);
     assert!(ran.out.ends_with("1 passed, 2 failed, 1 skipped\n"), "{}", ran.out);
     let json: serde_json::Value =
         serde_json::from_str(&shell.run("policy test --policy policy --format json").ends(1).out).unwrap();

@@ -71,7 +71,12 @@ fn a_tree_of_an_earlier_version_is_named_as_that_and_upgraded_without_force() {
         }
         std::fs::copy(data(&format!("blueprints/{}.yaml", stem(&tree))), shell.path().join("b.yaml")).unwrap();
         let wrote = format!("another version wrote out: hagen {}", lock.hagen);
-        shell.run("render b.yaml -o out --check").ends(1).says(&wrote).lacks("blueprint says").lacks("edited");
+        shell
+            .run("render b.yaml -o out --check")
+            .ends(1)
+            .says(&wrote)
+            .lacks("does not match the blueprint")
+            .lacks("edited");
         shell.run("diff b.yaml --against out --exit-zero").ends(0).says(&wrote);
         shell.run("render b.yaml -o out --only docs").ends(0);
         shell.run("render b.yaml -o out --check").ends(1).says(&wrote);

@@ -75,7 +75,7 @@ fn a_report_is_written_over_nothing_that_is_checked_and_over_no_other_report() {
     ] {
         let before = files.map(|file| shell.read(file));
         let said = shell.run(line).ends(2).err;
-        assert!(said.contains("what is checked"), "{line}: {said}");
+        assert!(said.contains("an input of the check"), "{line}: {said}");
         assert_eq!(files.map(|file| shell.read(file)), before, "{line}");
     }
     let said = shell.run(&format!("{CHECK} --format json=out --format sarif=./b/../out")).ends(2).err;
@@ -97,7 +97,7 @@ fn what_is_mended_takes_the_place_of_its_file_only() {
     #[cfg(unix)]
     {
         let said = shell.run("check b /dev/null --fix").ends(2).err;
-        assert!(said.contains("/dev/null is no regular file and cannot be edited in place"), "{said}");
+        assert!(said.contains("/dev/null is not a regular file and cannot be edited in place"), "{said}");
     }
     let said = shell.run("check - --fix").ends(2).err;
     assert!(said.contains("standard input cannot be edited in place"), "{said}");
@@ -107,7 +107,7 @@ fn what_is_mended_takes_the_place_of_its_file_only() {
 fn an_id_without_a_rule_is_explained_and_listed() {
     let shell = Shell::new();
     for (id, words) in [
-        ("PG031", ["language: a blueprint with the mistake is refused", "R-PG-31"]),
+        ("PG031", ["language: hagen rejects a blueprint with this mistake", "R-PG-31"]),
         ("bk006", ["renderer: ", "One retention per tree"]),
         ("R-TG-01", ["assessment: ", "Claimed scenario RTO"]),
     ] {

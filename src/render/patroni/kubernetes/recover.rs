@@ -8,7 +8,8 @@ use super::members::{RUN, own_region};
 use super::site::{self, KEYS, Part, Site, mount, read};
 use super::{backup, page};
 use crate::blueprint::{BackupType, PostgresRole, names};
-use crate::render::kubernetes::common::{Labels, kubectl_inside};
+use crate::plan::platform::kubectl_inside;
+use crate::render::kubernetes::common::Labels;
 use crate::render::patroni::dcs;
 use crate::render::{ArtifactKind, File, Jobs};
 
