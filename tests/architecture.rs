@@ -1,4 +1,6 @@
-//! Who uses whom: the table in the head of `src/lib.rs` is what the imports say, and only `env`, `state` and `cli` touch files.
+//! Who uses whom: the imports match the table in `src/lib.rs` and form no circle, and only `env`, `state` and `cli` touch files.
+
+mod imports;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -86,4 +88,24 @@ fn files_are_touched_by_env_state_and_the_command_line_only() {
         all.iter().filter(|(module, _, code)| !matches!(module.as_str(), "env" | "state" | "cli") && touching(code));
     let others: Vec<&str> = others.map(|(_, path, _)| path.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
+}
+
+#[test]
+fn no_modules_import_each_other_in_a_circle() {
+    let circles = imports::circles(sources().iter().map(|(_, path, code)| (path.as_str(), code.as_str())));
+    assert!(circles.is_empty(), "{circles:#?}");
+}
+
+#[test]
+fn a_circle_is_found_through_groups_reexports_and_subdirectories() {
+    let files = [
+        ("room/mod.rs", "pub use a::Thing;"),
+        ("room/a.rs", "use super::{b::{self, One}, d};"),
+        ("room/b/mod.rs", ""),
+        ("room/b/deep.rs", "fn f() { crate::room::c::g() }"),
+        ("room/c.rs", "use super::Thing;"),
+        ("room/d.rs", ""),
+    ];
+    assert_eq!(imports::circles(files), ["room/a uses room/b", "room/b uses room/c", "room/c uses room/a"]);
+    assert!(imports::circles(files.into_iter().filter(|(path, _)| *path != "room/b/deep.rs")).is_empty());
 }

@@ -21,6 +21,7 @@ mod invariants;
 mod language;
 mod pages;
 mod past;
+mod plan;
 #[cfg(feature = "rego")]
 mod policies;
 mod pull_requests;

@@ -33,7 +33,8 @@ fn files(path: &str) -> load::Files {
     load::parse(vec![load::Input { name: path.to_owned(), text, directory: None }])
 }
 
-fn loaded(path: &str, environment: Option<&str>) -> Blueprint {
+/// The blueprint in a file.
+pub fn loaded(path: &str, environment: Option<&str>) -> Blueprint {
     let loaded = files(path).load(0, environment);
     loaded.blueprint.unwrap_or_else(|| panic!("{path}: {:#?}", loaded.problems))
 }

@@ -1,6 +1,5 @@
 //! Resolved data stores: PostgreSQL and Redis clusters with their members in each region.
 
-use super::placement::{self, Node, Sentinel};
 use super::raw;
 use super::units::{Bytes, Duration};
 use super::{BackupType, Blueprint, Region, Targets, names};
@@ -378,11 +377,6 @@ impl Redis {
         (self.spec.shards() * (1 + self.spec.replicas_per_shard)) as usize
     }
 
-    /// Its nodes in a region, with shard, role and zone: primaries and replicas zone-proof where the zones allow it (X-RD-5).
-    pub fn nodes(&self, region: &Region) -> Vec<Node> {
-        placement::place(self, region)
-    }
-
     /// What the pod of a node is called inside its Kubernetes cluster, whatever its address is today. Under Sentinel the whole
     /// name: it is one question to DNS instead of four, and while a sentinel waits for an answer it does nothing else.
     pub fn pod_host(&self, blueprint: &Blueprint, node: &str) -> String {
@@ -395,11 +389,6 @@ impl Redis {
     pub fn sentinel_beside(&self) -> String {
         let scheme = if self.spec.tls.is_some() { "rediss" } else { "redis" };
         format!("{scheme}://localhost:{}", self.spec.ports.sentinel)
-    }
-
-    /// Its sentinels in a region; none in a cluster.
-    pub fn sentinels(&self, region: &Region) -> Vec<Sentinel> {
-        placement::sentinels(self, region)
     }
 
     /// Where its snapshots lie in a destination, without a slash in front: below the destination's own path, by system and region.

@@ -14,6 +14,7 @@ pub mod load;
 pub mod names;
 pub mod parameters;
 pub mod placement;
+pub(crate) mod programs;
 pub mod raw;
 pub mod resolve;
 pub mod resolved;

@@ -236,6 +236,11 @@ pub fn host_and_port(url: &str) -> (&str, u16) {
     authority.rsplit_once(':').map_or((authority, default), |(host, port)| (host, port.parse().unwrap_or(default)))
 }
 
+/// A systemd unit of a PostgreSQL cluster, without the suffix.
+pub(crate) fn postgres_unit(name: &str, what: &str) -> String {
+    format!("hagen-{name}-{what}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

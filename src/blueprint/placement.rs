@@ -272,6 +272,18 @@ fn exchange(nodes: &mut [Node], one: usize, other: usize) {
     (nodes[other].index, nodes[other].shard, nodes[other].rank) = first;
 }
 
+impl Redis {
+    /// Its nodes in a region, with shard, role and zone: primaries and replicas zone-proof where the zones allow it (X-RD-5).
+    pub fn nodes(&self, region: &Region) -> Vec<Node> {
+        place(self, region)
+    }
+
+    /// Its sentinels in a region; none in a cluster.
+    pub fn sentinels(&self, region: &Region) -> Vec<Sentinel> {
+        sentinels(self, region)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -45,3 +45,8 @@ pub fn through_pool(blueprint: &Blueprint, need: &Need) -> bool {
     let pooled = blueprint.postgres(&need.name).is_some_and(Postgres::has_pool);
     pooled && need.spec.via != Some(raw::Via::Direct)
 }
+
+/// The services that are rendered.
+pub fn services(blueprint: &Blueprint) -> impl Iterator<Item = &Service> {
+    blueprint.services.iter().filter(|service| service.on_kubernetes())
+}

@@ -1,12 +1,79 @@
-//! What will exist, and why.
+//! What will exist, and why: the stage between the blueprint and everything that is made from it.
+//!
+//! A [`Plan`] lists every [`Component`] in the order in which it starts. It also says who reaches whom, who creates which Secret
+//! and what people must provide first. Renderers turn parts of it into files, and rules judge it. It knows no template or file.
 
 pub(crate) mod address;
 pub(crate) mod alerts;
 pub(crate) mod calls;
+pub(crate) mod connections;
+pub(crate) mod edge;
 pub(crate) mod paging;
 pub(crate) mod platform;
+pub(crate) mod pods;
 pub(crate) mod ports;
-mod problems;
 pub(crate) mod router;
 
+mod builder;
+mod component;
+mod hosts;
+mod prerequisites;
+mod problems;
+mod region;
+mod secrets;
+mod serving;
+
+pub use crate::blueprint::programs::Program;
+pub use component::{Component, Id, Kind, Maker, Runs, Unit};
+pub use prerequisites::{Layer, Prerequisite};
 pub use problems::problems;
+pub use region::RegionPlan;
+
+use crate::blueprint::Blueprint;
+use alerts::context::Context;
+
+/// Everything that a blueprint will make exist.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Plan<'a> {
+    /// The blueprint.
+    pub blueprint: &'a Blueprint,
+    /// What people must provide first.
+    pub prerequisites: Vec<Prerequisite>,
+    /// The regions, the primary first.
+    pub regions: Vec<RegionPlan<'a>>,
+    /// The components that belong to no region. They start last.
+    pub global: Vec<Component>,
+}
+
+impl<'a> Plan<'a> {
+    /// Derives the plan of a blueprint.
+    pub fn new(blueprint: &'a Blueprint) -> Self {
+        let mut entries = builder::Entries::new();
+        let regions = blueprint.regions.iter().map(|region| RegionPlan::new(blueprint, region, &mut entries)).collect();
+        Self { blueprint, prerequisites: prerequisites::all(blueprint), regions, global: serving::records(blueprint) }
+    }
+
+    /// All components except alerts, in the order in which they start.
+    pub fn components(&self) -> impl Iterator<Item = &Component> {
+        self.regions.iter().flat_map(|region| &region.components).chain(&self.global)
+    }
+
+    /// One component for each alerting rule; several rules can share a name. They are derived on demand, because they cost more
+    /// than the rest of the plan and nothing starts after them.
+    pub fn alerts(&self) -> Vec<Component> {
+        let blueprint = self.blueprint;
+        let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
+        let of_regions = blueprint.regions.iter().flat_map(|region| {
+            let topics = alerts::region_topics(Context { blueprint, monitoring, region });
+            topics.map(|topic| (Some(region.name.as_str()), topic))
+        });
+        let mut all = Vec::new();
+        for (region, topic) in of_regions.chain([(None, alerts::global_topic(blueprint, monitoring))]) {
+            all.extend(
+                topic.alerts.into_iter().map(|alert| Component::new(region, Kind::Alert, alert.name, alert.origin)),
+            );
+        }
+        all
+    }
+}

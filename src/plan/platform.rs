@@ -1,6 +1,7 @@
 //! The Kubernetes cluster of a region: what runs in it besides the system, and how people address it.
 
 use super::address::shell_word;
+use super::calls::services;
 use crate::blueprint::{Blueprint, Region, raw};
 
 /// Whether ServiceMonitor and PodMonitor objects are wanted.
@@ -23,4 +24,13 @@ pub fn kubectl(region: &Region) -> String {
 /// The same inside the namespace of the blueprint.
 pub fn kubectl_inside(blueprint: &Blueprint, region: &Region) -> String {
     format!("{} --namespace {}", kubectl(region), blueprint.namespace)
+}
+
+/// Whether anything of the system has objects on Kubernetes in a region. Rules and monitors for an operator are some, whatever
+/// they watch: they need the namespace.
+pub fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
+    services(blueprint).next().is_some()
+        || blueprint.postgres_in(region).next().is_some()
+        || blueprint.redis.iter().any(|r| r.on_kubernetes() && r.in_region(region))
+        || has_operator(blueprint)
 }

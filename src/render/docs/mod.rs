@@ -1,7 +1,7 @@
 //! What holds the output together: the kustomization of each region, and the README of the whole.
 
-mod prerequisites;
 mod readme;
+mod secrets;
 mod steps;
 
 use serde::Serialize;

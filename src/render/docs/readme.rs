@@ -4,10 +4,11 @@
 
 use serde::Serialize;
 
-use super::prerequisites::{self, Key};
+use super::secrets::{self, Key};
 use super::steps::{self, Kubernetes, Promotion};
-use crate::blueprint::{Blueprint, Region, raw};
+use crate::blueprint::raw;
 use crate::path;
+use crate::plan::{Plan, RegionPlan};
 use crate::render::{ArtifactKind, Family, File, Job, Jobs, Renderer};
 
 #[derive(Serialize)]
@@ -48,19 +49,20 @@ struct RegionSteps<'a> {
 }
 
 /// The README, when there is anything that it could be about. The files stand in the order of their paths.
-pub fn readme(blueprint: &Blueprint, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
+pub fn readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
     if jobs.is_empty() {
         return;
     }
+    let blueprint = plan.blueprint;
     let any = |prefix: &str| jobs.iter().any(|job| job.path.starts_with(prefix));
-    let regions: Vec<RegionSteps<'_>> = blueprint.regions.iter().map(|region| steps(blueprint, region, jobs)).collect();
-    let secrets = prerequisites::secrets(blueprint, jobs);
+    let regions: Vec<RegionSteps<'_>> = plan.regions.iter().map(|here| steps(plan, here, jobs)).collect();
+    let secrets = secrets::by_hand(plan);
     let context = Readme {
         name: &blueprint.name,
         description: blueprint.spec.metadata.description.as_deref(),
         environment: blueprint.environment.as_deref(),
         on_kubernetes: regions.iter().any(|region| region.kubernetes.is_some()),
-        prerequisites: prerequisites::prerequisites(blueprint, jobs),
+        prerequisites: plan.prerequisites.iter().map(|prerequisite| prerequisite.text.clone()).collect(),
         differ: secrets.iter().any(|key| !key.everywhere()),
         secrets,
         by_hand: regions.iter().filter_map(|region| region.kubernetes.as_ref()).any(Kubernetes::by_hand),
@@ -113,16 +115,16 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
     counts.into_iter().map(|(path, (files, what))| Directory { path, files, what }).collect()
 }
 
-fn steps<'a>(blueprint: &'a Blueprint, region: &'a Region, jobs: &[Job]) -> RegionSteps<'a> {
-    let prefix = format!("{}/", region.name);
-    let there = |directory: String| jobs.iter().any(|job| job.path.starts_with(&format!("{prefix}{directory}/")));
-    let patroni = blueprint.postgres.iter().filter(|p| !p.on_kubernetes() && there(format!("patroni/{}", p.name)));
-    let redis = blueprint.redis.iter().filter(|r| !r.on_kubernetes() && there(format!("redis/{}", r.name)));
+fn steps<'a>(plan: &Plan<'a>, here: &RegionPlan<'a>, jobs: &[Job]) -> RegionSteps<'a> {
+    let (blueprint, region) = (plan.blueprint, here.region);
+    let patroni =
+        blueprint.postgres.iter().filter(|p| p.is_rendered() && !p.on_kubernetes() && p.role(region).is_some());
+    let redis = blueprint.redis.iter().filter(|r| r.is_rendered() && !r.on_kubernetes() && r.in_region(region));
     RegionSteps {
         name: &region.name,
         primary: region.is_primary(),
         zones: region.spec.zones.join(", "),
-        kubernetes: prerequisites::has_objects(region, jobs).then(|| steps::kubernetes(blueprint, region, jobs)),
+        kubernetes: here.on_kubernetes.then(|| steps::kubernetes(plan, here, jobs)),
         patroni: patroni.map(|p| p.name.clone()).collect(),
         redis: redis.map(|r| r.name.clone()).collect(),
     }

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::blueprint::{Blueprint, Postgres, PostgresRole, Redis, Region, names, raw};
 use crate::plan::platform;
+use crate::plan::{Kind, Plan, RegionPlan, Runs};
 use crate::render::Job;
 
 /// What is typed for a region.
@@ -113,39 +114,56 @@ impl Tools<'_> {
     }
 
     fn postgres(&self) -> impl Iterator<Item = &Postgres> {
-        self.blueprint.postgres.iter().filter(|p| self.file(&p.object()).is_some())
+        self.blueprint.postgres_in(self.region)
     }
 
     fn redis(&self) -> impl Iterator<Item = &Redis> {
-        self.blueprint.redis.iter().filter(|r| self.file(&r.object()).is_some())
+        self.blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(self.region))
     }
 
-    /// In the order in which they come up: what others need first.
-    fn waits(&self) -> Vec<Wait> {
+    /// What people wait for, in the plan's order of start.
+    fn waits(&self, here: &RegionPlan<'_>) -> Vec<Wait> {
         let mut waits = Vec::new();
-        for cluster in self.postgres() {
-            self.wait_for_postgres(cluster, &mut waits);
-        }
-        for cluster in self.redis() {
-            waits.push(Wait {
-                what: format!("Redis {}: all {} nodes ready", cluster.name, cluster.node_count()),
-                command: self.ready(&cluster.object(), "cache", 10),
-            });
-            if let Some(job) = self.file(&cluster.object()).and_then(|file| file.one_time.as_ref()) {
-                waits.push(Wait {
-                    what: format!("Redis {}: the cluster is formed; ready nodes alone are none", cluster.name),
-                    command: format!("{} wait --for=condition=complete --timeout=10m job/{job}", self.inside()),
-                });
+        for component in here.components.iter().filter(|component| matches!(component.runs, Runs::Pods(1..))) {
+            let (object, name) = (&component.id.name, component.item());
+            let mut rollout = |what: String, controller: &str| {
+                waits.push(Wait { what, command: self.rollout(&format!("{controller}/{object}"), 10) });
+            };
+            match component.id.kind {
+                Kind::Etcd => {
+                    rollout(
+                        format!("etcd of PostgreSQL {name}: without a majority nobody becomes leader"),
+                        "statefulset",
+                    );
+                }
+                Kind::Router => rollout(format!("router of PostgreSQL {name}"), "deployment"),
+                Kind::Pool => rollout(format!("pool of PostgreSQL {name}"), "deployment"),
+                Kind::Service => rollout(format!("service {name}"), "deployment"),
+                Kind::Member => {
+                    self.blueprint.postgres(name).into_iter().for_each(|p| self.wait_for_members(p, &mut waits))
+                }
+                Kind::Bootstrap => {
+                    self.blueprint.redis(name).into_iter().for_each(|r| self.wait_for_redis(r, &mut waits))
+                }
+                _ => {}
             }
         }
-        let services = self.blueprint.services.iter();
-        let running = services.filter(|s| s.replicas(self.region).0 > 0 && self.file(&s.name).is_some());
-        waits.extend(running.map(|service| Wait {
-            what: format!("service {}", service.name),
-            command: self.rollout(&format!("deployment/{}", service.name), 10),
-        }));
         self.first_backups(&mut waits);
         waits
+    }
+
+    fn wait_for_redis(&self, cluster: &Redis, waits: &mut Vec<Wait>) {
+        waits.push(Wait {
+            what: format!("Redis {}: all {} nodes ready", cluster.name, cluster.node_count()),
+            command: self.ready(&cluster.object(), "cache", 10),
+        });
+        // The Job's name ends in a digest of its script, which only the renderer knows.
+        if let Some(job) = self.file(&cluster.object()).and_then(|file| file.one_time.as_ref()) {
+            waits.push(Wait {
+                what: format!("Redis {}: the cluster is formed; ready nodes alone are none", cluster.name),
+                command: format!("{} wait --for=condition=complete --timeout=10m job/{job}", self.inside()),
+            });
+        }
     }
 
     /// Before the first night nothing could be restored, and every alert on backups would say so.
@@ -175,15 +193,8 @@ impl Tools<'_> {
         }
     }
 
-    fn wait_for_postgres(&self, cluster: &Postgres, waits: &mut Vec<Wait>) {
+    fn wait_for_members(&self, cluster: &Postgres, waits: &mut Vec<Wait>) {
         let name = &cluster.name;
-        let etcd = names::postgres_etcd(name);
-        if self.file(&format!("{}-etcd", cluster.object())).is_some() {
-            waits.push(Wait {
-                what: format!("etcd of PostgreSQL {name}: without a majority nobody becomes leader"),
-                command: self.rollout(&format!("statefulset/{etcd}"), 10),
-            });
-        }
         // The members are replaced by hand (`OnDelete`): `rollout status` knows nothing of them.
         waits.push(Wait {
             what: format!("PostgreSQL {name}: all {} members ready", cluster.member_count(self.region)),
@@ -205,14 +216,6 @@ impl Tools<'_> {
                 ),
                 command: format!("{} exec {} --container patroni -- /etc/patroni/subscribe.sh", self.inside(), names::pod(&cluster.object(), 0)),
             });
-        }
-        for (part, object) in [("router", names::postgres_router(name)), ("pool", names::postgres_pool(name))] {
-            if self.file(&object).is_some() {
-                waits.push(Wait {
-                    what: format!("{part} of PostgreSQL {name}"),
-                    command: self.rollout(&format!("deployment/{object}"), 10),
-                });
-            }
         }
     }
 
@@ -237,11 +240,12 @@ impl Tools<'_> {
 }
 
 /// The steps of a region.
-pub(super) fn kubernetes(blueprint: &Blueprint, region: &Region, jobs: &[Job]) -> Kubernetes {
+pub(super) fn kubernetes(plan: &Plan<'_>, here: &RegionPlan<'_>, jobs: &[Job]) -> Kubernetes {
+    let (blueprint, region) = (plan.blueprint, here.region);
     let tools = Tools { blueprint, region, jobs };
-    let others = blueprint.regions.iter().filter(|other| super::prerequisites::has_objects(other, jobs)).count();
+    let others = plan.regions.iter().filter(|other| other.on_kubernetes).count();
     let all = format!("-k {}/kubernetes", region.name);
-    let services = blueprint.services.iter().any(|service| tools.file(&service.name).is_some());
+    let services = !here.clients.is_empty();
     Kubernetes {
         switch: region.spec.kube_context.is_none() && others > 1,
         commands: vec![
@@ -249,7 +253,7 @@ pub(super) fn kubernetes(blueprint: &Blueprint, region: &Region, jobs: &[Job]) -
             tools.apply(&format!(" --dry-run=server --validate=strict {all}")),
             tools.apply(&format!(" --validate=strict {all}")),
         ],
-        waits: tools.waits(),
+        waits: tools.waits(here),
         one: services.then(|| tools.apply(&format!(" --validate=strict -f {}/kubernetes/NAME.yaml", region.name))),
         postgres: tools.postgres().map(|cluster| tools.change(cluster)).collect(),
         redis: tools.redis().map(|cluster| format!("sh {}/redis/{}/roll.sh", region.name, cluster.name)).collect(),

@@ -302,3 +302,13 @@ pub(crate) fn postgres_peers(blueprint: &Blueprint, cluster: &str, pooled: bool)
     let callers = callers.filter(|(_, need)| through_pool(blueprint, need) == pooled);
     callers.map(|(service, _)| pods(&selector(blueprint, Identity::service(&service.name)))).collect()
 }
+
+/// Waiting before SIGTERM, until no balancer sends any more (R-K8-20). Kubernetes waits by itself since 1.30; before,
+/// the image has to hold `sleep`.
+pub(super) fn pre_stop(minor: u32, drain: Duration) -> Option<Value> {
+    match (drain.secs(), minor) {
+        (0, _) => None,
+        (seconds, 30..) => Some(json!({"sleep": {"seconds": seconds}})),
+        (seconds, _) => Some(json!({"exec": {"command": ["sleep", seconds.to_string()]}})),
+    }
+}

@@ -6,13 +6,14 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::common::{self, Identity, Labels};
+use super::file::push;
 use super::mesh::{self, Proxy};
-use super::network::{self, Rule};
-use super::services;
+use super::traffic::{self, Rule};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, Region, Service, dns, names, raw};
+use crate::blueprint::{Blueprint, Region, dns, names, raw};
 use crate::path;
 use crate::plan::calls;
+use crate::plan::edge::{Public, certificate, public};
 use crate::plan::platform;
 use crate::render::Jobs;
 
@@ -29,21 +30,6 @@ const FORGETS: u64 = 120;
 
 /// From where Google's load balancers ask whether pods live, and the global ones send requests (F-LB-10).
 const GOOGLE: [&str; 4] = ["35.191.0.0/16", "130.211.0.0/22", "2600:2d00:1:b029::/64", "2600:2d00:1:1::/64"];
-
-/// A service that the outside may reach, with its route.
-struct Public<'a> {
-    service: &'a Service,
-    route: &'a raw::Route,
-    host: &'a str,
-}
-
-fn public(blueprint: &Blueprint) -> Vec<Public<'_>> {
-    let of = |service| -> Option<Public<'_>> {
-        let service: &Service = service;
-        Some(Public { service, route: service.spec.route.as_ref()?, host: service.host.as_deref()? })
-    };
-    services(blueprint).filter(|service| service.is_public()).filter_map(of).collect()
-}
 
 /// Whether the proxies of the Gateway run in the namespace of the system.
 fn proxies_are_here(blueprint: &Blueprint) -> bool {
@@ -105,18 +91,6 @@ fn longest(public: &[Public<'_>]) -> Duration {
     public.iter().map(|p| p.route.timeout).max().unwrap_or(Duration::from_secs(0))
 }
 
-/// The Secret that holds the certificate of the public hosts.
-fn certificate(blueprint: &Blueprint) -> String {
-    blueprint.spec.edge.tls.secret.as_ref().map_or_else(|| names::edge_tls(&blueprint.name), ToString::to_string)
-}
-
-/// The Secret with the certificate that somebody has to provide, where no issuer does. An ALB finds its own in ACM.
-pub(crate) fn own_certificate(blueprint: &Blueprint) -> Option<String> {
-    let edge = &blueprint.spec.edge;
-    let wanted = matches!(edge.ingress, raw::Ingress::GatewayApi | raw::Ingress::Nginx);
-    (wanted && edge.tls.issuer.is_none() && !public(blueprint).is_empty()).then(|| certificate(blueprint))
-}
-
 /// `20-edge.yaml`.
 pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let public = public(blueprint);
@@ -129,15 +103,15 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     match blueprint.spec.edge.ingress {
         raw::Ingress::GatewayApi => {
             let context = gateway(blueprint, region, &public);
-            super::push(jobs, region, file("kubernetes/gateway.yaml.tera"), &context, origins);
+            push(jobs, region, file("kubernetes/gateway.yaml.tera"), &context, origins);
         }
         raw::Ingress::Nginx => {
             let context = nginx(blueprint, region, &public);
-            super::push(jobs, region, file("kubernetes/nginx.yaml.tera"), &context, origins);
+            push(jobs, region, file("kubernetes/nginx.yaml.tera"), &context, origins);
         }
         raw::Ingress::Alb => {
             let context = alb(blueprint, region, &public);
-            super::push(jobs, region, file("kubernetes/alb.yaml.tera"), &context, origins);
+            push(jobs, region, file("kubernetes/alb.yaml.tera"), &context, origins);
         }
         raw::Ingress::None => {}
     }
@@ -262,7 +236,7 @@ fn gateway(blueprint: &Blueprint, region: &Region, public: &[Public<'_>]) -> Gat
     let here = proxies_are_here(blueprint);
     let labels = common::base_labels(blueprint, region);
     let pods = public.iter().map(|p| common::pods(&common::selector(blueprint, Identity::service(&p.service.name))));
-    let ports = public.iter().flat_map(|p| network::wire(blueprint, p.service.spec.port));
+    let ports = public.iter().flat_map(|p| traffic::wire(blueprint, p.service.spec.port));
     let policy =
         Rule::new("the public services", pods.collect(), ports).filter(|_| here).map(|targets| GatewayPolicy {
             object: mesh::proxy_object(settings.name.as_str()),

@@ -8,17 +8,17 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::common::{self, Identity, Labels};
-use super::network::{HBONE, Rule};
-use super::{services, workload};
+use super::file::push;
+use super::traffic::{HBONE, Rule};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, Region, Service, names, raw};
 use crate::path;
 use crate::plan::calls;
+use crate::plan::calls::services;
+use crate::plan::edge::{PROXIES, WAYPOINT, has_waypoint};
 use crate::plan::platform;
 use crate::render::Jobs;
 
-/// The waypoint of the namespace.
-const WAYPOINT: &str = "waypoint";
 /// The ports that a proxy tells its metrics on: the agent's, and Envoy's own.
 pub(super) const METRICS: [u16; 2] = [15020, 15090];
 /// The annotation of a pod that sets up its proxy.
@@ -31,8 +31,6 @@ const ERRORS: u32 = 5;
 const EJECTION: Duration = Duration::from_secs(30);
 /// The share of pods that may be left out at once: a third, the pods of one zone of three.
 const EJECTION_SHARE: u32 = 34;
-/// How many pods a proxy of hagen's has: one in each of two zones is left when a zone is lost.
-const PROXIES: u32 = 3;
 /// How long a proxy goes on taking requests after it was told to stop, until nobody in the cluster sends to it any more (R-K8-20).
 pub(super) const PROXY_DRAIN: Duration = Duration::from_secs(15);
 
@@ -82,11 +80,6 @@ pub(super) fn is_ambient(blueprint: &Blueprint) -> bool {
 /// Whether pods join the mesh with a sidecar.
 pub(super) fn has_sidecars(blueprint: &Blueprint) -> bool {
     blueprint.spec.edge.mesh.as_ref().is_some_and(|mesh| mesh.data_plane == raw::DataPlane::Cni)
-}
-
-/// Whether the namespace has a waypoint: in ambient mode, as soon as one service calls another.
-pub(super) fn has_waypoint(blueprint: &Blueprint) -> bool {
-    is_ambient(blueprint) && services(blueprint).any(|service| !callers(blueprint, service).is_empty())
 }
 
 /// The network peer that the waypoint is.
@@ -267,7 +260,7 @@ pub(super) fn proxy(blueprint: &Blueprint, gateway: &str, drain: Duration, longe
         "terminationGracePeriodSeconds": drain.secs() + longest.secs() + 5,
         "containers": [{
             "name": "istio-proxy",
-            "lifecycle": {"preStop": workload::pre_stop(blueprint.spec.platform.kubernetes.minor(), drain)},
+            "lifecycle": {"preStop": common::pre_stop(blueprint.spec.platform.kubernetes.minor(), drain)},
         }],
     });
     if let Some((name, _)) = used {
@@ -324,5 +317,5 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let namespace = blueprint.namespace.clone();
     let context = Context { namespace, labels, gateway_labels, proxy, callers, targets, monitor };
     let file = ("30-mesh".to_owned(), "kubernetes/mesh.yaml.tera");
-    super::push(jobs, region, file, &context, vec![path!["edge", "mesh"]]);
+    push(jobs, region, file, &context, vec![path!["edge", "mesh"]]);
 }

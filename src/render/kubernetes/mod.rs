@@ -8,70 +8,41 @@ pub(crate) mod common;
 
 mod connections;
 mod edge;
+mod file;
 mod mesh;
 mod namespace;
 mod network;
 mod secrets;
 mod service;
+mod traffic;
 mod variables;
 mod workload;
 
-use serde::Serialize;
-
-use super::{ArtifactKind, File, Jobs};
-use crate::blueprint::{Blueprint, Region, Service};
-use crate::document::Path;
-use crate::plan::platform;
+use super::Jobs;
+use crate::plan::Plan;
 
 pub(crate) use edge::NETWORK_BALANCER;
-pub(crate) use secrets::by_hand as secrets_by_hand;
 
 /// All files of this part of the output.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    jobs.each_region(blueprint, |region, jobs| {
-        if !has_objects(blueprint, region) {
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
+    jobs.each(&plan.regions, |here, jobs| {
+        if !here.on_kubernetes {
             return;
         }
-        namespace::job(blueprint, region, jobs);
-        secrets::job(blueprint, region, jobs);
-        if services(blueprint).next().is_some() {
-            edge::job(blueprint, region, jobs);
-            mesh::job(blueprint, region, jobs);
-        }
-        service::jobs(blueprint, region, jobs);
+        namespace::job(blueprint, here.region, jobs);
+        secrets::job(blueprint, here, jobs);
+        edge::job(blueprint, here.region, jobs);
+        mesh::job(blueprint, here.region, jobs);
+        service::jobs(blueprint, here, jobs);
     });
-}
-
-/// Whether anything of the system has objects on Kubernetes in a region. Rules and monitors for an operator are some, whatever
-/// they watch: they need the namespace.
-fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
-    services(blueprint).next().is_some()
-        || blueprint.postgres_in(region).next().is_some()
-        || blueprint.redis.iter().any(|r| r.on_kubernetes() && r.in_region(region))
-        || platform::has_operator(blueprint)
-}
-
-/// The services that are rendered.
-fn services(blueprint: &Blueprint) -> impl Iterator<Item = &Service> {
-    blueprint.services.iter().filter(|service| service.on_kubernetes())
-}
-
-/// A file of a region.
-fn push(
-    jobs: &mut Jobs<'_>,
-    region: &Region,
-    file: (String, &'static str),
-    context: &impl Serialize,
-    origins: Vec<Path>,
-) {
-    let (name, template) = file;
-    let path = format!("{}/kubernetes/{name}.yaml", region.name);
-    jobs.push(File { path, kind: ArtifactKind::Kubernetes, region: Some(region), template, origins }, context);
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{common, network};
+    use crate::blueprint::Blueprint;
+    use crate::plan::Plan;
     use crate::render::{Engine, Family, Selection};
 
     /// A blueprint of two regions with these services; `IMAGE` stands for an image.
@@ -253,10 +224,10 @@ mod tests {
     fn what_a_service_needs_is_open_on_both_sides() {
         let blueprint =
             blueprint("\n  api: {image: IMAGE, port: 80}\n  web: {image: IMAGE, port: 81, needs: {services.api: {}}}");
-        let region = blueprint.primary();
+        let plan = Plan::new(&blueprint);
         let policy = |name: &str| {
-            let service = blueprint.service(name).unwrap();
-            serde_json::to_value(network::policy(&blueprint, region, service)).unwrap()
+            let client = plan.regions[0].clients.iter().find(|client| client.service.name == name).unwrap();
+            serde_json::to_value(network::policy(&blueprint, client)).unwrap()
         };
         let (api, web) = (policy("api"), policy("web"));
         let pods = |name: &str| common::pods(&common::selector(&blueprint, common::Identity::service(name)));

@@ -6,10 +6,12 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::common::{self, Labels};
+use super::file::push;
 use super::{edge, mesh};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
 use crate::path;
+use crate::plan::calls;
 use crate::render::Jobs;
 
 /// The highest priority that is given where none is written; an RTO takes its seconds off.
@@ -63,12 +65,12 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
         ambient: mesh::is_ambient(blueprint),
         sidecars: mesh::has_sidecars(blueprint),
     };
-    super::push(jobs, region, ("00-namespace".to_owned(), "kubernetes/namespace.yaml.tera"), &context, origins);
+    push(jobs, region, ("00-namespace".to_owned(), "kubernetes/namespace.yaml.tera"), &context, origins);
 }
 
 /// The PriorityClasses of the tiers that anything on Kubernetes belongs to in this region.
 fn priorities(blueprint: &Blueprint, region: &Region) -> Vec<Priority> {
-    let services = super::services(blueprint).map(|s| &s.spec.tier);
+    let services = calls::services(blueprint).map(|s| &s.spec.tier);
     let postgres = blueprint.postgres.iter().filter(|p| p.on_kubernetes() && p.role(region).is_some());
     let redis = blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region));
     let tiers: BTreeSet<&raw::Name> = services

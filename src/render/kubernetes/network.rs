@@ -3,29 +3,14 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::common;
-use super::{connections, edge, mesh};
-use crate::blueprint::{Blueprint, Region, Service};
+use super::common::{self, Identity};
+use super::traffic::{HBONE, Rule, wire};
+use super::{edge, mesh};
+use crate::blueprint::{Blueprint, NeedTarget, Service};
+use crate::plan::Kind;
 use crate::plan::calls;
-
-/// The port that pods of an ambient mesh speak to each other on.
-pub(super) const HBONE: u16 = 15008;
-
-/// One rule with its reason.
-#[derive(Serialize)]
-pub(super) struct Rule {
-    pub(super) why: String,
-    pub(super) peers: Vec<Value>,
-    pub(super) ports: Vec<Value>,
-}
-
-impl Rule {
-    /// A rule; none without peers or ports, since an empty list would mean everybody.
-    pub(super) fn new(why: impl Into<String>, peers: Vec<Value>, ports: impl IntoIterator<Item = u16>) -> Option<Self> {
-        let ports = common::tcp(ports);
-        (!peers.is_empty() && !ports.is_empty()).then(|| Self { why: why.into(), peers, ports })
-    }
-}
+use crate::plan::connections::{Client, Peer};
+use crate::plan::edge::has_waypoint;
 
 /// Both directions of a service.
 #[derive(Serialize)]
@@ -35,13 +20,8 @@ pub(super) struct Policy {
 }
 
 /// The NetworkPolicy of a service in a region.
-pub(super) fn policy(blueprint: &Blueprint, region: &Region, service: &Service) -> Policy {
-    Policy { ingress: ingress(blueprint, service), egress: egress(blueprint, region, service) }
-}
-
-/// The ports of a pod of the mesh as they are on the wire: in ambient mode everything comes through one tunnel.
-pub(super) fn wire(blueprint: &Blueprint, port: u16) -> Vec<u16> {
-    if mesh::is_ambient(blueprint) { vec![port, HBONE] } else { vec![port] }
+pub(super) fn policy(blueprint: &Blueprint, client: &Client<'_>) -> Policy {
+    Policy { ingress: ingress(blueprint, client.service), egress: egress(blueprint, client) }
 }
 
 fn ingress(blueprint: &Blueprint, service: &Service) -> Vec<Rule> {
@@ -54,7 +34,7 @@ fn ingress(blueprint: &Blueprint, service: &Service) -> Vec<Rule> {
         common::caller_peers(blueprint, &reference),
         ports.clone(),
     )];
-    if mesh::has_waypoint(blueprint) && !callers.is_empty() {
+    if has_waypoint(blueprint) && !callers.is_empty() {
         rules.push(Rule::new("the waypoint, which calls on their behalf", vec![mesh::waypoint_peer()], ports.clone()));
     }
     if service.is_public() {
@@ -69,27 +49,24 @@ fn ingress(blueprint: &Blueprint, service: &Service) -> Vec<Rule> {
     rules.into_iter().flatten().collect()
 }
 
-fn egress(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<Rule> {
+fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
     let mut rules = Vec::new();
     let mut meshed = false;
-    for (_, connection) in connections::connections(blueprint, region, service) {
-        let mut ports = connection.ports;
-        if connection.in_mesh && mesh::is_ambient(blueprint) {
+    for connection in &client.connections {
+        let (reference, peers) = (&connection.need.reference, peers(blueprint, &connection.peer));
+        let mut ports = connection.ports.clone();
+        if matches!(connection.peer, Peer::Service(_)) && mesh::is_ambient(blueprint) {
             ports.push(HBONE);
             meshed = true;
         }
-        let everywhere = connection.peers == common::anywhere();
-        let why = if everywhere {
-            format!(
-                "{}: its address is a name, which no NetworkPolicy knows; only the port limits",
-                connection.reference
-            )
-        } else if connection.reference.starts_with("external.") && connection.peers == common::internet() {
-            format!("{}: public addresses; `private: true` in the blueprint opens private ones", connection.reference)
+        let why = if peers == common::anywhere() {
+            format!("{reference}: its address is a name, which no NetworkPolicy knows; only the port limits")
+        } else if connection.need.target == NeedTarget::External && connection.peer == Peer::Internet {
+            format!("{reference}: public addresses; `private: true` in the blueprint opens private ones")
         } else {
-            connection.reference
+            reference.clone()
         };
-        rules.push(Rule::new(why, connection.peers, ports));
+        rules.push(Rule::new(why, peers, ports));
     }
     if meshed {
         rules.push(Rule::new("the waypoint, which applies timeouts", vec![mesh::waypoint_peer()], [HBONE]));
@@ -97,14 +74,24 @@ fn egress(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<Rule
     rules.into_iter().flatten().collect()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_rule_without_peers_would_open_everything_and_is_none() {
-        assert!(Rule::new("x", Vec::new(), [80]).is_none());
-        assert!(Rule::new("x", common::anywhere(), []).is_none());
-        assert!(Rule::new("x", common::anywhere(), [80]).is_some());
+/// The other end of a connection, as a NetworkPolicy names it.
+fn peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
+    let pods = |identity| vec![common::pods(&common::selector(blueprint, identity))];
+    match peer {
+        Peer::Nobody => Vec::new(),
+        Peer::Service(name) => pods(Identity::service(name)),
+        Peer::Store(part, object) => {
+            let (component, name) = match part {
+                Kind::Pool => common::POOL,
+                Kind::Router => common::ROUTER,
+                Kind::RedisNode => common::CACHE,
+                _ => common::DATABASE,
+            };
+            pods(Identity::store(component, name, object))
+        }
+        Peer::Hosts(hosts) => common::hosts(hosts.iter().map(String::as_str)),
+        Peer::Internet => common::internet(),
+        Peer::Private => common::private(),
+        Peer::Anywhere => common::anywhere(),
     }
 }

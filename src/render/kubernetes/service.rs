@@ -4,12 +4,15 @@ use serde::Serialize;
 
 use super::common::{self, Identity, Labels};
 use super::connections::{self, Settings};
+use super::file::push;
 use super::mesh::{self, Mesh};
 use super::network::{self, Policy};
 use super::workload::{self, Workload};
 use crate::blueprint::{Blueprint, Region, Service, raw};
 use crate::path;
+use crate::plan::RegionPlan;
 use crate::plan::calls;
+use crate::plan::connections::Client;
 use crate::render::Jobs;
 
 /// The scrape timeout of Prometheus where nothing else is written.
@@ -65,21 +68,22 @@ struct Monitor {
 }
 
 /// `<service>.yaml` of every service on Kubernetes.
-pub(super) fn jobs(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
-    let services: Vec<&Service> = super::services(blueprint).collect();
-    jobs.each(&services, |service, jobs| {
+pub(super) fn jobs(blueprint: &Blueprint, here: &RegionPlan<'_>, jobs: &mut Jobs<'_>) {
+    jobs.each(&here.clients, |client, jobs| {
+        let (region, service) = (here.region, client.service);
         let origins = vec![path!["services", &service.name]];
         let file = (service.name.clone(), "kubernetes/service.yaml.tera");
-        super::push(jobs, region, file, &context(blueprint, region, service), origins);
+        push(jobs, region, file, &context(blueprint, region, client), origins);
     });
 }
 
-fn context(blueprint: &Blueprint, region: &Region, service: &Service) -> Context {
+fn context(blueprint: &Blueprint, region: &Region, client: &Client<'_>) -> Context {
+    let service = client.service;
     let spec = &service.spec;
     let identity = Identity::service(&service.name);
     let labels = common::labels(blueprint, region, identity);
-    let settings: Settings = connections::settings(blueprint, region, service);
-    let workload = workload::workload(blueprint, region, service, &settings);
+    let settings: Settings = connections::settings(blueprint, client);
+    let workload = workload::workload(blueprint, region, client, &settings);
     let config = Config { data: settings.data, notes: settings.notes };
     let has_config = !config.data.is_empty() || !config.notes.is_empty();
     Context {
@@ -95,7 +99,7 @@ fn context(blueprint: &Blueprint, region: &Region, service: &Service) -> Context
         near: near(blueprint.spec.platform.kubernetes.minor()),
         autoscaler: autoscaler(region, service),
         disruption: spec.disruption,
-        policy: network::policy(blueprint, region, service),
+        policy: network::policy(blueprint, client),
         monitor: monitor(blueprint, region, service, &labels),
         sidecars: mesh::has_sidecars(blueprint) && calls::counted_by_mesh(blueprint, service),
         mesh: mesh::of_service(blueprint, region, service),

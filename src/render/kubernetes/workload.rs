@@ -6,12 +6,13 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use super::common::{self, Identity, Labels};
+use super::common::{self, Identity, Labels, pre_stop};
 use super::connections::{self, Settings};
 use super::mesh;
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, Service, names, raw};
+use crate::plan::connections::Client;
 
 /// How much each writable directory may hold; more evicts the pod before it fills the node's disk.
 const WRITABLE_LIMIT: &str = "1Gi";
@@ -58,7 +59,8 @@ struct Probe {
 }
 
 /// The Deployment of a service in a region.
-pub(super) fn workload(blueprint: &Blueprint, region: &Region, service: &Service, settings: &Settings) -> Workload {
+pub(super) fn workload(blueprint: &Blueprint, region: &Region, client: &Client<'_>, settings: &Settings) -> Workload {
+    let service = client.service;
     let spec = &service.spec;
     let identity = Identity::service(&service.name);
     let replicas = service.replicas(region).0;
@@ -86,7 +88,7 @@ pub(super) fn workload(blueprint: &Blueprint, region: &Region, service: &Service
         port: spec.port,
         metrics_port: spec.metrics.port.filter(|port| *port != spec.port),
         has_config: settings.data != ignored,
-        env: env(&connections::secrets(blueprint, region, service), &settings.computed),
+        env: env(&client.secrets(), &settings.computed),
         startup: startup(&spec.probes),
         liveness: probe(spec.probes.liveness.as_ref(), LIVENESS),
         readiness: probe(spec.probes.readiness.as_ref(), READINESS),
@@ -181,16 +183,6 @@ fn startup(probes: &raw::Probes) -> Probe {
     startup.action = action(liveness.and_then(|probe| probe.http.as_ref()));
     startup.timeout = liveness.map_or(startup.timeout, |probe| probe.timeout.secs().max(1));
     startup
-}
-
-/// Waiting before SIGTERM, until no balancer sends any more (R-K8-20). Kubernetes waits by itself since 1.30; before,
-/// the image has to hold `sleep`.
-pub(super) fn pre_stop(minor: u32, drain: Duration) -> Option<Value> {
-    match (drain.secs(), minor) {
-        (0, _) => None,
-        (seconds, 30..) => Some(json!({"sleep": {"seconds": seconds}})),
-        (seconds, _) => Some(json!({"exec": {"command": ["sleep", seconds.to_string()]}})),
-    }
 }
 
 fn volumes(service: &Service, settings: &Settings) -> (Vec<Value>, Vec<Value>) {

@@ -11,10 +11,10 @@ mod subscriber;
 mod versions;
 
 use super::Jobs;
-use crate::blueprint::Blueprint;
+use crate::plan::Plan;
 
 /// All files of this part of the output.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    hosts::jobs(blueprint, jobs);
-    kubernetes::jobs(blueprint, jobs);
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    hosts::jobs(plan, jobs);
+    kubernetes::jobs(plan.blueprint, jobs);
 }

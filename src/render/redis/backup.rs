@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::Place;
+use super::place::Place;
 use super::scripts::Script;
 use crate::blueprint::raw::{AppendFsync, Destination, DestinationKind, Encryption, RedisBackup, SecretRef};
 use crate::blueprint::{Redis, names};

@@ -3,9 +3,10 @@
 use serde::Serialize;
 
 use super::layout::Layout;
+use super::place::Place;
 use super::secrets::{Secrets, secrets};
 use super::settings::{EXPORTER_FILE, Files, MONITOR_USER, SECRETS_FILE, Tls, restart_delay, settings, tls};
-use super::{Place, backup, scripts, sentinel};
+use super::{backup, scripts, sentinel};
 use crate::blueprint::placement::{Node, Sentinel, majority};
 use crate::blueprint::raw::RedisBackup;
 use crate::blueprint::{Redis, names};

@@ -13,10 +13,13 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::layout::Layout;
-use super::pods::{CERTIFICATES, RUN, Run, SCRIPTS, SECRETS, USER, identity, job_pod, node_volumes, scripts_name};
+use super::place::Place;
+use super::pods::{
+    CERTIFICATES, HANDOVER_WAIT, RUN, Run, SCRIPTS, SECRETS, USER, identity, job_pod, node_volumes, scripts_name,
+};
 use super::scripts::{Script, script};
 use super::settings::{Files, MONITOR_USER, SECRETS_FILE, Settings, Tls, restart_delay, settings, tls};
-use super::{Place, backup, page, secrets, sentinel};
+use super::{backup, page, secrets, sentinel};
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::placement::Node;
 use crate::blueprint::raw::{self, DestinationKind};
@@ -155,9 +158,6 @@ struct PodScript {
     sentinel_port: u16,
     handover_wait: u64,
 }
-
-/// For so long a primary that is to stop waits for a replica with a whole copy, under Sentinel, in seconds.
-pub(super) const HANDOVER_WAIT: u64 = 60;
 
 /// All files of a cluster on Kubernetes in a region.
 pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {

@@ -9,6 +9,7 @@ mod hosts;
 mod kubernetes;
 mod layout;
 mod page;
+mod place;
 mod pods;
 mod scripts;
 mod secrets;
@@ -17,11 +18,10 @@ mod settings;
 
 use serde::Serialize;
 
-use super::{ArtifactKind, File, Jobs};
-use crate::blueprint::{Blueprint, Redis, Region};
-use crate::document::Path;
-use crate::path;
+use super::{ArtifactKind, Jobs};
+use crate::blueprint::Blueprint;
 use layout::Layout;
+use place::Place;
 
 /// All files of this part of the output.
 pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
@@ -36,39 +36,6 @@ pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
                 hosts::jobs(&place, &layout, jobs);
             }
         }
-    }
-}
-
-/// One cluster in one region.
-struct Place<'a> {
-    blueprint: &'a Blueprint,
-    redis: &'a Redis,
-    region: &'a Region,
-}
-
-impl Place<'_> {
-    /// A file of this cluster.
-    fn path(&self, file: &str) -> String {
-        format!("{}/redis/{}/{file}", self.region.name, self.redis.name)
-    }
-
-    /// The parts of the blueprint that its files come from.
-    fn origins(&self) -> Vec<Path> {
-        vec![path!["redis", &self.redis.name], path!["regions", &self.region.name]]
-    }
-
-    fn push(
-        &self,
-        jobs: &mut Jobs<'_>,
-        file: &str,
-        kind: ArtifactKind,
-        template: &'static str,
-        context: &impl Serialize,
-    ) {
-        jobs.push(
-            File { path: self.path(file), kind, region: Some(self.region), template, origins: self.origins() },
-            context,
-        );
     }
 }
 

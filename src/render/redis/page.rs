@@ -2,10 +2,9 @@
 
 use serde::Serialize;
 
-use super::Place;
-use super::kubernetes::HANDOVER_WAIT;
 use super::layout::Layout;
-use super::pods::{SCRIPTS, identity};
+use super::place::Place;
+use super::pods::{HANDOVER_WAIT, SCRIPTS, identity};
 use super::settings::restart_delay;
 use crate::blueprint::placement::majority;
 use crate::blueprint::{names, raw};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::Place;
+use super::place::Place;
 use crate::blueprint::placement::Node;
 use crate::blueprint::{Redis, names, raw};
 use crate::render::kubernetes::common;
@@ -143,3 +143,6 @@ fn secret_volume(references: &[&raw::SecretRef]) -> Value {
 pub(super) fn identity(redis: &Redis) -> String {
     names::redis(&redis.name)
 }
+
+/// For so long a primary that is to stop waits for a replica with a whole copy, under Sentinel, in seconds.
+pub(super) const HANDOVER_WAIT: u64 = 60;

@@ -5,8 +5,8 @@
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-use super::Place;
 use super::layout::{Layout, host};
+use super::place::Place;
 use super::pods::{CERTIFICATES, RUN, SECRETS};
 use super::scripts::Script;
 use super::settings::{REPLICATION_USER, SECRETS_FILE, SENTINEL_USER, Tls, restart_delay, tls};

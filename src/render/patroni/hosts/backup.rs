@@ -2,10 +2,11 @@
 
 use serde::Serialize;
 
-use super::Output;
+use super::output::Output;
 use super::site::{Host, Site};
 use crate::blueprint::raw::Cron;
-use crate::blueprint::{BackupType, Member, names};
+use crate::blueprint::{Member, names};
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::calendar::on_calendar;
@@ -125,9 +126,9 @@ pub fn lock(site: &Site<'_>, member: &Member) -> String {
 /// The files of a member's backups.
 pub fn files(out: &mut Output<'_, '_, '_>, host: &Host, member: &Member) {
     let site = out.site;
-    let Some(backup) = &site.cluster.spec.backup else {
+    if site.cluster.spec.backup.is_none() {
         return;
-    };
+    }
     let repositories = site.repositories(&member.config);
     let numbers = repositories.iter().map(|r| r.number).collect();
     let groups = repositories.into_iter().map(|r| Group { name: r.name, needs: r.needs, settings: r.settings });
@@ -174,7 +175,7 @@ pub fn files(out: &mut Output<'_, '_, '_>, host: &Host, member: &Member) {
             ServerScript { config: format!("{}/pgbackrest.conf", member.config), common_name: site.cluster.object() };
         out.host(host, "backup-server.sh", ArtifactKind::Shell, "patroni/hosts/backup-server.sh.tera", &script);
     }
-    if verifies(site, member) && backup.verify.is_some() {
+    if host.units.iter().any(|unit| unit.program == Program::VerifyBackup) {
         out.host(host, "verify-backup.sh", ArtifactKind::Shell, "patroni/hosts/verify-backup.sh.tera", &script);
     }
     timers(out, host, member);
@@ -211,49 +212,40 @@ fn peers(site: &Site<'_>, member: &Member) -> Vec<Peer> {
 }
 
 /// A timer.
-pub struct Timed<'a> {
-    /// What its units are called by.
-    pub what: String,
+struct Timed<'a> {
+    /// What its description calls it.
+    what: String,
     time: &'a Cron,
     /// When others run in its place.
     replaced_by: Vec<&'a Cron>,
     command: String,
 }
 
-/// The timers of a member.
-pub fn timed<'a>(site: &Site<'a>, member: &Member) -> Vec<Timed<'a>> {
-    let Some(backup) = &site.cluster.spec.backup else { return Vec::new() };
-    let of = |(kind, time): (BackupType, &'a Cron)| Timed {
-        what: format!("backup-{}", kind.word()),
-        time,
-        replaced_by: kind.larger(backup),
-        command: format!("{}/backup.sh {}", member.config, kind.word()),
+/// When a program runs and with which command, if a timer starts it.
+fn timed<'a>(site: &Site<'a>, member: &Member, program: Program) -> Option<Timed<'a>> {
+    let backup = site.cluster.spec.backup.as_ref()?;
+    let (word, time, replaced_by, script) = match program {
+        Program::Backup(kind) => {
+            (kind.word(), kind.schedule(backup)?, kind.larger(backup), format!("backup.sh {}", kind.word()))
+        }
+        Program::VerifyBackup => ("verify", backup.verify.as_ref()?, Vec::new(), "verify-backup.sh".to_owned()),
+        _ => return None,
     };
-    let verify = backup.verify.as_ref().filter(|_| verifies(site, member)).map(|time| Timed {
-        what: "backup-verify".to_owned(),
-        time,
-        replaced_by: Vec::new(),
-        command: format!("{}/verify-backup.sh", member.config),
-    });
-    BackupType::made(backup).map(of).chain(verify).collect()
-}
-
-/// Whether a member restores for a test: one does, or each would.
-fn verifies(site: &Site<'_>, member: &Member) -> bool {
-    site.members.last().is_some_and(|last| last.name == member.name)
+    Some(Timed { what: format!("backup-{word}"), time, replaced_by, command: format!("{}/{script}", member.config) })
 }
 
 fn timers(out: &mut Output<'_, '_, '_>, host: &Host, member: &Member) {
     let site = out.site;
-    for Timed { what, time, replaced_by, command } in timed(site, member) {
-        let unit = site.unit(&what);
+    for planned in &host.units {
+        let Some(Timed { what, time, replaced_by, command }) = timed(site, member, planned.program) else { continue };
+        let unit = &planned.name;
         let service = Service {
             cluster: site.cluster.name.clone(),
             what: what.clone(),
             account: site.cluster.spec.account.clone(),
             environment: site.environment(host),
             command,
-            patroni: format!("{}.service", site.unit("patroni")),
+            patroni: format!("{}.service", site.unit(Program::Patroni)),
         };
         out.host(
             host,

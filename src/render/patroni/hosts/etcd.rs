@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::Output;
+use super::output::Output;
 use super::site::Host;
 use crate::blueprint::EtcdMember;
 use crate::plan::address::host_port;

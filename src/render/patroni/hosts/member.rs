@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::Output;
+use super::output::Output;
 use super::site::{Host, Site};
 use crate::blueprint::raw::{CrossRegionMode, Watchdog};
 use crate::blueprint::{Member, PostgresRole, names};

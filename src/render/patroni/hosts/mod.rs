@@ -6,31 +6,33 @@
 mod backup;
 mod etcd;
 mod member;
+mod output;
 mod pages;
 mod procedures;
 mod router;
 mod site;
 mod units;
 
-use crate::blueprint::{Blueprint, Postgres, Region};
-use crate::path;
-use crate::render::{ArtifactKind, File, Jobs};
-use serde::Serialize;
-use site::{Host, Site};
+use crate::blueprint::{Blueprint, Postgres};
+use crate::plan::{Plan, RegionPlan};
+use crate::render::Jobs;
+use output::Output;
+use site::Site;
 
 /// All files of the clusters on hosts.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
     for cluster in blueprint.postgres.iter().filter(|c| c.is_rendered() && !c.on_kubernetes()) {
-        for region in &blueprint.regions {
-            if cluster.role(region).is_some() {
-                cluster_in_region(blueprint, cluster, region, jobs);
+        for here in &plan.regions {
+            if cluster.role(here.region).is_some() {
+                cluster_in_region(blueprint, cluster, here, jobs);
             }
         }
     }
 }
 
-fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, region: &Region, jobs: &mut Jobs<'_>) {
-    let site = Site::new(blueprint, cluster, region);
+fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, here: &RegionPlan<'_>, jobs: &mut Jobs<'_>) {
+    let site = Site::new(blueprint, cluster, here);
     let mut out = Output { site: &site, jobs };
     for host in &site.hosts {
         if let Some(member) = &host.member {
@@ -48,27 +50,4 @@ fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, region: &Region,
         pages::first_boot(&mut out, host);
     }
     pages::readme(&mut out);
-}
-
-/// Where the files of a cluster in a region go.
-struct Output<'a, 'b, 'e> {
-    site: &'a Site<'a>,
-    jobs: &'b mut Jobs<'e>,
-}
-
-impl Output<'_, '_, '_> {
-    /// A file of a host.
-    fn host(&mut self, host: &Host, file: &str, kind: ArtifactKind, template: &'static str, context: &impl Serialize) {
-        self.push(&format!("{}/{file}", host.name), kind, template, context);
-    }
-
-    /// A file of the cluster.
-    fn push(&mut self, file: &str, kind: ArtifactKind, template: &'static str, context: &impl Serialize) {
-        let (cluster, region) = (&self.site.cluster.name, self.site.region);
-        let path = format!("{}/patroni/{cluster}/{file}", region.name);
-        self.jobs.push(
-            File { path, kind, region: Some(region), template, origins: vec![path!["postgres", cluster]] },
-            context,
-        );
-    }
 }

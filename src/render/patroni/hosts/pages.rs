@@ -2,11 +2,13 @@
 
 use serde::Serialize;
 
+use super::output::Output;
 use super::site::{Host, Site};
 use super::units::{ETCD_ACCOUNT, HAPROXY_ACCOUNT};
-use super::{Output, backup, procedures, router};
+use super::{backup, procedures, router};
 use crate::blueprint::raw::{BackupSource, CrossRegionMode, Replication, SecretRef, Watchdog};
 use crate::blueprint::{PostgresRole, names};
+use crate::plan::Unit;
 use crate::render::ArtifactKind;
 use crate::render::patroni::versions::{self, Needed};
 use crate::render::patroni::{dcs, login};
@@ -378,7 +380,7 @@ fn page(site: &Site<'_>) -> Readme {
         scope: site.cluster.scope(),
         account: spec.account.clone(),
         role: site.role.word(),
-        machines: site.hosts.iter().map(|host| machine(site, host)).collect(),
+        machines: site.hosts.iter().map(machine).collect(),
         variables: variables(site),
         key_files: site.repositories(&config).into_iter().filter_map(key_file).collect(),
         names: certificate_names(site),
@@ -404,7 +406,7 @@ fn page(site: &Site<'_>) -> Readme {
         ttl: spec.failover.ttl.to_string(),
         slot: names::standby_slot(&site.region.name),
         old_slot: names::standby_slot(&site.cluster.primary_region),
-        unit: site.unit(""),
+        unit: names::postgres_unit(&site.cluster.name, ""),
         etcdctl: etcdctl(site),
         open: open(site),
         example_config: format!("{config}/patroni.yml"),
@@ -493,33 +495,8 @@ fn etcdctl(site: &Site<'_>) -> String {
     )
 }
 
-fn machine(site: &Site<'_>, host: &Host) -> Machine {
-    let mut units = Vec::new();
-    let mut timers = Vec::new();
-    let service = |what: &str| format!("{}.service", site.unit(what));
-    if host.etcd.is_some() {
-        units.push(service("etcd"));
-    }
-    if host.member.is_some() {
-        units.push(service("patroni"));
-        units.push(service("exporter"));
-        if site.cluster.spec.backup.is_some() {
-            units.push(service("pgbackrest-exporter"));
-        }
-        if backup::reads_standby(site) {
-            units.push(service("backup-server"));
-        }
-    }
-    if host.router.is_some() {
-        units.push(service("haproxy"));
-        if site.cluster.has_pool() {
-            units.push(service("pgbouncer"));
-            units.push(service("pgbouncer-exporter"));
-        }
-    }
-    if let Some(member) = &host.member {
-        let timer = |timed: backup::Timed<'_>| format!("{}.timer", site.unit(&timed.what));
-        timers.extend(backup::timed(site, member).into_iter().map(timer));
-    }
+fn machine(host: &Host) -> Machine {
+    let files = |timed| host.units.iter().filter(|unit| unit.program.is_timed() == timed).map(Unit::file).collect();
+    let (units, timers) = (files(false), files(true));
     Machine { name: host.name.clone(), address: host.address.clone(), config: host.config.clone(), units, timers }
 }

@@ -2,9 +2,11 @@
 
 use serde::Serialize;
 
+use super::backup;
+use super::output::Output;
 use super::site::{Host, Site};
-use super::{Output, backup};
-use crate::blueprint::{Member, PostgresRole, names};
+use crate::blueprint::{BackupType, Member, PostgresRole, names};
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::patroni::dcs;
@@ -109,8 +111,8 @@ fn recover(site: &Site<'_>, member: &Member) -> Recover {
         look: backup::look(member),
         look_socket: format!("{}/look-{}", member.run, site.cluster.name),
         superuser: dcs::SUPERUSER,
-        patroni_unit: site.unit("patroni"),
-        backup_unit: site.unit("backup-full"),
+        patroni_unit: site.unit(Program::Patroni),
+        backup_unit: site.unit(Program::Backup(BackupType::Full)),
         others: readers(site),
         disable: (site.role == PostgresRole::Subscriber).then(|| {
             format!(
@@ -171,7 +173,7 @@ fn steps(site: &Site<'_>) -> Vec<String> {
     if cluster.spec.backup.is_some() {
         all.push(format!(
             "on the new primary: systemctl start {}; backups are made here now",
-            site.unit("backup-full")
+            site.unit(Program::Backup(BackupType::Full))
         ));
     }
     all.push(format!("the fence stays until {old} is a standby: this page, \"The old region comes back\""));

@@ -2,9 +2,11 @@
 
 use serde::Serialize;
 
+use super::output::Output;
+use super::procedures;
 use super::site::{Host, Site};
-use super::{Output, procedures};
 use crate::blueprint::{PostgresRole, Router, raw};
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::plan::router::{Detection, HELD, RISE, detection, fast};
 use crate::render::ArtifactKind;
@@ -97,7 +99,7 @@ pub fn files(out: &mut Output<'_, '_, '_>, host: &Host, router: &Router) {
         socket: socket.clone(),
         fall: context.fall,
         rests: site.members.iter().map(|m| procedures::rest(site, m)).collect(),
-        unit: site.unit("haproxy"),
+        unit: site.unit(Program::Haproxy),
     };
     out.host(host, "hold.sh", ArtifactKind::Shell, "patroni/hosts/hold.sh.tera", &context);
     if site.cluster.has_pool() {
@@ -125,7 +127,7 @@ pub fn bind(site: &Site<'_>, router: &Router) -> String {
 /// to another one.
 pub fn socket_directory(site: &Site<'_>, host: &Host) -> String {
     let above = host.run.rsplit_once('/').map_or("", |(above, _)| above);
-    format!("{above}/{}", site.unit("haproxy"))
+    format!("{above}/{}", site.unit(Program::Haproxy))
 }
 
 fn haproxy(site: &Site<'_>, host: &Host, router: &Router) -> Haproxy {

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use crate::blueprint::{Blueprint, EtcdMember, Member, Postgres, PostgresRole, Region, Router};
+use crate::path;
+use crate::plan::{Program, RegionPlan, Runs, Unit};
 use crate::render::patroni::dcs::{self, Surroundings};
 use crate::render::patroni::repository::{self, Identity, Repository};
 
@@ -25,6 +27,8 @@ pub struct Host {
     pub etcd: Option<EtcdMember>,
     /// Its router and pool.
     pub router: Option<Router>,
+    /// Its systemd units, in the order in which they start.
+    pub units: Vec<Unit>,
 }
 
 /// A cluster in a region.
@@ -47,7 +51,8 @@ pub struct Site<'a> {
 
 impl<'a> Site<'a> {
     /// What stands in the blueprint for a cluster in a region.
-    pub fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, region: &'a Region) -> Self {
+    pub fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, here: &RegionPlan<'a>) -> Self {
+        let region = here.region;
         let (members, etcd) = (cluster.members(region), cluster.etcd(region));
         let mut hosts: BTreeMap<String, Host> = BTreeMap::new();
         let shared = &cluster.spec.directories;
@@ -60,6 +65,7 @@ impl<'a> Site<'a> {
             member: None,
             etcd: None,
             router: None,
+            units: Vec::new(),
         };
         // The last one to speak decides the directories: a member's own win.
         for member in &etcd {
@@ -76,6 +82,13 @@ impl<'a> Site<'a> {
             let host = hosts.entry(member.name.clone()).or_insert_with(|| new(&member.name, &member.address));
             (host.config, host.run, host.log) = (member.config.clone(), member.run.clone(), member.log.clone());
             host.member = Some(member.clone());
+        }
+        for component in here.components_of(&path!["postgres", &cluster.name]) {
+            if let Runs::Host { name, units } = &component.runs
+                && let Some(host) = hosts.get_mut(name)
+            {
+                host.units.extend(units.iter().cloned());
+            }
         }
         let role = cluster.role(region).unwrap_or(PostgresRole::Primary);
         Self { blueprint, cluster, region, role, hosts: hosts.into_values().collect(), members, etcd }
@@ -126,10 +139,9 @@ impl<'a> Site<'a> {
         format!("{}/{}-pool.env", host.config, self.cluster.name)
     }
 
-    /// The name of a systemd unit without its suffix: by cluster, so that two clusters may share a host and the units of
-    /// the distribution's packages are left alone.
-    pub fn unit(&self, what: &str) -> String {
-        format!("hagen-{}-{what}", self.cluster.name)
+    /// The name of a program's systemd unit, without the suffix.
+    pub fn unit(&self, program: Program) -> String {
+        program.unit(&self.cluster.name)
     }
 
     /// How a TLS connection between members is checked: by name, unless libpq is too old to find an address in a

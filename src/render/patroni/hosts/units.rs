@@ -2,10 +2,12 @@
 
 use serde::Serialize;
 
+use super::output::Output;
+use super::router;
 use super::site::{Host, Site};
-use super::{Output, backup, router};
 use crate::blueprint::names;
 use crate::blueprint::raw::Watchdog;
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::patroni::dcs;
@@ -44,37 +46,29 @@ struct Unit {
 /// The units of a host.
 pub fn files(out: &mut Output<'_, '_, '_>, host: &Host) {
     let site = out.site;
-    let mut units: Vec<(&str, &'static str, String)> = Vec::new();
-    let account = site.cluster.spec.account.clone();
-    if host.etcd.is_some() {
-        units.push(("etcd", "patroni/hosts/etcd.service.tera", ETCD_ACCOUNT.to_owned()));
-    }
-    if host.member.is_some() {
-        units.push(("patroni", "patroni/hosts/patroni.service.tera", account.clone()));
-        units.push(("exporter", "patroni/hosts/exporter.service.tera", account.clone()));
-        if site.cluster.spec.backup.is_some() {
-            units.push(("pgbackrest-exporter", "patroni/hosts/pgbackrest-exporter.service.tera", account.clone()));
-        }
-        if backup::reads_standby(site) {
-            units.push(("backup-server", "patroni/hosts/backup-server.service.tera", account.clone()));
-        }
-    }
-    if host.router.is_some() {
-        units.push(("haproxy", "patroni/hosts/haproxy.service.tera", HAPROXY_ACCOUNT.to_owned()));
-        if site.cluster.has_pool() {
-            units.push(("pgbouncer", "patroni/hosts/pgbouncer.service.tera", account.clone()));
-            units.push(("pgbouncer-exporter", "patroni/hosts/pgbouncer-exporter.service.tera", account));
-        }
-    }
-    for (what, template, account) in units {
-        let context = unit(site, host, account);
-        out.host(host, &format!("{}.service", site.unit(what)), ArtifactKind::Systemd, template, &context);
+    let account = site.cluster.spec.account.as_str();
+    for planned in &host.units {
+        let (template, account) = match planned.program {
+            Program::Etcd => ("patroni/hosts/etcd.service.tera", ETCD_ACCOUNT),
+            Program::Patroni => ("patroni/hosts/patroni.service.tera", account),
+            Program::PostgresExporter => ("patroni/hosts/exporter.service.tera", account),
+            Program::BackupExporter => ("patroni/hosts/pgbackrest-exporter.service.tera", account),
+            Program::BackupServer => ("patroni/hosts/backup-server.service.tera", account),
+            Program::Haproxy => ("patroni/hosts/haproxy.service.tera", HAPROXY_ACCOUNT),
+            Program::Pgbouncer => ("patroni/hosts/pgbouncer.service.tera", account),
+            Program::PoolExporter => ("patroni/hosts/pgbouncer-exporter.service.tera", account),
+            // These are rendered with their timers.
+            Program::Backup(_) | Program::VerifyBackup => continue,
+            Program::Redis | Program::RedisExporter | Program::Sentinel | Program::RedisBackup => continue,
+        };
+        let context = unit(site, host, account.to_owned());
+        out.host(host, &planned.file(), ArtifactKind::Systemd, template, &context);
     }
 }
 
 fn unit(site: &Site<'_>, host: &Host, account: String) -> Unit {
     let spec = &site.cluster.spec;
-    let of_etcd = host.etcd.as_ref().map(|_| format!("{}.service", site.unit("etcd")));
+    let of_etcd = host.etcd.as_ref().map(|_| format!("{}.service", site.unit(Program::Etcd)));
     let ports = host.member.as_ref().map_or(spec.ports, |m| m.ports);
     Unit {
         cluster: site.cluster.name.clone(),
@@ -84,7 +78,7 @@ fn unit(site: &Site<'_>, host: &Host, account: String) -> Unit {
         run: host.run.clone(),
         runtime_directory: runtime_directory(&host.run),
         socket_runtime: runtime_directory(&router::socket_directory(site, host)),
-        patroni: format!("{}.service", site.unit("patroni")),
+        patroni: format!("{}.service", site.unit(Program::Patroni)),
         after: of_etcd.into_iter().collect(),
         watchdog: spec.failover.watchdog != Watchdog::Disabled,
         // A shutdown checkpoint writes what shared_buffers hold; killed before its end, the next start is a recovery.
@@ -94,7 +88,7 @@ fn unit(site: &Site<'_>, host: &Host, account: String) -> Unit {
         monitoring: dcs::MONITORING,
         stanza: names::stanza(&site.cluster.name),
         pgbackrest_exporter: host_port(&host.address, names::PORT_PGBACKREST_EXPORTER),
-        pgbouncer: format!("{}.service", site.unit("pgbouncer")),
+        pgbouncer: format!("{}.service", site.unit(Program::Pgbouncer)),
         pool_environment: site.pool_environment(host),
         pool_port: spec.pool.port,
         pgbouncer_exporter: host_port(&host.address, names::PORT_PGBOUNCER_EXPORTER),

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::members::RUN;
-use super::site::{self, BACKUP_TLS, KEYS, Part, Site, mount, plain, read};
+use super::site::{self, BACKUP_TLS, KEYS, Part, RUN, Site, mount, plain, read};
 use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::{BackupType, PostgresRole, names, raw};
 use crate::plan::platform;

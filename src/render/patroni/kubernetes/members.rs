@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::site::{self, BACKUP_TLS, KEYS, Part, Site, TLS, field, mount, plain, read};
+use super::site::{self, BACKUP_TLS, KEYS, Part, RUN, Site, TLS, field, mount, plain, read};
 use super::{backup, patroni};
 use crate::blueprint::raw::CrossRegionMode;
 use crate::blueprint::{PostgresRole, names, raw};
@@ -16,8 +16,6 @@ use crate::render::patroni::login::Login;
 use crate::render::patroni::subscriber::{Place, Subscriber};
 use crate::render::patroni::versions::{self, Needed};
 
-/// Where sockets lie.
-pub(super) const RUN: &str = "/run/postgresql";
 /// Where PostgreSQL finds the password of the region that it subscribes to.
 const PASSFILE: &str = "/run/postgresql/subscription.pgpass";
 

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::etcd::etcd_flags;
-use super::members::{RUN, own_region};
-use super::site::{Part, Site};
+use super::members::own_region;
+use super::site::{Part, RUN, Site, selector};
 use super::switchover;
 use crate::blueprint::placement::majority;
 use crate::blueprint::raw::{Replication, Scenario};
@@ -202,12 +202,6 @@ fn section(alert: &str) -> &'static str {
         name if name.starts_with("Etcd") => "No leader, etcd",
         _ => "A member is lost or behind",
     }
-}
-
-/// What selects the pods of a part, as kubectl is told it.
-pub(super) fn selector(site: &Site<'_>, part: Part) -> String {
-    let pairs: Vec<String> = site.selector(part).into_iter().map(|(key, value)| format!("{key}={value}")).collect();
-    pairs.join(",")
 }
 
 fn page(site: &Site<'_>) -> Page {

@@ -2,8 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::members::RUN;
-use super::site::{Part, Site, TLS};
+use super::site::{Part, RUN, Site, TLS};
 use crate::blueprint::names;
 use crate::render::patroni::dcs::{self, Surroundings};
 use crate::render::yaml;

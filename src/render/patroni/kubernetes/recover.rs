@@ -4,8 +4,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::etcd::etcd_flags;
-use super::members::{RUN, own_region};
-use super::site::{self, KEYS, Part, Site, mount, read};
+use super::members::own_region;
+use super::site::{self, KEYS, Part, RUN, Site, mount, read, selector};
 use super::{backup, page};
 use crate::blueprint::{BackupType, PostgresRole, names};
 use crate::plan::platform::kubectl_inside;
@@ -105,7 +105,7 @@ fn script(site: &Site<'_>) -> Script {
         namespace: site.blueprint.namespace.clone(),
         context: site.region.spec.kube_context.clone(),
         object: site.object.clone(),
-        selector: page::selector(site, Part::Database),
+        selector: selector(site, Part::Database),
         members: site.members().into_iter().map(member).collect(),
         followers: site.members().len().saturating_sub(1),
         sync_word: page::sync_word(site),

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::site::{self, Part, Site, TLS, mount, read};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{PostgresRole, names};
+use crate::plan::pods;
 use crate::plan::router::{self, Detection, RISE, detection};
 use crate::render::Jobs;
 use crate::render::kubernetes::common;
@@ -30,11 +31,6 @@ struct Context {
     monitor: Option<Value>,
 }
 
-/// How many routers: one a zone, at least two (R-K8-24).
-pub(super) fn replicas(site: &Site<'_>) -> usize {
-    site.region.spec.zones.len().clamp(2, 3)
-}
-
 /// The file of the router, where it has an image.
 pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     let spec = &site.cluster.spec;
@@ -50,7 +46,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         volumes.push(json!({"name": "tls", "secret": {"secretName": secret, "defaultMode": 0o440, "items": [{"key": "ca.crt", "path": "ca.crt"}]}}));
     }
     let context = Context {
-        replicas: replicas(site),
+        replicas: pods::routers(site.region),
         image: image.to_string(),
         command: site::told_beside(site, "USR2", &["haproxy", "-W", "-db", "-f", "/etc/haproxy/haproxy.cfg"]),
         digest: site::digest(&config),

@@ -13,6 +13,8 @@ use crate::render::{ArtifactKind, File, Jobs};
 
 /// The account that everything runs as; the images make it theirs (`postgres` in the members').
 pub(super) const ACCOUNT: u32 = 999;
+/// Where sockets lie.
+pub(super) const RUN: &str = "/run/postgresql";
 /// Where the certificates of PostgreSQL, REST and etcd are mounted.
 pub(super) const TLS: &str = "/etc/hagen/tls";
 /// Where the certificates between backup jobs and members are mounted.
@@ -436,6 +438,12 @@ pub(super) fn digest(text: &str) -> String {
     use sha2::Digest;
     let hash = sha2::Sha256::digest(text.as_bytes());
     hash.iter().take(8).map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// What selects the pods of a part, as kubectl is told it.
+pub(super) fn selector(site: &Site<'_>, part: Part) -> String {
+    let pairs: Vec<String> = site.selector(part).into_iter().map(|(key, value)| format!("{key}={value}")).collect();
+    pairs.join(",")
 }
 
 #[cfg(test)]

@@ -3,8 +3,7 @@
 use serde::Serialize;
 
 use super::members::own_region;
-use super::page;
-use super::site::{Part, Site};
+use super::site::{Part, Site, selector};
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::router::{HELD, RISE};
 use crate::render::{ArtifactKind, File, Jobs};
@@ -60,7 +59,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         context: site.region.spec.kube_context.clone(),
         members: site.members().into_iter().map(member).collect(),
         rest: format!("{}://127.0.0.1:{}", site.scheme(), spec.ports.rest),
-        pool: page::selector(site, Part::Pool),
+        pool: selector(site, Part::Pool),
         before: BEFORE,
         most: HELD,
         follows,

@@ -1,92 +1,68 @@
-//! What has to be in a cluster, and around it, before the output is applied: only what this output needs.
+//! What people must provide in and around a Kubernetes cluster before they apply the rendered tree.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 
-use serde::Serialize;
+use super::edge::{has_waypoint, ingress};
+use super::{calls, platform};
+use crate::blueprint::raw::Ingress;
+use crate::blueprint::{Blueprint, Postgres, Service, names, raw};
 
-use crate::blueprint::{Blueprint, Postgres, Region, Service, names, raw};
-use crate::plan::calls;
-use crate::plan::platform;
-use crate::render::kubernetes::{common, secrets_by_hand};
-use crate::render::{ArtifactKind, Job};
-
-/// A key of a Secret that people put into the namespace.
-#[derive(Serialize)]
-pub(super) struct Key {
-    secret: String,
-    key: String,
-    holds: String,
-    /// The regions that need it.
-    regions: String,
+/// Where people provide a prerequisite.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Layer {
+    /// At the provider: networks, buckets, roles.
+    Infrastructure,
+    /// In the cluster: plugins, controllers, operators, storage classes.
+    Cluster,
+    /// At a certificate authority.
+    Authority,
 }
 
-impl Key {
-    /// Whether every region needs it.
-    pub(super) fn everywhere(&self) -> bool {
-        self.regions == EVERYWHERE
-    }
+/// Something that the rendered tree takes for granted.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Prerequisite {
+    /// Where people provide it.
+    pub layer: Layer,
+    /// What it is, in a sentence.
+    pub text: String,
 }
 
-/// How a table says that every region needs something.
-const EVERYWHERE: &str = "all";
-
-/// The Secrets that no file makes.
-pub(super) fn secrets(blueprint: &Blueprint, jobs: &[Job]) -> Vec<Key> {
-    let mut all: BTreeMap<(String, String), (String, Vec<&str>)> = BTreeMap::new();
-    let applied: Vec<&Region> = blueprint.regions.iter().filter(|region| has_objects(region, jobs)).collect();
-    for region in &applied {
-        for (secret, keys) in secrets_by_hand(blueprint, region) {
-            for (key, holds) in keys {
-                let found = all.entry((secret.clone(), key)).or_insert_with(|| (holds, Vec::new()));
-                found.1.push(&region.name);
-            }
-        }
-    }
-    let of = |((secret, key), (holds, regions)): ((String, String), (String, Vec<&str>))| {
-        let regions = if regions.len() == applied.len() { EVERYWHERE.to_owned() } else { regions.join(", ") };
-        Key { secret, key, holds, regions }
-    };
-    all.into_iter().map(of).collect()
-}
-
-/// Whether anything of a region is applied to a cluster.
-pub(super) fn has_objects(region: &Region, jobs: &[Job]) -> bool {
-    let prefix = format!("{}/kubernetes/", region.name);
-    jobs.iter().any(|job| job.path.starts_with(&prefix))
-}
-
-/// What has to be there, each in a sentence.
-pub(super) fn prerequisites(blueprint: &Blueprint, jobs: &[Job]) -> Vec<String> {
-    if !jobs.iter().any(|job| job.kind == ArtifactKind::Kubernetes) {
+/// The prerequisites that this blueprint has.
+pub(super) fn all(blueprint: &Blueprint) -> Vec<Prerequisite> {
+    if !blueprint.regions.iter().any(|region| platform::has_objects(blueprint, region)) {
         return Vec::new();
     }
-    let mut all =
-        vec!["A network plugin that enforces NetworkPolicies: without one everything reaches everything.".to_owned()];
-    all.extend(mesh(blueprint, jobs));
-    all.extend(edge(blueprint, jobs));
-    all.extend(operators(blueprint));
-    all.extend(amazon(blueprint, jobs));
-    all.extend(network(blueprint));
-    all.extend(public_names(blueprint));
-    all.extend(certificates(blueprint));
-    all.extend(certificates_of_hosts(blueprint));
-    all.extend(backup_certificates(blueprint));
-    all.extend(probes(blueprint));
-    all.extend(volumes(blueprint));
-    all.extend(destinations(blueprint));
-    all.extend(identities(blueprint));
-    all
-}
-
-fn renders(jobs: &[Job], template: &str) -> bool {
-    jobs.iter().any(|job| job.template == template)
+    let plugin = "A network plugin that enforces NetworkPolicies: without one everything reaches everything.";
+    let groups = [
+        (Layer::Cluster, vec![plugin.to_owned()]),
+        (Layer::Cluster, mesh(blueprint)),
+        (Layer::Cluster, edge(blueprint)),
+        (Layer::Cluster, operators(blueprint)),
+        (Layer::Cluster, amazon(blueprint)),
+        (Layer::Infrastructure, network(blueprint)),
+        (Layer::Infrastructure, public_names(blueprint).into_iter().collect()),
+        (Layer::Authority, certificates(blueprint)),
+        (Layer::Authority, certificates_of_hosts(blueprint)),
+        (Layer::Authority, backup_certificates(blueprint)),
+        (Layer::Cluster, probes(blueprint)),
+        (Layer::Cluster, volumes(blueprint)),
+        (Layer::Infrastructure, destinations(blueprint)),
+        (Layer::Infrastructure, identities(blueprint)),
+    ];
+    groups
+        .into_iter()
+        .flat_map(|(layer, texts)| texts.into_iter().map(move |text| Prerequisite { layer, text }))
+        .collect()
 }
 
 /// Gateway API and Istio.
-fn mesh(blueprint: &Blueprint, jobs: &[Job]) -> Vec<String> {
+fn mesh(blueprint: &Blueprint) -> Vec<String> {
     let edge = &blueprint.spec.edge;
-    let gateway = renders(jobs, "kubernetes/gateway.yaml.tera");
-    let waypoint = renders(jobs, "kubernetes/mesh.yaml.tera");
+    let gateway = ingress(blueprint) == Ingress::GatewayApi;
+    let waypoint = has_waypoint(blueprint);
     let of_istio = gateway && edge.gateway.is_istio();
     let mut all = Vec::new();
     if gateway || waypoint {
@@ -133,14 +109,14 @@ fn google(blueprint: &Blueprint) -> String {
 }
 
 /// Certificates and ingress controllers.
-fn edge(blueprint: &Blueprint, jobs: &[Job]) -> Vec<String> {
+fn edge(blueprint: &Blueprint) -> Vec<String> {
     let edge = &blueprint.spec.edge;
-    let nginx = renders(jobs, "kubernetes/nginx.yaml.tera");
+    let nginx = ingress(blueprint) == Ingress::Nginx;
     let mut all = Vec::new();
     if nginx {
         all.push("The nginx ingress controller.".to_owned());
     }
-    if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| nginx || renders(jobs, "kubernetes/gateway.yaml.tera")) {
+    if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| nginx || ingress(blueprint) == Ingress::GatewayApi) {
         all.push(format!(
             "cert-manager with the ClusterIssuer {issuer}, which must solve DNS-01: an HTTP-01 challenge is asked for in whichever region DNS leads the asker to, and the NetworkPolicies let nobody reach its solver."
         ));
@@ -179,13 +155,13 @@ fn operators(blueprint: &Blueprint) -> Vec<String> {
 }
 
 /// What makes load balancers and names on AWS, and the names elsewhere.
-fn amazon(blueprint: &Blueprint, jobs: &[Job]) -> Vec<String> {
-    let alb = renders(jobs, "kubernetes/alb.yaml.tera");
-    let gateway = renders(jobs, "kubernetes/gateway.yaml.tera") && blueprint.spec.edge.gateway.is_istio();
+fn amazon(blueprint: &Blueprint) -> Vec<String> {
+    let alb = ingress(blueprint) == Ingress::Alb;
+    let gateway = ingress(blueprint) == Ingress::GatewayApi && blueprint.spec.edge.gateway.is_istio();
     let endpoints: BTreeSet<String> = blueprint
         .postgres_in_pods()
         .flat_map(|cluster| blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)))
-        .filter(|endpoint| endpoint.parse::<std::net::IpAddr>().is_err())
+        .filter(|endpoint| endpoint.parse::<IpAddr>().is_err())
         .collect();
     let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
     let mut all = Vec::new();
@@ -195,8 +171,7 @@ fn amazon(blueprint: &Blueprint, jobs: &[Job]) -> Vec<String> {
     if alb || on_aws && gateway {
         all.push("That controller newer than 2.11, or in several pods: an older one that is down lets no pod of the namespace start, databases included (F-LB-09).".to_owned());
     }
-    let of_others =
-        !gateway && renders(jobs, "kubernetes/gateway.yaml.tera") || renders(jobs, "kubernetes/nginx.yaml.tera");
+    let of_others = !gateway && ingress(blueprint) == Ingress::GatewayApi || ingress(blueprint) == Ingress::Nginx;
     if on_aws && of_others {
         all.push("For the proxies of the ingress, where a network load balancer sends to their addresses: the label elbv2.k8s.aws/pod-readiness-gate-inject: enabled on their namespace, maxUnavailable: 0, and 135 s between the order to stop and the stop. Otherwise their rollout cuts public traffic for minutes (F-LB-08, F-LB-09).".to_owned());
     }
@@ -229,7 +204,7 @@ fn public_names(blueprint: &Blueprint) -> Option<String> {
         .filter_map(|need| blueprint.spec.external.get(need.reference.strip_prefix("external.")?))
         .filter(|external| external.private.is_none())
         .map(|external| names::host_and_port(external.url.as_str()).0)
-        .filter(|host| common::address(host).is_none())
+        .filter(|host| host.parse::<IpAddr>().is_err())
         .collect();
     let hosts: Vec<&str> = hosts.into_iter().collect();
     (!hosts.is_empty()).then(|| {

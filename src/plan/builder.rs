@@ -1,0 +1,101 @@
+//! Collects the components of one region. Adding a component returns its id, so what starts after it is added after it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::component::{Component, Id, Kind, Maker, Runs};
+use super::secrets::{self, Key};
+use crate::blueprint::{Blueprint, Region, raw};
+use crate::document::Path;
+use crate::path;
+
+/// The components that take connections for a data store, by store, part and region.
+pub type Entries = BTreeMap<(String, Kind, String), Vec<Id>>;
+
+/// The components of a region so far.
+pub struct Builder<'a> {
+    pub blueprint: &'a Blueprint,
+    pub region: &'a Region,
+    pub components: Vec<Component>,
+    known: BTreeSet<Id>,
+    secrets: BTreeMap<Path, BTreeSet<Id>>,
+    /// Shared by all regions. The primary region is planned first, so the others find its entries.
+    entries: &'a mut Entries,
+}
+
+impl<'a> Builder<'a> {
+    /// Begins a region with its Secrets.
+    pub fn new(blueprint: &'a Blueprint, region: &'a Region, keys: &[Key], entries: &'a mut Entries) -> Self {
+        let (components, known, secrets) = Default::default();
+        let mut plan = Self { blueprint, region, components, known, secrets, entries };
+        for key in keys {
+            let id = plan.add(Component { maker: key.maker, ..plan.component(key.kind, &key.secret, &key.user) });
+            plan.secrets.entry(key.user.clone()).or_default().insert(id);
+        }
+        plan
+    }
+
+    /// A component of this region.
+    pub fn component(&self, kind: Kind, name: &str, origin: &Path) -> Component {
+        Component::new(Some(&self.region.name), kind, name, origin.clone())
+    }
+
+    /// Pods that the scheduler spreads over the zones.
+    pub fn pods(&self, kind: Kind, name: &str, origin: &Path, count: usize) -> Component {
+        let (zones, after) = (self.region.spec.zones.clone(), self.secrets_of(&secrets::registry_logins()));
+        Component { zones, runs: Runs::Pods(count), after, ..self.component(kind, name, origin) }
+    }
+
+    /// Adds a component, unless it is there already.
+    pub fn add(&mut self, component: Component) -> Id {
+        let id = component.id.clone();
+        if self.known.insert(id.clone()) {
+            self.components.push(component);
+        }
+        id
+    }
+
+    /// Adds a component that starts after these others.
+    pub fn add_after(&mut self, mut component: Component, after: &[&[Id]]) -> Id {
+        component.after.extend(after.concat());
+        component.after.sort();
+        component.after.dedup();
+        self.add(component)
+    }
+
+    /// Adds something that people must provide.
+    pub fn granted(&mut self, kind: Kind, name: &str, origin: &Path) -> Id {
+        self.add(Component { maker: Maker::People, ..self.component(kind, name, origin) })
+    }
+
+    /// Adds a volume claim for each pod of a StatefulSet. A claim binds only when its pod is scheduled, so the pods do not wait
+    /// for it.
+    pub fn with_claims(&mut self, mut set: Component) -> Component {
+        let Runs::Pods(count) = set.runs else { return set };
+        for at in 0..count {
+            let claim = self.component(Kind::Volume, &format!("data-{}-{at}", set.id.name), &set.origin.key("storage"));
+            set.needs.push(self.add(Component { zones: set.zones.clone(), maker: Maker::Controller, ..claim }));
+        }
+        set
+    }
+
+    /// Adds the destinations of a backup, as this region uses them.
+    pub fn backup_stores<'r>(&mut self, to: impl IntoIterator<Item = &'r raw::Reference>) -> Vec<Id> {
+        let names = to.into_iter().map(|reference| reference.parts().1);
+        names.map(|name| self.granted(Kind::BackupStore, name, &path!["backup", name])).collect()
+    }
+
+    /// The Secrets and certificates that an item of the blueprint reads.
+    pub fn secrets_of(&self, item: &Path) -> Vec<Id> {
+        self.secrets.get(item).into_iter().flatten().cloned().collect()
+    }
+
+    /// Records what must be ready for a client of this part of a store.
+    pub fn offer(&mut self, store: &Path, part: Kind, ids: &[Id]) {
+        self.entries.insert((store.to_string(), part, self.region.name.clone()), ids.to_vec());
+    }
+
+    /// What must be ready for a client of a part of a store, such as `postgres.main`.
+    pub fn entry(&self, store: &str, part: Kind, region: &str) -> Vec<Id> {
+        self.entries.get(&(store.to_owned(), part, region.to_owned())).cloned().unwrap_or_default()
+    }
+}

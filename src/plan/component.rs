@@ -1,0 +1,160 @@
+//! One thing that will exist: where it runs, what it needs, who makes it, and which field it comes from.
+
+use crate::blueprint::Postgres;
+use crate::blueprint::programs::Program;
+use crate::document::{Path, Step};
+
+/// What a component is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Kind {
+    /// Passwords or other credentials.
+    Secret,
+    /// A certificate with its key and authority.
+    Certificate,
+    /// A volume claim, or a data directory on a host.
+    Volume,
+    /// A destination of backups.
+    BackupStore,
+    /// A service or data store that hagen does not render.
+    External,
+    /// etcd, where Patroni keeps its leader key.
+    Etcd,
+    /// PostgreSQL under Patroni.
+    Member,
+    /// HAProxy in front of PostgreSQL.
+    Router,
+    /// PgBouncer.
+    Pool,
+    /// A Redis node. In a pod, its sentinel runs beside it.
+    RedisNode,
+    /// A sentinel on a host.
+    Sentinel,
+    /// The one-time step that joins Redis nodes into a store.
+    Bootstrap,
+    /// A job that runs on a schedule or on demand.
+    Job,
+    /// A service of the blueprint.
+    Service,
+    /// The proxies of a Gateway or a waypoint.
+    Proxy,
+    /// A load balancer.
+    Balancer,
+    /// A DNS name.
+    Record,
+    /// An alerting rule.
+    Alert,
+}
+
+impl Kind {
+    /// The part of a cluster that leads to its primary: the router, or without one the members themselves.
+    pub(super) fn front_of(cluster: &Postgres) -> Self {
+        if cluster.has_router() { Self::Router } else { Self::Member }
+    }
+
+    /// The part of a cluster that other regions connect to.
+    pub(super) fn endpoint_of(cluster: &Postgres) -> Self {
+        if cluster.on_kubernetes() { Self::Balancer } else { Self::Router }
+    }
+}
+
+/// Identifies a component in a plan.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub struct Id {
+    /// Its region; `None` for what belongs to no region.
+    pub region: Option<String>,
+    /// What it is.
+    pub kind: Kind,
+    /// The name of its Kubernetes object or DNS record. On a host it is `HOST/UNIT` or `HOST:DIRECTORY`.
+    pub name: String,
+}
+
+/// Who creates a component.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Maker {
+    /// Applying or installing the rendered tree creates it.
+    Tree,
+    /// People create it; the rendered tree takes it for granted.
+    People,
+    /// The External Secrets operator.
+    ExternalSecrets,
+    /// cert-manager.
+    CertManager,
+    /// Another controller of the cluster: for storage, ingress, load balancers or DNS.
+    Controller,
+}
+
+/// A systemd unit.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Unit {
+    /// Its name, without the suffix.
+    pub name: String,
+    /// What it runs.
+    pub program: Program,
+}
+
+impl Unit {
+    /// The unit file that people enable: the timer where there is one, else the service.
+    pub fn file(&self) -> String {
+        format!("{}.{}", self.name, if self.program.is_timed() { "timer" } else { "service" })
+    }
+}
+
+/// How a component runs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Runs {
+    /// It has no process that the rendered tree starts.
+    No,
+    /// As at least so many pods. A cold service has none, and a CronJob has none between its runs.
+    Pods(usize),
+    /// Under systemd.
+    Host {
+        /// The name of the host.
+        name: String,
+        /// The units, in the order in which they start.
+        units: Vec<Unit>,
+    },
+}
+
+/// One thing that will exist.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Component {
+    /// Its region, kind and name.
+    pub id: Id,
+    /// The field of the blueprint that it comes from.
+    pub origin: Path,
+    /// The zones that it may be in: one where the blueprint decides, several where the scheduler does, none where zones do not
+    /// apply or the blueprint does not say.
+    pub zones: Vec<String>,
+    /// How it runs.
+    pub runs: Runs,
+    /// The TCP ports that it listens on.
+    pub ports: Vec<u16>,
+    /// What must be ready before it starts. All of it comes earlier in the plan.
+    pub after: Vec<Id>,
+    /// What it needs besides to do its work. It starts without these, so they may form a circle.
+    pub needs: Vec<Id>,
+    /// Who creates it.
+    pub maker: Maker,
+}
+
+impl Component {
+    pub(super) fn new(region: Option<&str>, kind: Kind, name: impl Into<String>, origin: Path) -> Self {
+        let id = Id { region: region.map(str::to_owned), kind, name: name.into() };
+        let (zones, ports, after, needs) = Default::default();
+        Self { id, origin, zones, runs: Runs::No, ports, after, needs, maker: Maker::Tree }
+    }
+
+    /// The name of the service or store that it belongs to: `main` for `postgres.main.pool`.
+    pub fn item(&self) -> &str {
+        match self.origin.steps().get(1) {
+            Some(Step::Key(name)) => name,
+            _ => "",
+        }
+    }
+}

@@ -1,0 +1,299 @@
+//! Who reaches whom: for each need of a service the address, the login and the other end of the connection.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use super::calls;
+use super::component::Kind;
+use crate::blueprint::placement::Sentinel;
+use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, PostgresRole, Redis, Region, Service, names, raw};
+
+/// The other end of a connection, as far as a firewall can know it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Peer {
+    /// The blueprint gives no address.
+    Nobody,
+    /// The pods of a service.
+    Service(String),
+    /// The pods of one part of a data store, with the name of the store's objects.
+    Store(Kind, String),
+    /// These addresses or host names.
+    Hosts(Vec<String>),
+    /// Some public address.
+    Internet,
+    /// Some private address.
+    Private,
+    /// Some address.
+    Anywhere,
+}
+
+/// How a service reaches one thing that it needs.
+#[derive(Debug)]
+pub struct Connection {
+    /// What it is for.
+    pub need: Need,
+    /// Connection settings, by the part of the variable's name after `NAME_`.
+    pub settings: BTreeMap<&'static str, String>,
+    /// The same for settings that come from a Secret.
+    pub secrets: Vec<(&'static str, raw::SecretRef)>,
+    /// The same for settings that the blueprint does not give, with the reason.
+    pub unknown: BTreeMap<&'static str, String>,
+    /// The other end.
+    pub peer: Peer,
+    /// Its TCP ports.
+    pub ports: Vec<u16>,
+    /// The part of a rendered data store that takes the connection, and its region.
+    pub entry: Option<(Kind, String)>,
+    /// The Secret with the certificate authority of a data store.
+    pub authority: Option<String>,
+}
+
+/// A service on Kubernetes in one region, with its connections.
+#[derive(Debug)]
+pub struct Client<'a> {
+    /// The service.
+    pub service: &'a Service,
+    /// One connection for each need and each fallback.
+    pub connections: Vec<Connection>,
+}
+
+impl<'a> Client<'a> {
+    pub(super) fn new(blueprint: &Blueprint, region: &Region, service: &'a Service) -> Self {
+        Self {
+            service,
+            connections: calls::needs(service).iter().map(|need| connect(blueprint, region, need)).collect(),
+        }
+    }
+
+    /// The environment variables that come from Secrets. The service's own win.
+    pub fn secrets(&self) -> BTreeMap<String, raw::SecretRef> {
+        let mut all = BTreeMap::new();
+        for connection in &self.connections {
+            let prefix = names::env_prefix(&connection.need.name);
+            all.extend(connection.secrets.iter().map(|(key, secret)| (format!("{prefix}_{key}"), secret.clone())));
+        }
+        all.extend(self.service.spec.secrets.iter().map(|(name, secret)| (name.to_string(), secret.clone())));
+        all
+    }
+}
+
+impl Connection {
+    fn set(&mut self, key: &'static str, value: impl ToString) {
+        self.settings.insert(key, value.to_string());
+    }
+
+    fn at(&mut self, host: impl ToString, port: u16) {
+        self.set("HOST", host);
+        self.set("PORT", port);
+    }
+
+    fn unknown(&mut self, key: &'static str, why: String) {
+        self.unknown.insert(key, why);
+    }
+}
+
+/// The role that services log in to Redis as.
+const REDIS_USER: &str = "app";
+
+fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Connection {
+    let mut connection = Connection {
+        need: need.clone(),
+        settings: BTreeMap::new(),
+        secrets: Vec::new(),
+        unknown: BTreeMap::new(),
+        peer: Peer::Nobody,
+        ports: Vec::new(),
+        entry: None,
+        authority: None,
+    };
+    match need.target {
+        NeedTarget::Service => to_service(blueprint, need, &mut connection),
+        NeedTarget::External => to_external(blueprint, need, &mut connection),
+        NeedTarget::Postgres => {
+            if let Some(cluster) = blueprint.postgres(&need.name) {
+                to_postgres(blueprint, region, (need, cluster), &mut connection);
+            }
+        }
+        NeedTarget::Redis => {
+            if let Some(cluster) = blueprint.redis(&need.name) {
+                to_redis(blueprint, region, (need, cluster), &mut connection);
+            }
+        }
+    }
+    connection
+}
+
+fn to_service(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
+    let Some(service) = blueprint.service(&need.name) else { return };
+    if service.on_kubernetes() {
+        connection.at(&service.name, service.spec.port);
+        connection.peer = Peer::Service(service.name.clone());
+        connection.ports = vec![service.spec.port];
+        return;
+    }
+    match &service.host {
+        Some(host) => {
+            connection.at(host, 443);
+            connection.peer = Peer::Internet;
+            connection.ports = vec![443];
+        }
+        None => connection.unknown("HOST", format!("{} runs elsewhere and has no route", need.reference)),
+    }
+}
+
+fn to_external(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
+    let Some(external) = blueprint.spec.external.get(need.name.as_str()) else { return };
+    let url = external.url.as_str();
+    let (host, port) = names::host_and_port(url);
+    connection.set("URL", url);
+    connection.at(host, port);
+    connection.secrets.extend(external.credential.clone().map(|secret| ("CREDENTIAL", secret)));
+    // A NetworkPolicy knows no host names, so only an address can be opened alone.
+    let of_name = if external.private == Some(true) { Peer::Private } else { Peer::Internet };
+    connection.peer = if host.parse::<IpAddr>().is_ok() { Peer::Hosts(vec![host.to_owned()]) } else { of_name };
+    connection.ports = vec![port];
+}
+
+fn to_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Postgres), to: &mut Connection) {
+    let spec = &cluster.spec;
+    to.set("USER", &cluster.user);
+    to.set("DATABASE", &cluster.database);
+    to.secrets.push(("PASSWORD", cluster.credentials.application.clone()));
+    if let Some(tls) = &spec.tls {
+        // The authority is checked where its Secret is known; names are not: the address may be a pool's or a router's.
+        to.set("SSLMODE", if tls.secret.is_some() { "verify-ca" } else { "require" });
+        to.authority = tls.secret.as_ref().map(ToString::to_string);
+    }
+    let writer_is_elsewhere = !region.is_primary()
+        && (need.spec.read != Some(raw::ReadFrom::Local)
+            || !matches!(cluster.role(region), Some(PostgresRole::Standby | PostgresRole::Subscriber)));
+    let pooled = calls::through_pool(blueprint, need);
+    // A standby region has a pool of its own, which leads to the writer: after a promotion it alone is repointed.
+    let by_pool = pooled && cluster.has_pods(region);
+    let reachable = cluster.endpoint(&cluster.primary_region).is_some();
+    if (writer_is_elsewhere && !(by_pool && reachable)) || !cluster.is_rendered() {
+        // Only the primary region takes writes, so other regions connect to its endpoint.
+        let wanted = if writer_is_elsewhere { &cluster.primary_region } else { &region.name };
+        let port =
+            if cluster.on_kubernetes() || !cluster.is_rendered() { spec.ports.postgres } else { spec.router.port };
+        match cluster.endpoint(wanted) {
+            Some(endpoint) => {
+                to.peer = Peer::Hosts(vec![endpoint.clone()]);
+                to.entry = cluster.is_rendered().then(|| (Kind::endpoint_of(cluster), wanted.clone()));
+                to.at(endpoint, port);
+            }
+            None => {
+                to.peer = Peer::Anywhere;
+                to.set("PORT", port);
+                let why = format!("{}.crossRegion.endpoints names no address for {wanted}", need.reference);
+                to.unknown("HOST", why);
+            }
+        }
+        to.ports = vec![port];
+        return;
+    }
+    if by_pool && !region.is_primary() && !writer_is_elsewhere {
+        to.set("DATABASE", format!("{}_replica", cluster.database));
+    }
+    let part = if pooled { Kind::Pool } else { Kind::front_of(cluster) };
+    to.entry = Some((part, region.name.clone()));
+    if cluster.on_kubernetes() {
+        let object = cluster.object();
+        if pooled {
+            to.at(names::postgres_pool(&cluster.name), spec.pool.port);
+            to.ports = vec![spec.pool.port];
+        } else {
+            to.at(&object, spec.ports.postgres);
+            to.ports = vec![spec.ports.postgres];
+        }
+        to.peer = Peer::Store(part, object);
+    } else {
+        let port = if pooled { spec.pool.port } else { spec.router.port };
+        let addresses: Vec<String> = cluster.routers(region).into_iter().map(|router| router.address).collect();
+        // libpq tries them in order; each leads to the primary.
+        to.at(addresses.join(","), port);
+        to.peer = Peer::Hosts(addresses);
+        to.ports = vec![port];
+    }
+}
+
+fn to_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Redis), to: &mut Connection) {
+    let spec = &cluster.spec;
+    let sentinel = spec.topology == raw::Topology::Sentinel;
+    if cluster.is_rendered() {
+        to.set("MODE", if sentinel { "sentinel" } else { "cluster" });
+    } else {
+        match cluster.provided_as_cluster() {
+            Some(true) => to.set("MODE", "cluster"),
+            Some(false) => to.set("MODE", "standalone"),
+            None => to.unknown("MODE", format!("{}.shards does not say whether it is a cluster", need.reference)),
+        }
+    }
+    if spec.auth.enabled {
+        // The role is one of hagen's own: what a provider runs asks for a password alone, or for a user that it knows.
+        if cluster.is_rendered() {
+            to.set("USER", REDIS_USER);
+        }
+        to.secrets.push(("PASSWORD", cluster.password.clone()));
+    }
+    if let Some(tls) = &spec.tls {
+        to.set("TLS", "true");
+        to.authority = tls.secret.as_ref().map(ToString::to_string);
+    }
+    if !cluster.is_rendered() || !cluster.in_region(region) {
+        let why = if cluster.is_rendered() {
+            format!("{} has no cluster in {}", need.reference, region.name)
+        } else {
+            format!("the provider gives {} its address", need.reference)
+        };
+        to.set("PORT", spec.ports.redis);
+        to.peer = Peer::Anywhere;
+        to.ports = vec![spec.ports.redis];
+        to.unknown("HOST", why);
+        return;
+    }
+    to.entry = Some((Kind::RedisNode, region.name.clone()));
+    if cluster.on_kubernetes() {
+        let object = cluster.object();
+        to.peer = Peer::Store(Kind::RedisNode, object.clone());
+        to.ports = vec![spec.ports.redis];
+        if sentinel {
+            to_sentinels(blueprint, region, cluster, to);
+            return;
+        }
+        to.at(object, spec.ports.redis);
+    } else {
+        let nodes = cluster.nodes(region);
+        let address = |node: &crate::blueprint::placement::Node| node.address.clone().unwrap_or_default();
+        let addresses: Vec<String> = nodes.iter().map(address).collect();
+        to.ports = nodes.iter().map(|node| node.ports.redis).collect();
+        if sentinel {
+            to_sentinels(blueprint, region, cluster, to);
+            let watching = cluster.sentinels(region).into_iter().filter_map(|s| s.address);
+            let hosts: std::collections::BTreeSet<String> = addresses.into_iter().chain(watching).collect();
+            to.peer = Peer::Hosts(hosts.into_iter().collect());
+            return;
+        }
+        let all: Vec<String> = nodes.iter().map(|node| format!("{}:{}", address(node), node.ports.redis)).collect();
+        to.set("NODES", all.join(","));
+        to.at(addresses.first().cloned().unwrap_or_default(), nodes.first().map_or(6379, |n| n.ports.redis));
+        to.peer = Peer::Hosts(addresses);
+    }
+}
+
+/// The addresses of all sentinels, and the name that they know the primary by. No HOST: which node is the primary only a
+/// sentinel knows, and a client that is not told cannot write to an old one.
+fn to_sentinels(blueprint: &Blueprint, region: &Region, store: &Redis, to: &mut Connection) {
+    let watching = store.sentinels(region);
+    let with_port = |s: &Sentinel| match &s.address {
+        None => format!("{}:{}", store.pod_host(blueprint, &s.name), s.port),
+        Some(v6) if v6.contains(':') => format!("[{v6}]:{}", s.port),
+        Some(other) => format!("{other}:{}", s.port),
+    };
+    let all: Vec<String> = watching.iter().map(with_port).collect();
+    to.set("SENTINELS", all.join(","));
+    to.set("SENTINEL_MASTER", &store.name);
+    to.ports.extend(watching.iter().map(|s| s.port));
+    to.ports.sort_unstable();
+    to.ports.dedup();
+}

@@ -1,0 +1,121 @@
+//! The components of data stores on hosts.
+
+use std::collections::BTreeMap;
+
+use super::builder::Builder;
+use super::component::{Component, Id, Kind, Maker, Runs, Unit};
+use crate::blueprint::programs::{self, Installed, Program};
+use crate::blueprint::{Postgres, Redis, names, raw};
+use crate::document::Path;
+use crate::path;
+
+/// The component that a program is a part of.
+const fn kind_of(program: Program) -> Kind {
+    match program {
+        Program::Etcd => Kind::Etcd,
+        Program::Patroni | Program::PostgresExporter | Program::BackupExporter | Program::BackupServer => Kind::Member,
+        Program::Haproxy => Kind::Router,
+        Program::Pgbouncer | Program::PoolExporter => Kind::Pool,
+        Program::Redis | Program::RedisExporter => Kind::RedisNode,
+        Program::Sentinel => Kind::Sentinel,
+        Program::Backup(_) | Program::VerifyBackup | Program::RedisBackup => Kind::Job,
+    }
+}
+
+/// A store on the hosts of a region.
+struct Store<'a> {
+    name: &'a str,
+    programs: Vec<Installed>,
+    /// The zone of each host, where the blueprint gives one.
+    zones: BTreeMap<String, String>,
+    /// The data directory of each component that has one.
+    data: BTreeMap<(Kind, String), String>,
+}
+
+impl<'a> Store<'a> {
+    const fn new(name: &'a str, programs: Vec<Installed>) -> Self {
+        Self { name, programs, zones: BTreeMap::new(), data: BTreeMap::new() }
+    }
+
+    fn keeps(&mut self, kind: Kind, host: String, zone: Option<String>, data: String) {
+        self.zones.extend(zone.map(|zone| (host.clone(), zone)));
+        self.data.insert((kind, host), data);
+    }
+
+    /// Adds the components of one kind: one for each host, and one for each timer.
+    fn add(&self, plan: &mut Builder<'_>, kind: Kind, origin: &Path, after: &[&[Id]]) -> Vec<Id> {
+        let own: Vec<&Installed> = self.programs.iter().filter(|one| kind_of(one.program) == kind).collect();
+        let mut ids = Vec::new();
+        for together in own.chunk_by(|a, b| a.host == b.host && kind != Kind::Job) {
+            let host = &together[0].host;
+            let units: Vec<Unit> =
+                together.iter().map(|one| Unit { name: one.program.unit(self.name), program: one.program }).collect();
+            let mut component = plan.component(kind, &format!("{host}/{}", units[0].name), origin);
+            component.zones.extend(self.zones.get(host).cloned());
+            component.ports = together.iter().flat_map(|one| &one.ports).map(|listening| listening.port).collect();
+            component.runs = Runs::Host { name: host.clone(), units };
+            if let Some(directory) = self.data.get(&(kind, host.clone())) {
+                let volume = plan.component(Kind::Volume, &format!("{host}:{directory}"), origin);
+                component.after.push(plan.add(Component {
+                    zones: component.zones.clone(),
+                    maker: Maker::People,
+                    ..volume
+                }));
+            }
+            ids.push(plan.add_after(component, after));
+        }
+        ids
+    }
+}
+
+/// Adds the directory of certificates that people put on every host.
+fn certificates(plan: &mut Builder<'_>, store: &Path, tls: Option<&raw::StoreTls>) -> Vec<Id> {
+    let directory = tls.and_then(|tls| tls.certificates.as_ref()).into_iter();
+    directory.map(|at| plan.granted(Kind::Certificate, &format!("{store}:{at}"), &store.key("tls"))).collect()
+}
+
+/// Adds a PostgreSQL cluster: etcd, members, routers, pools, timers.
+pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
+    let (at, spec) = (path!["postgres", &cluster.name], &cluster.spec);
+    let mut store = Store::new(&cluster.name, programs::of_postgres(cluster, plan.region));
+    store
+        .zones
+        .extend(spec.router.hosts.iter().filter_map(|(name, host)| Some((name.to_string(), host.zone.clone()?))));
+    cluster.etcd(plan.region).into_iter().for_each(|m| store.keeps(Kind::Etcd, m.name, m.zone, m.data));
+    cluster.members(plan.region).into_iter().for_each(|m| store.keeps(Kind::Member, m.name, Some(m.zone), m.data));
+    let tls = certificates(plan, &at, spec.tls.as_ref());
+    let passwords = [plan.granted(Kind::Secret, &format!("{at}:passwords"), &at.key("credentials"))];
+    let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
+    // Outside the primary region the members copy through its routers. That region itself has not offered them yet.
+    let source = plan.entry(&at.to_string(), Kind::Router, &cluster.primary_region);
+
+    let etcd = store.add(plan, Kind::Etcd, &at.key("consensus"), &[&tls]);
+    let members = store.add(plan, Kind::Member, &at.key("hosts"), &[&tls, &passwords, &etcd, &source]);
+    let routers = store.add(plan, Kind::Router, &at.key("router"), &[&tls, &members]);
+    let pools = store.add(plan, Kind::Pool, &at.key("pool"), &[&tls, &passwords, &routers]);
+    store.add(plan, Kind::Job, &at.key("backup"), &[&members, &stores]);
+    plan.offer(&at, Kind::Router, &routers);
+    plan.offer(&at, Kind::Pool, &pools);
+}
+
+/// Adds a Redis store: nodes, sentinels, the step that joins them, the snapshot.
+pub(super) fn redis(plan: &mut Builder<'_>, redis: &Redis) {
+    let (at, spec) = (path!["redis", &redis.name], &redis.spec);
+    let mut programs = programs::of_redis(redis, plan.region);
+    // Any one host can take the snapshots; the plan names the first.
+    let first = programs.first().map(|one| one.host.clone());
+    programs.retain(|one| one.program != Program::RedisBackup || Some(&one.host) == first.as_ref());
+    let mut store = Store::new(&redis.name, programs);
+    redis.nodes(plan.region).into_iter().for_each(|n| store.keeps(Kind::RedisNode, n.name, Some(n.zone), n.data));
+    redis.sentinels(plan.region).into_iter().for_each(|s| store.keeps(Kind::Sentinel, s.name, Some(s.zone), s.data));
+    let mut secrets = certificates(plan, &at, spec.tls.as_ref());
+    secrets.extend(spec.auth.enabled.then(|| plan.granted(Kind::Secret, &format!("{at}:passwords"), &at.key("auth"))));
+    let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
+
+    let nodes = store.add(plan, Kind::RedisNode, &at.key("hosts"), &[&secrets]);
+    let sentinels = store.add(plan, Kind::Sentinel, &at.key("sentinel"), &[&secrets]);
+    let bootstrap = plan.component(Kind::Bootstrap, &names::redis_beside(&redis.name, "bootstrap"), &at);
+    let formed = [plan.add_after(Component { maker: Maker::People, ..bootstrap }, &[&nodes, &sentinels])];
+    store.add(plan, Kind::Job, &at.key("backup"), &[&formed, &stores]);
+    plan.offer(&at, Kind::RedisNode, &formed);
+}

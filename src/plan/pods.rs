@@ -1,0 +1,108 @@
+//! The components of data stores on Kubernetes.
+
+use std::net::IpAddr;
+use std::slice::from_ref;
+
+use super::builder::Builder;
+use super::component::{Component, Id, Kind, Maker};
+use super::ports::ETCD_METRICS;
+use crate::blueprint::{Postgres, PostgresRole, Redis, Region, names};
+use crate::path;
+
+/// How many routers a region has: one for each zone, at least two and at most three.
+pub fn routers(region: &Region) -> usize {
+    region.spec.zones.len().clamp(2, 3)
+}
+
+/// Adds a PostgreSQL cluster: etcd, members, router, endpoint, pool, jobs.
+pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
+    let (at, name, spec, region) = (path!["postgres", &cluster.name], &cluster.name, &cluster.spec, plan.region);
+    let exporters = plan.blueprint.spec.monitoring.as_ref().map(|monitoring| &monitoring.exporters);
+    let secrets = plan.secrets_of(&at);
+    let own_tls = spec.tls.as_ref().and_then(|tls| tls.secret.as_ref());
+    let tls: Vec<Id> =
+        secrets.iter().filter(|id| own_tls.is_some_and(|own| own.as_str() == id.name)).cloned().collect();
+    // Outside the primary region the members copy from its endpoint. That region itself has not offered one yet.
+    let source = plan.entry(&at.to_string(), Kind::Balancer, &cluster.primary_region);
+    let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
+
+    let etcd = (cluster.etcd_count(region) > 0).then(|| {
+        let set = plan.pods(Kind::Etcd, &names::postgres_etcd(name), &at.key("consensus"), cluster.etcd_count(region));
+        let ports = vec![spec.consensus.ports.client, spec.consensus.ports.peer, ETCD_METRICS];
+        let set = plan.with_claims(Component { ports, ..set });
+        plan.add_after(set, &[&tls])
+    });
+
+    let mut ports = vec![spec.ports.postgres, spec.ports.rest];
+    ports.extend(exporters.and_then(|e| e.postgres.as_ref()).map(|_| spec.ports.exporter));
+    if spec.backup.is_some() {
+        ports.push(spec.ports.backup);
+        ports.extend(exporters.and_then(|e| e.pgbackrest.as_ref()).map(|_| names::PORT_PGBACKREST_EXPORTER));
+    }
+    let set = plan.pods(Kind::Member, &cluster.object(), &at, cluster.member_count(region));
+    let set = plan.with_claims(Component { ports, needs: stores.clone(), ..set });
+    let members = [plan.add_after(set, &[&secrets, etcd.as_slice(), &source])];
+
+    let mut front = members.clone();
+    if cluster.has_router() {
+        let pods = plan.pods(Kind::Router, &names::postgres_router(name), &at.key("router"), routers(region));
+        let ports = vec![spec.ports.postgres, spec.router.replica_port, spec.router.metrics_port];
+        front = [plan.add_after(Component { ports, ..pods }, &[&tls, &members])];
+    }
+    plan.offer(&at, Kind::front_of(cluster), &front);
+    endpoint(plan, cluster, &front);
+
+    if cluster.has_pool() {
+        let mut pods = plan.pods(Kind::Pool, &names::postgres_pool(name), &at.key("pool"), spec.pool.replicas as usize);
+        pods.ports.push(spec.pool.port);
+        pods.ports.extend(exporters.and_then(|e| e.pgbouncer.as_ref()).map(|_| names::PORT_PGBOUNCER_EXPORTER));
+        let pool = plan.add_after(Component { needs: source, ..pods }, &[&secrets, &front]);
+        plan.offer(&at, Kind::Pool, &[pool]);
+    }
+
+    // A standby is never restored to a point in time, so it has no job that looks at one.
+    let looks = spec.backup.is_some() && cluster.role(region) != Some(PostgresRole::Standby);
+    for job in cluster.backup_jobs().into_iter().chain(looks.then(|| names::postgres_backup(name, "look"))) {
+        plan.add_after(plan.pods(Kind::Job, &job, &at.key("backup"), 0), &[&secrets, &members, &stores]);
+    }
+}
+
+/// Adds the load balancer, and its DNS name, through which other regions reach a cluster.
+fn endpoint(plan: &mut Builder<'_>, cluster: &Postgres, front: &[Id]) {
+    let Some(address) = cluster.endpoint(&plan.region.name) else { return };
+    let store = path!["postgres", &cluster.name];
+    let at = store.key("crossRegion").key("endpoints").key(&plan.region.name);
+    let balancer = plan.component(Kind::Balancer, &names::postgres_endpoint(&cluster.name), &at);
+    let (ports, zones) = (vec![cluster.spec.ports.postgres], plan.region.spec.zones.clone());
+    let mut way = vec![plan.add_after(Component { ports, zones, maker: Maker::Controller, ..balancer }, &[front])];
+    if address.parse::<IpAddr>().is_err() {
+        let record = Component { maker: Maker::Controller, ..plan.component(Kind::Record, &address, &at) };
+        way.push(plan.add_after(record, &[&way]));
+    }
+    plan.offer(&store, Kind::Balancer, &way);
+}
+
+/// Adds a Redis store: nodes, the Job that joins them, other jobs.
+pub(super) fn redis(plan: &mut Builder<'_>, store: &Redis) {
+    let (at, spec) = (path!["redis", &store.name], &store.spec);
+    let exported = plan.blueprint.spec.monitoring.as_ref().is_some_and(|m| m.exporters.redis.is_some());
+    let secrets = plan.secrets_of(&at);
+    let mut nodes = Vec::new();
+    for node in store.nodes(plan.region) {
+        let mut ports = vec![node.ports.redis, if spec.is_sentinel() { node.ports.sentinel } else { node.bus_port() }];
+        ports.extend(exported.then_some(node.ports.exporter));
+        let set = plan.pods(Kind::RedisNode, &node.name, &at, 1);
+        let set = plan.with_claims(Component { ports, zones: vec![node.zone], ..set });
+        nodes.push(plan.add_after(set, &[&secrets]));
+    }
+    let bootstrap = plan.pods(Kind::Bootstrap, &names::redis_beside(&store.name, "bootstrap"), &at, 1);
+    let formed = plan.add_after(bootstrap, &[&secrets, &nodes]);
+    plan.add_after(plan.pods(Kind::Job, &names::redis_failback(&store.name), &at, 0), &[&secrets, from_ref(&formed)]);
+    if let Some(backup) = &spec.backup {
+        let stores = plan.backup_stores(&backup.to);
+        let job = plan.pods(Kind::Job, &names::redis_backup(&store.name), &at.key("backup"), 0);
+        plan.add_after(job, &[&secrets, from_ref(&formed), &stores]);
+    }
+    // Ready nodes are not a store yet: clients wait for the step that joins them.
+    plan.offer(&at, Kind::RedisNode, &[formed]);
+}

@@ -1,0 +1,67 @@
+//! What will exist in one region.
+
+use std::collections::BTreeMap;
+
+use rayon::prelude::*;
+
+use super::builder::{Builder, Entries};
+use super::component::{Component, Kind, Maker};
+use super::connections::Client;
+use super::secrets::{self, Key};
+use super::{calls, hosts, platform, pods, serving};
+use crate::blueprint::{Blueprint, Region};
+use crate::document::Path;
+
+/// The plan of one region.
+#[derive(Debug)]
+pub struct RegionPlan<'a> {
+    /// The region.
+    pub region: &'a Region,
+    /// Whether anything is applied to a Kubernetes cluster here.
+    pub on_kubernetes: bool,
+    /// Its components, in the order in which they start.
+    pub components: Vec<Component>,
+    pub(crate) clients: Vec<Client<'a>>,
+    keys: Vec<Key>,
+}
+
+impl<'a> RegionPlan<'a> {
+    pub(super) fn new(blueprint: &'a Blueprint, region: &'a Region, entries: &mut Entries) -> Self {
+        let services: Vec<_> = calls::services(blueprint).collect();
+        let clients: Vec<_> = services.into_par_iter().map(|service| Client::new(blueprint, region, service)).collect();
+        let on_kubernetes = platform::has_objects(blueprint, region);
+        let keys = if on_kubernetes { secrets::keys(blueprint, region, &clients) } else { Vec::new() };
+        let mut plan = Builder::new(blueprint, region, &keys, entries);
+        for cluster in blueprint.postgres.iter().filter(|p| p.is_rendered() && p.role(region).is_some()) {
+            if cluster.on_kubernetes() {
+                pods::postgres(&mut plan, cluster)
+            } else {
+                hosts::postgres(&mut plan, cluster)
+            }
+        }
+        for store in blueprint.redis.iter().filter(|r| r.is_rendered() && r.in_region(region)) {
+            if store.on_kubernetes() { pods::redis(&mut plan, store) } else { hosts::redis(&mut plan, store) }
+        }
+        serving::services(&mut plan, &clients);
+        serving::ingress(&mut plan);
+        Self { region, on_kubernetes, components: plan.components, clients, keys }
+    }
+
+    /// The components that come from an item of the blueprint, such as `postgres.main`.
+    pub fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
+        self.components.iter().filter(move |component| component.origin.starts_with(item))
+    }
+
+    /// The Kubernetes Secrets that somebody creates, each with its keys and what they hold.
+    pub fn secrets_made_by(&self, maker: Maker) -> BTreeMap<&str, BTreeMap<&str, &str>> {
+        let mut all: BTreeMap<&str, BTreeMap<&str, &str>> = BTreeMap::new();
+        for key in self.keys.iter().filter(|key| key.maker == maker) {
+            // Stores come before services, so a shared password is described by its owner.
+            let holds = all.entry(&key.secret).or_default().entry(&key.key).or_insert(&key.holds);
+            if key.kind == Kind::Certificate {
+                *holds = &key.holds;
+            }
+        }
+        all
+    }
+}

@@ -1,0 +1,173 @@
+//! The Secrets that the pods of a region read, and who makes each. No value is ever known here.
+
+use super::component::{Kind, Maker};
+use super::connections::Client;
+use super::{edge, platform};
+use crate::blueprint::{Blueprint, Postgres, Redis, Region, names, raw};
+use crate::document::Path;
+use crate::path;
+
+/// One use of a key of a Secret.
+#[derive(Debug)]
+pub struct Key {
+    /// `Secret` or `Certificate`.
+    pub kind: Kind,
+    /// The name of the Secret.
+    pub secret: String,
+    /// The key.
+    pub key: String,
+    /// What it holds, for the person who fills it.
+    pub holds: String,
+    /// Who creates the Secret.
+    pub maker: Maker,
+    /// The item of the blueprint that reads it.
+    pub user: Path,
+}
+
+/// The keys of a Secret with a certificate. The authority comes last.
+const TLS: [(&str, &str); 3] =
+    [("tls.crt", "the certificate"), ("tls.key", "the private key"), ("ca.crt", "the certificate authority")];
+
+/// The field whose Secrets every pod needs.
+pub fn registry_logins() -> Path {
+    path!["platform", "imagePullSecrets"]
+}
+
+/// Every use of a key in a region.
+pub fn keys(blueprint: &Blueprint, region: &Region, clients: &[Client<'_>]) -> Vec<Key> {
+    let mut keys = Keys { blueprint, user: Path::root(), all: Vec::new() };
+    blueprint.postgres_in(region).for_each(|cluster| keys.postgres(cluster));
+    blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).for_each(|store| keys.redis(store));
+    for client in clients {
+        keys.user = path!["services", &client.service.name];
+        for (variable, reference) in client.secrets() {
+            keys.value(&reference, format!("{variable} of {}", client.service.name));
+        }
+    }
+    // An ALB finds its certificate in ACM.
+    if matches!(edge::ingress(blueprint), raw::Ingress::GatewayApi | raw::Ingress::Nginx) {
+        keys.user = path!["edge"];
+        let whose = "the public hosts and of each region's own";
+        keys.certificate(&edge::certificate(blueprint), &TLS[..2], whose, issuer(blueprint));
+    }
+    // A registry login has a type of its own, which the rendered ExternalSecrets do not create.
+    keys.user = registry_logins();
+    for name in &blueprint.spec.platform.image_pull_secrets {
+        keys.add(
+            Kind::Secret,
+            (name.as_str(), ".dockerconfigjson"),
+            "the login of the registry".to_owned(),
+            Maker::People,
+        );
+    }
+    keys.all
+}
+
+fn issuer(blueprint: &Blueprint) -> Maker {
+    if platform::has_cert_manager(blueprint) { Maker::CertManager } else { Maker::People }
+}
+
+/// The keys found so far, and the item whose keys are being added.
+struct Keys<'a> {
+    blueprint: &'a Blueprint,
+    user: Path,
+    all: Vec<Key>,
+}
+
+impl Keys<'_> {
+    fn add(&mut self, kind: Kind, (secret, key): (&str, &str), holds: String, maker: Maker) {
+        self.all.push(Key {
+            kind,
+            secret: secret.to_owned(),
+            key: key.to_owned(),
+            holds,
+            maker,
+            user: self.user.clone(),
+        });
+    }
+
+    /// A password or another credential.
+    fn value(&mut self, reference: &raw::SecretRef, holds: String) {
+        let maker = match self.blueprint.spec.platform.secrets.backend {
+            raw::SecretsBackend::Reference => Maker::People,
+            raw::SecretsBackend::ExternalSecrets => Maker::ExternalSecrets,
+        };
+        self.add(Kind::Secret, (reference.secret.as_str(), &reference.key), holds, maker);
+    }
+
+    fn certificate(&mut self, secret: &str, keys: &[(&str, &str)], whose: &str, maker: Maker) {
+        for (key, what) in keys {
+            self.add(Kind::Certificate, (secret, key), format!("{what} of {whose}"), maker);
+        }
+    }
+
+    /// People provide the certificate of a data store, with or without cert-manager.
+    fn store_certificate(&mut self, tls: Option<&raw::StoreTls>, whose: &str) {
+        if let Some(secret) = tls.and_then(|tls| tls.secret.as_ref()) {
+            self.certificate(secret.as_str(), &TLS, whose, Maker::People);
+        }
+    }
+
+    fn postgres(&mut self, cluster: &Postgres) {
+        self.user = path!["postgres", &cluster.name];
+        let (own, whose) = (&cluster.credentials, format!("PostgreSQL {}", cluster.name));
+        for (reference, role) in [
+            (&own.superuser, "the superuser"),
+            (&own.replication, "replication"),
+            (&own.rewind, "pg_rewind"),
+            (&own.application, "the services"),
+            (&own.rest, "Patroni's REST API"),
+            (&own.monitoring, "the metrics exporter"),
+        ] {
+            self.value(reference, format!("{whose}: the password of {role}"));
+        }
+        if cluster.has_pool() {
+            // PgBouncer's user file lies beside the password that it repeats.
+            let users = raw::SecretRef { secret: own.application.secret.clone(), key: names::POOL_USERS.to_owned() };
+            self.value(&users, format!("{whose}: PgBouncer's file of users, the services' role and the exporter's"));
+        }
+        self.store_certificate(cluster.spec.tls.as_ref(), &whose);
+        if let Some(backup) = &cluster.spec.backup {
+            backup.to.iter().for_each(|to| self.destination(to));
+            let whose = format!("pgBackRest of {whose}, for both ends");
+            self.certificate(&names::postgres_backup_tls(&cluster.name), &TLS, &whose, issuer(self.blueprint));
+        }
+    }
+
+    fn redis(&mut self, store: &Redis) {
+        self.user = path!["redis", &store.name];
+        let whose = format!("Redis {}", store.name);
+        if store.spec.auth.enabled {
+            for (reference, role) in [
+                (&store.password, "the services"),
+                (&store.replication, "replicas towards their primary"),
+                (&store.operator, "the jobs and people"),
+                (&store.monitoring, "the metrics exporter"),
+            ] {
+                self.value(reference, format!("{whose}: the password of {role}"));
+            }
+            self.value(&store.users, format!("{whose}: the users (ACL) with the hashes of their passwords"));
+            if store.spec.is_sentinel() {
+                self.value(&store.sentinel, format!("{whose}: the password that sentinels log in with"));
+                self.value(&store.sentinel_users, format!("{whose}: the sentinels' own users (ACL), with hashes"));
+            }
+        }
+        self.store_certificate(store.spec.tls.as_ref(), &whose);
+        store.spec.backup.iter().flat_map(|backup| &backup.to).for_each(|to| self.destination(to));
+    }
+
+    /// The credentials of a backup destination.
+    fn destination(&mut self, reference: &raw::Reference) {
+        let (_, name) = reference.parts();
+        let Some(destination) = self.blueprint.spec.backup.get(name) else { return };
+        for (secret, what) in [
+            (&destination.access_key, "the access key"),
+            (&destination.secret_key, "the secret key"),
+            (&destination.passphrase, "the passphrase of the encryption"),
+        ] {
+            if let Some(secret) = secret {
+                self.value(secret, format!("backup destination {name}: {what}"));
+            }
+        }
+    }
+}

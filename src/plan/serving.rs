@@ -1,0 +1,90 @@
+//! The components on the way of a request: services, proxies, load balancers and DNS records.
+
+use super::builder::Builder;
+use super::component::{Component, Id, Kind, Maker, Runs};
+use super::connections::{Client, Peer};
+use super::edge;
+use crate::blueprint::raw::Ingress;
+use crate::blueprint::{Blueprint, Region, dns, names};
+use crate::path;
+
+fn id(region: &Region, kind: Kind, name: &str) -> Id {
+    Id { region: Some(region.name.clone()), kind, name: name.to_owned() }
+}
+
+/// The name of a region's public load balancer in the plan.
+const BALANCER: &str = "public";
+
+/// The pods that Istio makes of a Gateway.
+fn proxies(plan: &Builder<'_>, name: &str, field: &str) -> Component {
+    let (zones, runs) = (plan.region.spec.zones.clone(), Runs::Pods(edge::PROXIES as usize));
+    Component { zones, runs, maker: Maker::Controller, ..plan.component(Kind::Proxy, name, &path!["edge", field]) }
+}
+
+/// Adds the services. Each starts after its data stores, but not after other services: those may call each other.
+pub(super) fn services(plan: &mut Builder<'_>, clients: &[Client<'_>]) {
+    let waypoint = edge::has_waypoint(plan.blueprint).then(|| plan.add(proxies(plan, edge::WAYPOINT, "mesh")));
+    for Client { service, connections } in clients {
+        let at = path!["services", &service.name];
+        let mut pods = plan.pods(Kind::Service, &service.name, &at, service.replicas(plan.region).0 as usize);
+        pods.ports = vec![service.spec.port, service.metrics_port()];
+        pods.ports.dedup();
+        for connection in connections {
+            let need = &connection.need;
+            let target = || path![need.reference.split('.').next().unwrap_or_default(), &need.name];
+            if let Some(secret) = &connection.authority {
+                pods.after.push(plan.granted(Kind::Certificate, secret, &target().key("tls")));
+            }
+            match (&connection.peer, &connection.entry) {
+                (Peer::Service(name), _) => pods.needs.push(id(plan.region, Kind::Service, name)),
+                (_, Some((part, region))) => pods.after.extend(plan.entry(&need.reference, *part, region)),
+                (_, None) => pods.needs.push(plan.granted(Kind::External, &need.reference, &target())),
+            }
+        }
+        if pods.needs.iter().any(|needed| needed.kind == Kind::Service) {
+            pods.needs.extend(waypoint.clone());
+        }
+        plan.add_after(pods, &[&plan.secrets_of(&at)]);
+    }
+}
+
+/// Adds the ingress proxies and the load balancer in front of them.
+pub(super) fn ingress(plan: &mut Builder<'_>) {
+    let (blueprint, region) = (plan.blueprint, plan.region);
+    let (ingress, gateway) = (edge::ingress(blueprint), &blueprint.spec.edge.gateway);
+    if ingress == Ingress::None && region.spec.load_balancer.is_none() {
+        return;
+    }
+    let mut needs: Vec<Id> =
+        edge::public(blueprint).iter().map(|p| id(region, Kind::Service, &p.service.name)).collect();
+    let mut after = plan.secrets_of(&path!["edge"]);
+    let ports = if ingress == Ingress::None { Vec::new() } else { vec![80, 443] };
+    if ingress == Ingress::GatewayApi && gateway.is_istio() {
+        let pods = proxies(plan, gateway.name.as_str(), "gateway");
+        after = vec![plan.add(Component { ports: ports.clone(), needs: std::mem::take(&mut needs), after, ..pods })];
+    }
+    let maker = match ingress {
+        Ingress::GatewayApi | Ingress::Alb => Maker::Controller,
+        // The load balancer comes with an ingress controller that people install.
+        Ingress::Nginx | Ingress::None => Maker::People,
+    };
+    let balancer = plan.component(Kind::Balancer, BALANCER, &path!["regions", &region.name, "loadBalancer"]);
+    plan.add(Component { zones: region.spec.zones.clone(), ports, needs, after, maker, ..balancer });
+}
+
+/// The public DNS names: one for each region that serves a host, then the host itself.
+pub(super) fn records(blueprint: &Blueprint) -> Vec<Component> {
+    let mut all = Vec::new();
+    for record in dns::records(&blueprint.spec, &blueprint.regions) {
+        let named = |name: &str| Component::new(None, Kind::Record, name, path!["dns", "records", record.label]);
+        let mut public = named(&record.host);
+        for region in record.regions(&blueprint.regions) {
+            let mut own = named(&names::regional_host(&record.host, &region.name));
+            own.after.push(id(region, Kind::Balancer, BALANCER));
+            public.after.push(own.id.clone());
+            all.push(own);
+        }
+        all.push(public);
+    }
+    all
+}

@@ -1,0 +1,41 @@
+//! A Redis store in one region, and where its files go.
+
+use serde::Serialize;
+
+use crate::blueprint::{Blueprint, Redis, Region};
+use crate::document::Path;
+use crate::path;
+use crate::render::{ArtifactKind, File, Jobs};
+
+/// One cluster in one region.
+pub(super) struct Place<'a> {
+    pub(super) blueprint: &'a Blueprint,
+    pub(super) redis: &'a Redis,
+    pub(super) region: &'a Region,
+}
+
+impl Place<'_> {
+    /// A file of this cluster.
+    pub(super) fn path(&self, file: &str) -> String {
+        format!("{}/redis/{}/{file}", self.region.name, self.redis.name)
+    }
+
+    /// The parts of the blueprint that its files come from.
+    pub(super) fn origins(&self) -> Vec<Path> {
+        vec![path!["redis", &self.redis.name], path!["regions", &self.region.name]]
+    }
+
+    pub(super) fn push(
+        &self,
+        jobs: &mut Jobs<'_>,
+        file: &str,
+        kind: ArtifactKind,
+        template: &'static str,
+        context: &impl Serialize,
+    ) {
+        jobs.push(
+            File { path: self.path(file), kind, region: Some(self.region), template, origins: self.origins() },
+            context,
+        );
+    }
+}

@@ -1,0 +1,37 @@
+//! Which files are rendered.
+
+use super::artifact::{ArtifactKind, Family};
+
+/// What is to be rendered.
+#[derive(Debug, Clone, Default)]
+pub struct Selection {
+    /// Only these families; all when empty.
+    pub only: Vec<Family>,
+    /// Not these families.
+    pub skip: Vec<Family>,
+    /// Only these regions; all, and what is global, when empty.
+    pub regions: Vec<String>,
+}
+
+impl Selection {
+    /// Whether a file is picked.
+    pub fn picks(&self, family: Family, region: Option<&str>) -> bool {
+        (self.only.is_empty() || self.only.contains(&family))
+            && !self.skip.contains(&family)
+            && (self.regions.is_empty() || region.is_some_and(|r| self.regions.iter().any(|picked| picked == r)))
+    }
+
+    /// Whether a file is picked by what it is: a kustomization goes with any part that has objects of Kubernetes.
+    pub fn picks_file(&self, kind: ArtifactKind, family: Family, region: Option<&str>) -> bool {
+        let of_objects = [Family::Kubernetes, Family::Patroni, Family::Redis, Family::Alerts];
+        match kind {
+            ArtifactKind::Kustomization => of_objects.into_iter().any(|family| self.picks(family, region)),
+            _ => self.picks(family, region),
+        }
+    }
+
+    /// Whether something may be left out.
+    pub fn is_partial(&self) -> bool {
+        !(self.only.is_empty() && self.skip.is_empty() && self.regions.is_empty())
+    }
+}
