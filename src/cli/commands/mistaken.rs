@@ -52,12 +52,22 @@ pub(super) fn no_blueprint(args: &Check, inputs: &[Decoded]) -> Option<Loaded> {
 /// Where a file shows that it is for another program; none where it may be a blueprint with faults.
 fn foreign(source: &Source, file: u32) -> Option<Span> {
     let (documents, _) = yaml::parse_foreign(source, file);
-    if documents.is_empty() || documents.iter().any(may_be_blueprint) {
+    if documents.is_empty() || documents.iter().any(|one| may_be_blueprint(one) && !is_chart_values(source, one)) {
         return None;
     }
     let first = documents.first()?;
     let start = first.map().and_then(|entries| entries.first()).map_or(first.span, |entry| entry.key_span);
     Some(first.get("apiVersion").map_or(start, |version| version.span))
+}
+
+/// Whether a document holds the values of a Helm chart, whose sections may be named like those of a blueprint.
+fn is_chart_values(source: &Source, document: &Node) -> bool {
+    let name = source.name.rsplit(['/', '\\']).next().unwrap_or_default();
+    let is_switched = |key| document.get(key).is_some_and(|section| text(section, "enabled").is_some());
+    ["apiVersion", "kind"].iter().all(|key| document.get(key).is_none())
+        && (name.split(['.', '-', '_']).any(|word| word == "values")
+            || ["global", "image", "replicaCount"].iter().any(|key| document.get(key).is_some())
+            || ["postgres", "redis"].into_iter().any(is_switched))
 }
 
 /// Whether a document says that it is a blueprint, or at least half of what stands in it is what stands in one.
