@@ -10,6 +10,7 @@ use hagen::diagnostics::{Level, Place};
 use hagen::estate::Estate;
 use hagen::rules;
 
+use crate::cli::Shell;
 use crate::support::{fixture, marks};
 
 /// What the rules find in the files of a directory: the file's name, the line, the id.
@@ -72,7 +73,8 @@ fn objects_without_a_line_between_them_are_one_problem() {
 fn advice_on_an_alertmanager_that_is_yet_to_be_filled_in_is_an_info() {
     for (receiver, level) in [("{name: a}", Level::Info), ("{name: a, slack_configs: [{channel: a}]}", Level::Warning)]
     {
-        let text = format!("route: {{receiver: a}}\nreceivers: [{receiver}]\n");
+        let text =
+            format!("route: {{receiver: a, routes: [{{match: {{severity: page}}}}]}}\nreceivers: [{receiver}]\n");
         let found = hagen::rules::check_files(&Estate::read([("a.yaml".to_owned(), text)]));
         assert_eq!(found.iter().find(|found| found.id == "AL018").map(|found| found.level), Some(level));
     }
@@ -151,6 +153,7 @@ fn a_password_that_may_be_in_use_is_no_info() {
         ("MyPassword2024", Level::Warning),
         ("Shop@admin1", Level::Warning),
         ("P@ssw0rd#7", Level::Warning),
+        ("otter123", Level::Warning),
         ("compass-rose", Level::Error),
         ("BLUE_HERON", Level::Error),
         ("80417753", Level::Error),
@@ -319,7 +322,7 @@ fn advice_depends_on_what_a_container_runs() {
 
 #[test]
 fn who_may_call_nobody_needs_no_names() {
-    for (ports, count) in [("{port: 53}", 0), ("{port: 53}, {port: 443}", 1)] {
+    for (ports, count) in [("{port: 53}", 0), ("{port: 6443}", 0), ("{port: 53}, {port: 443}", 1)] {
         let policy = format!(
             "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: a}}\n\
              spec: {{podSelector: {{}}, policyTypes: [Egress], egress: [{{ports: [{ports}]}}]}}\n"
@@ -372,4 +375,222 @@ fn an_assumption_is_no_error() {
         Some(&Level::Warning)
     );
     assert!(levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail-config.yaml"))]).contains(&Level::Error));
+}
+
+/// An object of a version that Kubernetes 1.25 removed.
+const OLD: &str =
+    "apiVersion: policy/v1beta1\nkind: PodDisruptionBudget\nmetadata: {name: a}\nspec: {minAvailable: 1}\n";
+
+#[test]
+fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
+    use Level::{Error, Info, Warning};
+    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
+    let extension = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition}\n---\n";
+    let chart = format!("---\n# Source: a\n{extension}");
+    for (name, head, title, expected) in [
+        ("a.yaml", "", "# shop.example.com", [Warning, Error, Error]),
+        ("democracy/a.yaml", "", "", [Warning, Error, Error]),
+        ("Chapter07/a.yaml", "", "", [Info, Warning, Error]),
+        ("shop-minikube.yaml", "", "", [Info, Warning, Error]),
+        ("dev/a.yaml", "", "", [Info, Warning, Error]),
+        ("a.yaml", "", "# A tutorial", [Info, Warning, Error]),
+        ("prod/a.yaml", "", "# A tutorial", [Warning, Error, Error]),
+        ("a.yaml", "# Do not edit.\n", "", [Info, Error, Error]),
+        ("a.yaml", extension, "", [Info, Error, Error]),
+        ("a.yaml", &*chart, "", [Warning, Error, Error]),
+        ("a.yaml.bak", "", "", [Info, Info, Info]),
+    ] {
+        let files = [(name, &*format!("{head}{text}")), ("README.md", title)];
+        assert_eq!(["K8103", "K8101", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {head} {title}");
+    }
+    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
+    assert_eq!(levels("PG021", &[("fixtures/a.yml", patroni)]), [Info]);
+}
+
+#[test]
+fn variations_of_one_workload_are_exercises_and_different_services_are_not() {
+    let names = ["a/w.yaml", "b/w.yaml", "c/w.yaml", "d/w.yaml", "e/w.yaml"];
+    let text = web(2, "", "");
+    assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [Level::Info; 5]);
+    let texts = names.map(|name| text.replace("web", &name[..1]));
+    assert_eq!(levels("K8103", &[0, 1, 2, 3, 4].map(|at| (names[at], &*texts[at]))), [Level::Warning; 5]);
+}
+
+#[test]
+fn saved_terminal_output_is_named_and_does_not_block() {
+    for (first, last, status, said) in [
+        ("me@host:~$ kubectl get pdb a -o yaml", "  resourceVersion: '7'\n", 0, "info[BP001]"),
+        ("$ cat a.yaml", "", 0, "saved terminal output"),
+        ("a stray line", "", 1, "error[BP001]"),
+    ] {
+        let shell = Shell::new();
+        shell.write("a.yaml", &format!("{first}\n{OLD}{last}"));
+        shell.run("check --files a.yaml --verbose").ends(status).says(said);
+    }
+}
+
+#[test]
+fn chart_values_with_the_sections_of_a_blueprint_are_none() {
+    let shell = Shell::new();
+    for (name, text) in [("values-eu.yaml", "services: {a: {port: 80}}\n"), ("a.yaml", "redis: {enabled: true}\n")] {
+        shell.write(name, text);
+        shell.run(&format!("check {name}")).ends(1).says("check --files").lacks("BP008");
+    }
+}
+
+#[test]
+fn a_removed_version_blocks_unless_it_is_intended_or_replaced() {
+    for (name, level) in [
+        ("k8s-1.24/a.yaml", Level::Info),
+        ("pre-1.25/a.yaml", Level::Info),
+        ("k8s-1.25/a.yaml", Level::Error),
+        ("shop-1.2/a.yaml", Level::Error),
+    ] {
+        assert_eq!(levels("K8109", &[(name, OLD)]), [level], "{name}");
+    }
+    assert_eq!(levels("K8109", &[("a.yaml", &OLD.replace("name: a", "name: a, uid: b"))]), [Level::Warning]);
+    for (path, level) in [("/apiVersion", Level::Warning), ("/spec", Level::Error)] {
+        let overlay = format!(
+            "resources: [a.yaml]\npatches: [{{target: {{name: a}}, patch: '[{{op: replace, path: {path}}}]'}}]\n"
+        );
+        assert_eq!(levels("K8109", &[("a.yaml", OLD), ("kustomization.yaml", &overlay)]), [level]);
+    }
+}
+
+#[test]
+fn a_moving_tag_is_a_warning_in_service() {
+    let of = |pods| web(pods, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    assert_eq!(levels("K8002", &[("a.yaml", &of(1))]), [Level::Info]);
+    assert_eq!(levels("K8002", &[("a.yaml", &of(2))]), [Level::Warning]);
+    assert_eq!(levels("K8002", &[("a.yaml", &of(1).replace("shop/", "images.shop.org/"))]), [Level::Warning]);
+    let updater = "apiVersion: argoproj.io/v1alpha1\nkind: Application\n\
+                   metadata: {annotations: {argocd-image-updater.argoproj.io/image-list: 'a=shop/a, b=shop/web:1.x'}}\n";
+    assert_eq!(levels("K8002", &[("a.yaml", &of(2)), ("b.yaml", updater)]), []);
+}
+
+#[test]
+fn a_budget_is_missed_less_where_pods_are_apart_and_not_in_a_listing() {
+    let of = |pod| web(2, "resources: {requests: {cpu: 1}}", pod);
+    let apart = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: \
+                 [{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: web}}}]}}";
+    assert_eq!(levels("K8007", &[("a.yaml", &of(apart))]), [Level::Info]);
+    let pod = "---\n{apiVersion: v1, kind: Pod, metadata: {name: a, ownerReferences: [{name: web}]}}\n";
+    assert_eq!(levels("K8007", &[("a.yaml", &(of("") + pod))]), []);
+}
+
+#[test]
+fn a_missing_object_blocks_only_beside_one_of_a_similar_name() {
+    for (id, version, kind, spec) in [
+        ("K8040", "networking.k8s.io/v1", "Ingress", "defaultBackend: {service: {name: NAME}}"),
+        ("K8038", "policy/v1", "PodDisruptionBudget", "selector: {matchLabels: {app: web, tier: NAME}}"),
+        (
+            "K8038",
+            "autoscaling/v2",
+            "HorizontalPodAutoscaler",
+            "scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: NAME}",
+        ),
+    ] {
+        for (name, level) in [("webb", Level::Error), ("billing", Level::Warning)] {
+            let object =
+                format!("---\napiVersion: {version}\nkind: {kind}\nmetadata: {{name: NAME}}\nspec: {{{spec}}}\n");
+            let text = web(2, "", "") + &object.replace("NAME", name);
+            assert_eq!(levels(id, &[("a.yaml", &text)]), [level], "{kind} {name}");
+        }
+    }
+}
+
+#[test]
+fn an_address_that_all_workloads_get_may_be_unused() {
+    let caller = |name| web(1, "envFrom: [{configMapRef: {name: all}}]", "").replace("web", name);
+    let rest = web(1, "", "")
+        + "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: all}, data: {URL: 'http://web'}}\n---\n\
+           {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: a}, spec: {podSelector: {}}}\n";
+    let files = [("a.yaml", &*rest), ("b.yaml", &*caller("cart")), ("c.yaml", &*caller("mail"))];
+    assert_eq!(levels("K8039", &files[..2]), [Level::Warning]);
+    assert_eq!(levels("K8039", &files), [Level::Info; 2]);
+}
+
+#[test]
+fn advice_on_alerts_needs_evidence() {
+    let pager = "route: {receiver: a}\nreceivers: [{name: a, pagerduty_configs: [{}]}]\n";
+    let chat = pager.replace("pagerduty", "slack");
+    for (id, expression, beside, level) in [
+        ("AL002", "up{job=\"queue\"} == 0", "", Level::Warning),
+        ("AL002", "up == 0", "", Level::Info),
+        ("AL012", "up == 0", pager, Level::Warning),
+        ("AL012", "up == 0", &*chat, Level::Info),
+        ("AL018", "up == 0", &*chat, Level::Info),
+        ("AL021", "redis_up == 0", "", Level::Warning),
+        ("AL021", "node_load1 > 9", "rule_files: [a.yml]\n", Level::Warning),
+        ("AL021", "node_load1 > 9", "", Level::Info),
+    ] {
+        let text = format!(
+            "groups: [{{name: a, rules: [{{alert: InstanceDown, expr: '{expression}', labels: {{severity: page}}}}]}}]"
+        );
+        assert_eq!(levels(id, &[("a.yml", &text), ("b.yml", beside)]), [level], "{id} {expression} {beside}");
+    }
+}
+
+#[test]
+fn an_intended_placeholder_is_an_info() {
+    for (kind, value, level) in [
+        ("Service", "xxx", Level::Warning),
+        ("Service", "xxx # Replace it", Level::Info),
+        ("Service", "<your-zone>", Level::Info),
+        ("Service", "[xxx, xxx, xxx]", Level::Info),
+        ("Secret", "xxx", Level::Info),
+    ] {
+        let text = format!("apiVersion: v1\nkind: {kind}\nspec: {value}\n");
+        assert_eq!(levels("RD003", &[("a.yaml", &text)])[0], level, "{kind} {value}");
+    }
+}
+
+#[test]
+fn the_files_beside_patroni_decide() {
+    let patroni = ("a.yml", "scope: a\netcd: {host: 'a:2379'}\n");
+    assert_eq!(levels("PG004", &[patroni, ("Dockerfile", "ENV ETCD_VERSION=3.3.27\n")]), []);
+    assert_eq!(levels("PG004", &[patroni, ("Dockerfile", "ENV ETCD_VERSION=3.5.3\n")]), [Level::Warning]);
+    let proxy = ("haproxy.cfg", "listen a\n  server a a:5432\n");
+    assert_eq!(levels("PG024", &[patroni]), [Level::Info]);
+    assert_eq!(levels("PG024", &[patroni, proxy]), [Level::Warning]);
+    assert_eq!(levels("PG024", &[("a.yml", "scope: a\nconsul: {}\n"), proxy]), [Level::Info]);
+}
+
+#[test]
+fn a_quorum_blocks_only_if_it_is_never_reached() {
+    for (quorum, level) in [(1, Level::Warning), (3, Level::Error)] {
+        let text = format!("sentinel monitor a 10.0.0.1 6379 {quorum}\n");
+        assert_eq!(levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)]), [level; 2]);
+    }
+}
+
+#[test]
+fn a_batch_that_creates_records_is_one_warning() {
+    let changes =
+        ["_a", "b", "c"].map(|name| format!(r#"{{"Action": "CREATE", "ResourceRecordSet": {{"Name": "{name}"}}}}"#));
+    let text = format!(r#"{{"Changes": [{}]}}"#, changes.join(","));
+    assert_eq!(levels("DN002", &[("a.json", &text)]), [Level::Info, Level::Warning, Level::Info]);
+}
+
+#[test]
+fn workloads_in_directories_named_after_features_are_lessons() {
+    let text = web(2, "", "");
+    for (last, level) in [("04-Probes/a.yaml", Level::Info), ("billing/a.yaml", Level::Warning)] {
+        let names = ["ingress/a.yaml", "services/a.yaml", "storage/a.yaml", last];
+        assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [level; 4]);
+    }
+}
+
+#[test]
+fn an_ignored_parameter_is_a_warning_if_the_server_lacks_its_value() {
+    for (own, level) in [
+        ("hot_standby: 'on', max_wal_senders: 5, max_connections: 200", Level::Info),
+        ("hot_standby: 'on', max_wal_senders: 20", Level::Warning),
+        ("max_connections: 100", Level::Warning),
+        ("wal_level: logical", Level::Warning),
+    ] {
+        let shared = "bootstrap: {dcs: {postgresql: {parameters: {max_connections: 200}}}}";
+        let text = format!("{shared}\npostgresql: {{parameters: {{{own}}}}}\n");
+        assert_eq!(levels("PG003", &[("a.yml", &text)]), [level], "{own}");
+    }
 }

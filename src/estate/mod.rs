@@ -16,9 +16,11 @@ pub(crate) mod objects;
 pub(crate) mod places;
 #[cfg_attr(not(feature = "promql"), allow(dead_code, reason = "without the parser no expression is read"))]
 pub(crate) mod promql;
+pub(crate) mod purpose;
 pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
+mod terminal;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -156,6 +158,11 @@ fn one(source: &Source, index: u32) -> Read {
             files.extend(inside);
             if files.is_empty() && !(kind::is_meant(&source.name) && kind::may_be_known(&source.text)) {
                 problems.clear();
+            }
+            if problems.iter().any(|problem| problem.id == "BP001")
+                && let Some(cause) = terminal::saved_output(source, index)
+            {
+                problems = vec![cause];
             }
             Read { index, files, problems: unseparated(source, problems) }
         }

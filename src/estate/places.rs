@@ -100,7 +100,7 @@ impl Places {
     }
 
     /// The names of the directories of a file below what was named.
-    fn own(&self, file: u32) -> &[String] {
+    pub fn own(&self, file: u32) -> &[String] {
         let front = self.front.get(file as usize).copied().unwrap_or_default();
         self.directories.get(file as usize).and_then(|parts| parts.get(front..)).unwrap_or_default()
     }
@@ -132,9 +132,12 @@ impl Places {
     /// Whether a file lies among examples or tests, by the whole names of directories below what was named, or beside workloads
     /// that are called so: nobody's requests depend on it. A number does not count: `lesson-3`.
     pub fn is_sample(&self, file: u32) -> bool {
-        if self.directories.get(file as usize).is_some_and(|directory| self.shows.contains(directory)) {
-            return true;
-        }
+        self.directories.get(file as usize).is_some_and(|directory| self.shows.contains(directory))
+            || self.is_marked_sample(file)
+    }
+
+    /// Whether the name of one of its directories makes a file an example or a test.
+    pub(super) fn is_marked_sample(&self, file: u32) -> bool {
         let number = |c: char| c.is_ascii_digit() || matches!(c, '-' | '_' | '.');
         let mut names = self.own(file).iter().map(|name| name.trim_matches(number));
         names.any(|name| SAMPLES.iter().any(|sample| name.eq_ignore_ascii_case(sample)))

@@ -12,6 +12,7 @@ mod promised;
 pub mod rendered;
 mod rule;
 mod settings;
+mod stakes;
 mod view;
 pub mod waiver;
 
@@ -81,10 +82,12 @@ pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
 
 /// What the rules find in files, in the order of the rules; the files of each cluster are looked at by themselves.
 pub fn check_files(estate: &Estate) -> Vec<Diagnostic> {
-    in_files(estate, |rule| match rule.check {
+    let mut findings = in_files(estate, |rule| match rule.check {
         Check::Files(check) | Check::Both(_, check) => Some(check),
         Check::Blueprint(_) => None,
-    })
+    });
+    stakes::weigh(estate, &mut findings);
+    findings
 }
 
 /// What the rules find in files that a blueprint was rendered to: those that cannot say it of the blueprint itself, which knows
@@ -144,6 +147,7 @@ fn soften_conditional(estate: &Estate, findings: &mut [Diagnostic]) {
 /// What every rule needs.
 mod prelude {
     pub(super) use super::rule::{Check, Group, Rule};
+    pub(super) use super::stakes::lower;
     pub(super) use super::view::View;
     pub(super) use crate::blueprint::Blueprint;
     pub(super) use crate::diagnostics::{Diagnostic, Level, Place};

@@ -5,6 +5,7 @@
 //! mail and chat are missing too, BP221 reports it. In Alertmanager's configuration: the route for `severity` critical or page,
 //! or the only route, has a receiver with only mail or chat, or with nothing. A webhook is accepted, because it may lead to a
 //! pager. If no receiver sends anything yet, the level is info.
+//! It is also an info if there is neither a pager nor a route below the root.
 //!
 //! # Why it matters
 //! A message sent at night is not read until the morning. A recovery that needs an operator can then take any time, regardless of
@@ -26,7 +27,7 @@
 
 use std::collections::BTreeMap;
 
-use super::written::level_of_advice;
+use super::written::{has_on_call, level_of_advice};
 use crate::document::Node;
 use crate::rules::kubernetes::objects::{list_at, text_at};
 use crate::rules::prelude::*;
@@ -76,13 +77,15 @@ fn find_critical_alerts_without_pager_in_files(estate: &View<'_>, findings: &mut
         };
         for named in critical(file, &quiet) {
             let Some(receiver) = quiet(named) else { continue };
-            findings.push(
-                Diagnostic::new(RULE.id, level_of_advice(file), Place::Span(named.span), "critical alerts do not reach a pager")
-                    .label("gets the critical alerts")
-                    .also(Place::Span(receiver.span), "has no pager")
-                    .because("a message sent at night is not read until the morning, which delays every recovery that needs an operator (X-HU-1)")
-                    .fix("give the receiver a pager (pagerduty_configs, opsgenie_configs, …) in addition to the chat"),
-            );
+            let mut found = Diagnostic::new(RULE.id, level_of_advice(file), Place::Span(named.span), "critical alerts do not reach a pager")
+                .label("gets the critical alerts")
+                .also(Place::Span(receiver.span), "has no pager")
+                .because("a message sent at night is not read until the morning, which delays every recovery that needs an operator (X-HU-1)")
+                .fix("give the receiver a pager (pagerduty_configs, opsgenie_configs, …) in addition to the chat");
+            if !has_on_call(file) {
+                lower(&mut found, Level::Info, "the file shows no sign of an on-call rotation");
+            }
+            findings.push(found);
         }
     }
 }

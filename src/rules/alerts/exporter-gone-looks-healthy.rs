@@ -7,6 +7,9 @@
 //! of each exporter. Nothing is reported with kube-prometheus-stack, which includes such alerts. The rule reads hand-written rule
 //! files and PrometheusRule objects. It knows the exporters of PostgreSQL, Patroni, PgBouncer, Redis, etcd, nodes,
 //! kube-state-metrics, HAProxy, blackbox and pgBackRest.
+//! The finding is an info in a library of rules: no configuration of Prometheus is among the files, and no alert relies on the
+//! exporter's own `_up`.
+//! An alert on `up` of the job that the first alert selects also counts.
 //!
 //! # Why it matters
 //! An expression over missing series returns nothing, so the alert does not fire. An exporter is the first thing to fail when its
@@ -76,19 +79,32 @@ fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
     if estate.sources.iter().any(|source| source.text.contains("kube-prometheus-stack")) {
         return;
     }
+    let is_complete = estate.objects("Prometheus").next().is_some()
+        || estate.sources.iter().any(|source| source.text.contains("rule_files:"));
     let alerts = estate.alerts();
     for exporter in &EXPORTERS {
         let of_it = |alert: &&Alert<'_>| alert.series().any(|series| series.name.starts_with(exporter.prefix));
         let Some(first) = alerts.iter().find(of_it) else { continue };
-        if alerts.iter().any(|alert| notices(alert, exporter)) {
+        let job = first
+            .series()
+            .filter(|series| series.name.starts_with(exporter.prefix))
+            .find_map(|series| series.of("job"));
+        let is_watched =
+            job.is_some() && alerts.iter().flat_map(Alert::series).any(|up| up.name == "up" && up.of("job") == job);
+        if is_watched || alerts.iter().any(|alert| notices(alert, exporter)) {
             continue;
         }
-        findings.push(
-            RULE.finding(first.place(), format!("no alert fires when {} is down", exporter.name))
-                .label("returns nothing without the exporter")
-                .because("an alert over series that do not exist does not fire (R-AL-21)")
-                .fix(format!("add an alert on `absent({})`, or on `up` of its job", exporter.always)),
-        );
+        let mut found = RULE
+            .finding(first.place(), format!("no alert fires when {} is down", exporter.name))
+            .label("returns nothing without the exporter")
+            .because("an alert over series that do not exist does not fire (R-AL-21)")
+            .fix(format!("add an alert on `absent({})`, or on `up` of its job", exporter.always));
+        let watches =
+            |alert: &Alert<'_>| alert.series().any(|series| series.name.strip_prefix(exporter.prefix) == Some("up"));
+        if !is_complete && !alerts.iter().any(watches) {
+            lower(&mut found, Level::Info, "other rule files may be loaded beside these");
+        }
+        findings.push(found);
     }
 }
 

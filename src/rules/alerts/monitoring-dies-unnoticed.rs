@@ -4,6 +4,7 @@
 //! `monitoring` without `operations.deadMan`. hagen renders an alert that always fires, but no external service notices when it
 //! stops. In files: a configuration of Alertmanager and alerting rules, of which none always fires (`vector(1)`). Where no
 //! receiver sends anything yet, the level is info.
+//! It is also an info if there is neither a pager nor a route below the root.
 //!
 //! # Why it matters
 //! A Prometheus that is down, full or disconnected fires no alerts, so the system looks healthy. To detect this, an external
@@ -21,7 +22,7 @@
 //! # Source
 //! facts.md R-AL-12 (practice of Prometheus).
 
-use super::written::{level_of_advice, says_nothing_of};
+use super::written::{has_on_call, level_of_advice, says_nothing_of};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -55,15 +56,17 @@ fn find_missing_dead_man_switch_in_files(estate: &View<'_>, findings: &mut Vec<D
     let Some((file, route)) = estate.of(Kind::Alertmanager).find_map(|file| Some((file, file.entry("route")?))) else {
         return;
     };
-    findings.push(
-        Diagnostic::new(
-            RULE.id,
-            level_of_advice(file),
-            Place::Span(route.key_span),
-            "no external service detects a monitoring outage",
-        )
-        .label("there is no always-firing alert")
-        .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
-        .fix("add an alert with `expr: vector(1)`, and route it to a heartbeat service that runs elsewhere"),
-    );
+    let mut found = Diagnostic::new(
+        RULE.id,
+        level_of_advice(file),
+        Place::Span(route.key_span),
+        "no external service detects a monitoring outage",
+    )
+    .label("there is no always-firing alert")
+    .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
+    .fix("add an alert with `expr: vector(1)`, and route it to a heartbeat service that runs elsewhere");
+    if !has_on_call(file) {
+        lower(&mut found, Level::Info, "the file shows no sign of an on-call rotation");
+    }
+    findings.push(found);
 }

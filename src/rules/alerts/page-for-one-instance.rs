@@ -6,6 +6,8 @@
 //! objects: an alert with `severity: critical` or `page` that compares `up`, or an exporter metric such as `redis_up` or `pg_up`,
 //! with 0 for each instance, without an aggregation over them and without a matcher of one `instance`. This applies only if the
 //! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
+//! An alert on the plain `up` is an info unless it selects targets and its name calls them nodes, members or the like: a job may
+//! have one target, and unrelated targets do not replace each other.
 //!
 //! # Why it matters
 //! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
@@ -81,35 +83,31 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
         let Some(up) = each_instance(alert).filter(|up| is_one_of_several(alert, up, estate.alerts())) else {
             continue;
         };
-        findings.push(
-            RULE.finding(
-                Place::Span(severity.span),
-                format!("`{}` pages for one instance of several", alert.name),
-            )
-            .label("pages")
-            .also(alert.place(), format!("one alert for each `{}` that is 0", up.escape_debug()))
-            .because("one instance can fail without affecting users, and user-visible failures have their own alerts (R-AL-02)")
-            .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective"),
-        );
+        let mut found = RULE.finding(
+            Place::Span(severity.span),
+            format!("`{}` pages for one instance of several", alert.name),
+        )
+        .label("pages")
+        .also(alert.place(), format!("one alert for each `{}` that is 0", up.escape_debug()))
+        .because("one instance can fail without affecting users, and user-visible failures have their own alerts (R-AL-02)")
+        .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective");
+        if up == "up" && !is_of_a_pool(alert) {
+            lower(&mut found, Level::Info, "the rules do not show that these targets replace each other");
+        }
+        findings.push(found);
     }
 }
 
 /// Whether the rules say that there are several of what an alert is about: its name calls it one of them, or another alert counts
 /// them. Of many programs one alone is run, and that one may well wake somebody.
 fn is_one_of_several(alert: &Alert<'_>, up: &str, alerts: &[Alert<'_>]) -> bool {
-    const ONE: [&str; 11] =
-        ["broker", "instance", "member", "memcached", "node", "osd", "peer", "pod", "replica", "shard", "worker"];
-    let words = words(alert.name);
-    // The name node of Hadoop, a master node: there is one.
-    let lone = |at: usize| at > 0 && matches!(&*words[at - 1], "name" | "master" | "primary" | "control");
-    let called = words.iter().enumerate().any(|(at, word)| ONE.contains(&&**word) && !lone(at));
     let counted = || {
         let parts = alerts.iter().flat_map(|alert| alert.expression.all());
         parts
             .filter(|part| matches!(part, Expression::Aggregation("count" | "sum" | "avg", ..)))
             .any(|part| part.series().any(|series| series.name == up && (up != "up" || is_asked_alike(alert, series))))
     };
-    called || counted()
+    is_called_a_member(alert) || counted()
 }
 
 /// Whether an alert asks for the job of a series.
@@ -157,4 +155,20 @@ fn each_instance<'e>(alert: &'e Alert<'_>) -> Option<&'e str> {
         }
         _ => None,
     })
+}
+
+/// Whether the name of an alert calls its subject one of several.
+fn is_called_a_member(alert: &Alert<'_>) -> bool {
+    const ONE: [&str; 11] =
+        ["broker", "instance", "member", "memcached", "node", "osd", "peer", "pod", "replica", "shard", "worker"];
+    let words = words(alert.name);
+    // The name node of Hadoop, a master node: there is one.
+    let lone = |at: usize| at > 0 && matches!(&*words[at - 1], "name" | "master" | "primary" | "control");
+    words.iter().enumerate().any(|(at, word)| ONE.contains(&&**word) && !lone(at))
+}
+
+/// Whether an alert on `up` is about the members of one pool. The machines that node_exporter runs on are none.
+fn is_of_a_pool(alert: &Alert<'_>) -> bool {
+    let mut matchers = alert.series().flat_map(|series| &series.matchers).peekable();
+    is_called_a_member(alert) && matchers.peek().is_some() && !matchers.any(|one| one.value.starts_with("node"))
 }

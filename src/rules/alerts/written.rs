@@ -98,3 +98,10 @@ pub fn level_of_advice(file: &Node) -> Level {
     let sends = |receiver: &Node| receiver.map().is_some_and(|entries| entries.len() > 1);
     if list_at(file, &["receivers"]).any(sends) { Level::Warning } else { Level::Info }
 }
+
+/// Whether a configuration of Alertmanager shows that somebody is on call: it has a pager, or it routes alerts differently.
+pub fn has_on_call(file: &Node) -> bool {
+    const PAGERS: [&str; 4] = ["opsgenie_configs", "pagerduty_configs", "pushover_configs", "victorops_configs"];
+    list_at(file, &["route", "routes"]).next().is_some()
+        || list_at(file, &["receivers"]).any(|receiver| PAGERS.iter().any(|key| receiver.get(key).is_some()))
+}

@@ -2,6 +2,7 @@
 //!
 //! # What it finds
 //! `Action: CREATE` in a batch of changes for Route 53. hagen itself renders `UPSERT` only.
+//! A file gets one warning. Its further records are infos, and so are validation records, whose names begin with `_`.
 //!
 //! # Why it matters
 //! `CREATE` fails if the record exists, and a batch is atomic. If you repeat a run whose result is unknown, one existing record
@@ -18,6 +19,8 @@
 //! # Source
 //! facts.md F-DN-11: Route 53, ChangeResourceRecordSets.
 
+use std::collections::BTreeSet;
+
 use super::records::all_changes;
 use crate::rules::kubernetes::objects::{at, text_at};
 use crate::rules::prelude::*;
@@ -26,26 +29,32 @@ pub static RULE: Rule = Rule {
     id: "DN002",
     name: "batch-fails-the-second-time",
     group: Group::Dns,
-    level: Level::Info,
+    level: Level::Warning,
     security: false,
     fields: &[],
     check: Check::Files(find_create_actions),
 };
 
 fn find_create_actions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let mut reported = BTreeSet::new();
     for (_, change) in all_changes(estate) {
         let Some(action) = at(change, &["Action"]).filter(|_| text_at(change, &["Action"]) == Some("CREATE")) else {
             continue;
         };
         let name = text_at(change, &["ResourceRecordSet", "Name"]).unwrap_or("a record");
-        findings.push(
-            RULE.finding(
+        let mut found = RULE
+            .finding(
                 Place::Span(action.span),
                 format!("the batch with `{}` can be applied only once", name.escape_debug()),
             )
             .label("fails if the record exists")
             .because("CREATE rejects an existing record, and one rejected change fails the whole batch (F-DN-11)")
-            .fix("write `\"Action\": \"UPSERT\"`"),
-        );
+            .fix("write `\"Action\": \"UPSERT\"`");
+        if name.starts_with('_') {
+            lower(&mut found, Level::Info, "a validation record is created only once");
+        } else if !reported.insert(action.span.file) {
+            lower(&mut found, Level::Info, "the batch is reported already");
+        }
+        findings.push(found);
     }
 }

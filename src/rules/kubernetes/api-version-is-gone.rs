@@ -3,6 +3,9 @@
 //! # What it finds
 //! An object with an API version that no supported release serves, such as `extensions/v1beta1` or `policy/v1beta1`. The finding
 //! names the release that removed it and the replacement. The rule skips test data (`testdata`, `fixtures`).
+//! The finding is an info if the path names a Kubernetes release that still has the version (`k8s-1.15/`) or says `deprecated`.
+//! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
+//! therefore served it.
 //!
 //! # Why it matters
 //! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only
@@ -45,7 +48,7 @@ fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let Some(node) = object.node.get("apiVersion").filter(|_| whole) else { continue };
         let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
         let Some(gone) = Gone::of(version, object.kind()) else { continue };
-        let found = RULE
+        let mut found = RULE
             .finding(
                 Place::Span(node.span),
                 format!("Kubernetes rejects {} `{}`: its API version was removed", object.kind(), shown(object)),
@@ -58,6 +61,23 @@ fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
                     |instead| format!("write `apiVersion: {instead}`{}", gone.note),
                 ),
             );
+        if estate.places().own(node.span.file).iter().any(|name| is_for_old_clusters(name, gone.since)) {
+            lower(&mut found, Level::Info, "the path marks the file as one for old clusters");
+        } else if estate.workloads().has_patched_version(object) {
+            lower(&mut found, Level::Warning, "a patch may replace the version");
+        } else if text_at(object.node, &["metadata", "uid"]).is_some() {
+            lower(&mut found, Level::Warning, "the object was exported from a cluster that served this version");
+        }
         findings.push(found);
     }
+}
+
+/// Whether the name of a directory says that it is for releases before 1.`removed`. `shop-1.2` is the version of something else.
+fn is_for_old_clusters(name: &str, removed: u32) -> bool {
+    let name = name.to_ascii_lowercase();
+    let mut words = name.split(['-', '_']);
+    let minor = |word: &str| word.trim_start_matches('v').strip_prefix("1.")?.split('.').next()?.parse::<u32>().ok();
+    let is_release = words.clone().all(|word| minor(word).is_some() || matches!(word, "k8s" | "kubernetes" | "pre"));
+    let limit = removed + u32::from(name.starts_with("pre"));
+    name.starts_with("deprecated") || is_release && words.any(|word| minor(word).is_some_and(|minor| minor < limit))
 }

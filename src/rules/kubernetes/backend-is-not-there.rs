@@ -7,6 +7,8 @@
 //! The rule reports this only if the files contain Services of that namespace, and nothing there creates more (a chart, an
 //! operator's custom resource). If chart values lie beside the files, it reports only names that look like typos. In a
 //! VirtualService it checks only hosts that must be Services and that no ServiceEntry declares.
+//! A missing Service is an error if another Service has nearly its name. Otherwise it is a warning, because it may be defined
+//! elsewhere.
 //!
 //! # Why it matters
 //! Requests get 503 (Ingress, Istio) or 500 (Gateway API). The API server accepts the object, and it usually looks healthy.
@@ -82,7 +84,11 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 let known =
                     services.values().flatten().any(of_system) && !cluster.has_charts(backend.route, estate.places());
                 if near.is_some() || known || estate.is_whole() {
-                    findings.push(missing(&backend, near));
+                    let mut found = missing(&backend, near);
+                    if near.is_none() && !estate.is_whole() {
+                        lower(&mut found, Level::Warning, "the Service may be defined elsewhere");
+                    }
+                    findings.push(found);
                 }
             }
             Some(named) => findings.extend(without_port(&backend, named)),

@@ -13,6 +13,8 @@
 //! external traffic through an Ingress, a route or a LoadBalancer Service. The finding is an info if the workload is not a data
 //! store and has neither probes nor resources: add those first (K8103, K8104). The rule skips examples, tests and fields that a
 //! kustomize patch in the files may change.
+//! The finding is an info if required anti-affinity keeps the pods apart. The output of `kubectl get all` is skipped, because it
+//! never lists budgets.
 //!
 //! # Why it matters
 //! Cluster upgrades drain one node after another, and node autoscalers drain nodes to scale down. The budget makes them wait for
@@ -31,6 +33,8 @@
 //!
 //! # Source
 //! facts.md F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget.
+
+use std::collections::BTreeSet;
 
 use super::objects::{Object, at, of_kind};
 use super::selector::{ByLabel, BySelector, Selector};
@@ -81,7 +85,10 @@ fn find_unprotected_pods_in_files(estate: &View<'_>, findings: &mut Vec<Diagnost
     let mut labelled = ByLabel::default();
     all.iter().enumerate().for_each(|(number, workload)| labelled.add(number, &workload.labels));
     findings.extend(budgets.iter().filter_map(|budget| allows_all(*budget, all, &labelled)));
-    for workload in all {
+    // Only a listing of what runs has pods that a controller owns.
+    let owned = estate.objects("Pod").filter(|pod| at(pod, &["metadata", "ownerReferences"]).is_some());
+    let listings: BTreeSet<u32> = owned.map(|pod| pod.span.file).collect();
+    for workload in all.iter().filter(|workload| !listings.contains(&workload.object.node.span.file)) {
         let Some(least) = workload.least().filter(|least| least.count >= 2) else { continue };
         let matters = || workload.object.kind() == "StatefulSet" || traffic.outside_traffic(workload).is_some();
         if estate.places().is_sample(workload.object.node.span.file) || !matters() {
@@ -91,8 +98,8 @@ fn find_unprotected_pods_in_files(estate: &View<'_>, findings: &mut Vec<Diagnost
         if near.any(|budget| may_hold(*budget, workload)) {
             continue;
         }
-        findings.push(
-            RULE.finding_as(
+        let mut found = RULE
+            .finding_as(
                 if workload.is_bare() && !may_be_a_store(workload) { Level::Info } else { RULE.level },
                 workload.object.place(),
                 format!("a node drain may evict all pods of `{}` at once", shown(workload.object)),
@@ -100,8 +107,11 @@ fn find_unprotected_pods_in_files(estate: &View<'_>, findings: &mut Vec<Diagnost
             .label("no PodDisruptionBudget selects its pods")
             .also(least.place, least.what)
             .because("without a budget, Kubernetes allows every eviction, even when the other pods are down (F-K8-08)")
-            .fix("write a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template"),
-        );
+            .fix("write a PodDisruptionBudget with `maxUnavailable: 1` that selects the labels of its template");
+        if workload.required().any(|term| workload.is_own(term)) {
+            lower(&mut found, Level::Info, "required anti-affinity lets one drain take only one pod");
+        }
+        findings.push(found);
     }
 }
 

@@ -9,6 +9,9 @@
 //! It skips images that a Kustomization in the files lists under `images` or that Skaffold builds. It also skips examples, tests
 //! and small tools such as busybox or `kubectl wait`. It checks a name without registry and owner (`api`) only if that is an
 //! official image, because a tool replaces the others.
+//! The finding is an info for an admin console, and for a workload that keeps no data and shows fewer than two signs of being in
+//! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
+//! An image from a private registry is a sufficient sign.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -27,10 +30,11 @@
 //! # Source
 //! facts.md R-K8-02: kube-linter has the same check, `latest-tag`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::objects::{Object, list_at, objects, of_kind, text_at};
-use super::workloads::shown;
+use super::objects::{Object, at, list_at, objects, of_kind, text_at, texts};
+use super::volumes::{is_console, keeps_data};
+use super::workloads::{Workload, containers, shown, workloads};
 use crate::document::Node;
 use crate::rules::prelude::*;
 
@@ -48,6 +52,8 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let replaced = replaced(estate);
     let once = |object: &Object<'_>| matches!(object.kind(), "Job" | "Pod") && !estate.is_whole();
     let judged = objects(estate).filter(|object| !once(object) && !estate.places().is_sample(object.node.span.file));
+    let start = |object: Object<'_>| (object.node.span.file, object.node.span.start);
+    let known: BTreeMap<_, _> = workloads(estate).iter().map(|workload| (start(workload.object), workload)).collect();
     let mut said = BTreeSet::new();
     for object in judged {
         let Some(template) = object.template() else { continue };
@@ -57,7 +63,12 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let pulled = pulled.filter(|container| estate.is_whole() || !only_waits(container));
         for image in pulled.filter_map(|container| container.get("image")) {
             let Some(mut found) = fault(object, image, &replaced, estate.is_whole()) else { continue };
-            if !estate.is_whole() && !said.insert((image.span.file, text_at(image, &[]))) {
+            if !estate.is_whole()
+                && !is_private(image)
+                && !is_in_service(estate, object, known.get(&start(object)).copied())
+            {
+                lower(&mut found, Level::Info, "nothing shows that users or data depend on this workload");
+            } else if !estate.is_whole() && !said.insert((image.span.file, text_at(image, &[]))) {
                 found.level = Level::Info;
             }
             findings.push(found);
@@ -133,7 +144,7 @@ fn replaced(estate: &Estate) -> Vec<&str> {
     let skaffold = of_kind(estate, "Config")
         .filter(|object| text_at(object.node, &["apiVersion"]).is_some_and(|version| version.starts_with("skaffold/")));
     let built = skaffold.flat_map(|object| list_at(object.node, &["build", "artifacts"]));
-    kustomized.chain(built.filter_map(|artifact| text_at(artifact, &["image"]))).collect()
+    kustomized.chain(updated(estate)).chain(built.filter_map(|artifact| text_at(artifact, &["image"]))).collect()
 }
 
 fn fault(object: Object<'_>, image: &Node, replaced: &[&str], whole: bool) -> Option<Diagnostic> {
@@ -178,4 +189,42 @@ fn fault(object: Object<'_>, image: &Node, replaced: &[&str], whole: bool) -> Op
         .because(format!("{why}; a rollback or rebuild does not restore the previous image (R-K8-02)"))
         .fix("write a release tag and its digest"),
     )
+}
+
+/// The names of the images that Argo CD Image Updater sets, from entries such as `api=shop/api:1.x`.
+fn updated(estate: &Estate) -> impl Iterator<Item = &str> {
+    let templates = estate.objects("ApplicationSet").filter_map(|set| at(set, &["spec", "template"]));
+    let lists = estate.objects("Application").chain(templates).filter_map(|application| {
+        texts(at(application, &["metadata", "annotations"])).get("argocd-image-updater.argoproj.io/image-list").copied()
+    });
+    lists.flat_map(|list| list.split(',')).map(|entry| {
+        let image = entry.split_once('=').map_or(entry, |(_, image)| image).trim();
+        image.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(image, |(name, _)| name)
+    })
+}
+
+/// Whether the files show that users or data depend on an object's pods.
+fn is_in_service(estate: &View<'_>, object: Object<'_>, workload: Option<&Workload<'_>>) -> bool {
+    if workload.is_some_and(|workload| keeps_data(workload) || workload.has_own_volumes()) {
+        return true;
+    }
+    let has = |key| {
+        let mut all = object.template().into_iter().flat_map(containers);
+        all.any(|container| container.get(key).and_then(Node::map).is_some_and(|entries| !entries.is_empty()))
+    };
+    let signs = [
+        object.namespace() != "default" || estate.places().is_built(object.node.span.file),
+        has("resources"),
+        has("readinessProbe") || has("livenessProbe"),
+        workload.is_some_and(|workload| workload.most().is_none_or(|most| most.count > 1)),
+    ];
+    !workload.is_some_and(is_console) && signs.into_iter().filter(|sign| *sign).count() >= 2
+}
+
+/// Whether an image comes from a registry other than the large public ones.
+fn is_private(image: &Node) -> bool {
+    const PUBLIC: [&str; 8] =
+        ["docker.io", "gcr.io", "ghcr.io", "k8s.io", "lscr.io", "microsoft.com", "public.ecr.aws", "quay.io"];
+    let registry = text_at(image, &[]).and_then(|name| name.split_once('/'));
+    registry.is_some_and(|(host, _)| host.contains('.') && !PUBLIC.iter().any(|public| host.ends_with(public)))
 }

@@ -14,6 +14,9 @@ use crate::estate::Estate;
 use crate::estate::kustomize::Kustomize;
 use crate::estate::places::Places;
 
+/// The path of the API version in a JSON patch. It is kept whole, because every strategic merge patch has the plain key.
+const VERSION: &str = "/apiVersion";
+
 /// The keys that a patch writes.
 #[derive(Debug, Clone, Default)]
 struct Written {
@@ -110,6 +113,15 @@ impl<'a> Patches<'a> {
         }
     }
 
+    /// Whether a JSON patch replaces the API version of an object.
+    pub fn replaces_version(&self, object: Object<'_>) -> bool {
+        self.named.get(object.name()).into_iter().flatten().chain(&self.several).any(|target| {
+            target.written.keys.contains(VERSION)
+                && target.kind.as_ref().is_none_or(|kind| kind == object.kind())
+                && target.files.as_ref().is_none_or(|files| files.contains(&object.node.span.file))
+        })
+    }
+
     fn add(&mut self, name: Option<String>, target: Target) {
         match name {
             Some(name) => self.named.entry(name).or_default().push(target),
@@ -180,6 +192,7 @@ impl Written {
         };
         self.all |= part || text_at(operation, &["op"]) == Some("move");
         self.keys.extend(parts);
+        self.keys.extend((path == VERSION).then(|| VERSION.to_owned()));
         operation.get("value").into_iter().for_each(|value| self.add(value));
     }
 }

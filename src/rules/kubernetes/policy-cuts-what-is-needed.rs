@@ -12,6 +12,8 @@
 //!
 //! Traffic counts as allowed if the files cannot decide it. This applies to labels of namespaces outside the files, address
 //! ranges, network rules of other APIs, NetworkPolicies that Kyverno generates, and a mesh in ambient mode.
+//! A blocked call is an info if several workloads get the address from one ConfigMap. A pod that may reach only port 6443, the
+//! API server, needs no DNS.
 //!
 //! # Why it matters
 //! A NetworkPolicy that selects no pod protects nothing. Blocked packets are dropped silently: DNS lookups fail after five
@@ -33,6 +35,8 @@
 //!
 //! # Source
 //! facts.md R-K8-39: Kubernetes, Network Policies.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::needs::{Variables, addresses, calls, scrapes};
 use super::network::{Direction, Policies, Port, admits, blamed, lets, opens, others, peers, policies, rules};
@@ -117,6 +121,7 @@ fn names(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findin
             continue;
         }
         match cut.iter_mut().find(|(policy, _)| std::ptr::eq(policy.node, first.node)) {
+            Some((_, names)) if names.contains(&pods.object.name()) => {}
             Some((_, names)) => names.push(pods.object.name()),
             None => cut.push((first, vec![pods.object.name()])),
         }
@@ -159,9 +164,10 @@ fn calls_by_name(variables: &Variables<'_>, pods: &Pods<'_>, restricting: &[Obje
     all.any(|rule| {
         let peers = peers(rule, Direction::Egress);
         // A rule for names themselves is no call, also where it opens TCP alone.
+        // Pods find the API server by its address.
         let for_names = DNS.into_iter().any(|number| opens(rule, Port { protocol: "UDP", number, owner: None }))
             || list_at(rule, &["ports"]).next().is_some()
-                && list_at(rule, &["ports"]).all(|port| text_at(port, &["port"]) == Some("53"));
+                && list_at(rule, &["ports"]).all(|port| matches!(text_at(port, &["port"]), Some("53" | "6443")));
         let all_ports = rule.get("ports").is_none();
         (all_ports || !for_names) && (peers.is_empty() || peers.into_iter().any(everywhere))
     }) || variables
@@ -213,7 +219,13 @@ fn may_scrape(cluster: &Cluster<'_>, policy: Object<'_>, peer: &Node) -> bool {
 }
 
 fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
-    for call in calls(estate, cluster) {
+    let calls = calls(estate, cluster);
+    let origin = |node: &Node| (node.span.file, node.span.start);
+    let mut shared: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    for call in &calls {
+        shared.entry(origin(call.at)).or_default().insert(call.caller.object.name());
+    }
+    for call in calls {
         let caller = call.caller;
         if is_ambient(cluster, caller) || call.callees.iter().any(|(pods, _)| is_ambient(cluster, pods)) {
             continue;
@@ -237,24 +249,26 @@ fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<
         };
         let (Some(policy), Some((pods, number))) = (policy, call.callees.first()) else { continue };
         let whose = if leaves { pods } else { caller };
-        findings.push(
-            RULE.finding(
-                policy.place(),
-                format!(
-                    "no NetworkPolicy lets `{}` call `{}`",
-                    caller.object.name().escape_debug(),
-                    call.service.name().escape_debug()
-                ),
-            )
-            .label(format!("restricts traffic {way} `{}`", whose.object.name().escape_debug()))
-            .also(Place::Span(call.at.span), "the call")
-            .because(format!(
-                "the NetworkPolicies that select `{}` do not allow this call on TCP {number}, the pod port of `{}` (R-K8-39)",
-                whose.object.name().escape_debug(),
+        let mut found = RULE.finding(
+            policy.place(),
+            format!(
+                "no NetworkPolicy lets `{}` call `{}`",
+                caller.object.name().escape_debug(),
                 call.service.name().escape_debug()
-            ))
-            .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods")),
-        );
+            ),
+        )
+        .label(format!("restricts traffic {way} `{}`", whose.object.name().escape_debug()))
+        .also(Place::Span(call.at.span), "the call")
+        .because(format!(
+            "the NetworkPolicies that select `{}` do not allow this call on TCP {number}, the pod port of `{}` (R-K8-39)",
+            whose.object.name().escape_debug(),
+            call.service.name().escape_debug()
+        ))
+        .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods"));
+        if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
+            lower(&mut found, Level::Info, "several workloads get this address, and this one may not use it");
+        }
+        findings.push(found);
     }
 }
 

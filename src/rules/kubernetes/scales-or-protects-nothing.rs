@@ -8,6 +8,7 @@
 //! The rule reports this only if the files contain the namespace's workloads, and nothing there starts other pods. It skips
 //! `kube-system` and similar namespaces, where the cluster runs its own pods. If the files contain charts, which may create more
 //! workloads, it reports only names that look like typos.
+//! The finding is a warning if no workload has a similar name, because the workload may be defined elsewhere.
 //!
 //! # Why it matters
 //! The API server accepts both objects. The autoscaler never scales, which you notice under load. The budget protects nothing,
@@ -99,18 +100,21 @@ fn autoscaler(
     if near.is_none() && open && !estate.is_whole() {
         return;
     }
-    findings.push(
-        RULE.finding(Place::Span(place), title(&format!("there is no {kind} `{shown}`")))
-            .label("not found")
-            .because(format!(
-                "namespace `{}` has no such {kind} among these files: the autoscaler reports it and does nothing (R-K8-38)",
-                namespace.escape_debug()
-            ))
-            .fix(near.map_or_else(
-                || format!("name the {kind} to scale"),
-                |near| format!("did you mean `{}`?", near.escape_debug()),
-            )),
-    );
+    let mut found = RULE
+        .finding(Place::Span(place), title(&format!("there is no {kind} `{shown}`")))
+        .label("not found")
+        .because(format!(
+            "namespace `{}` has no such {kind} among these files: the autoscaler reports it and does nothing (R-K8-38)",
+            namespace.escape_debug()
+        ))
+        .fix(near.map_or_else(
+            || format!("name the {kind} to scale"),
+            |near| format!("did you mean `{}`?", near.escape_debug()),
+        ));
+    if near.is_none() && !estate.is_whole() {
+        lower(&mut found, Level::Warning, "the workload may be defined elsewhere");
+    }
+    findings.push(found);
 }
 
 fn budget(estate: &View<'_>, budget: Object<'_>, cluster: &Cluster<'_>, findings: &mut Vec<Diagnostic>) {
@@ -143,6 +147,10 @@ fn budget(estate: &View<'_>, budget: Object<'_>, cluster: &Cluster<'_>, findings
         .fix("select the labels that the template has");
     if let Some((pods, has)) = cluster.nearest(namespace, selector) {
         finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
+    }
+    let is_here = cluster.pods(namespace).iter().any(|pods| budget.name().contains(pods.object.name()));
+    if !is_here && !estate.is_whole() {
+        lower(&mut finding, Level::Warning, "the workload may be defined elsewhere");
     }
     findings.push(finding);
 }

@@ -81,6 +81,11 @@ impl<'a> Workloads<'a> {
         }
         Self { all, lasting, patches }
     }
+
+    /// Whether a JSON patch among the files replaces the API version of an object.
+    pub(super) fn has_patched_version(&self, object: Object<'_>) -> bool {
+        self.patches.replaces_version(object)
+    }
 }
 
 /// All workloads that are written as a whole. A patch of one is none: what it lacks stands in what it patches. Nor is what a

@@ -3,6 +3,7 @@
 //! # What it finds
 //! A patroni.yml with an `etcd` section and no `etcd3` section. The rule reports nothing when a configuration of etcd among the
 //! files turns the old API on (`enable-v2: true`, `ETCD_ENABLE_V2`).
+//! It also reports nothing if a file pins etcd to a release before 3.4.
 //!
 //! # Why it matters
 //! `etcd` is the v2 API, which is off by default since etcd 3.4 and gone in 3.6. Patroni cannot connect, so there is
@@ -38,6 +39,11 @@ fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let told = || {
         estate.sources.iter().any(|source| ["ENABLE_V2", "--enable-v2"].iter().any(|word| source.text.contains(word)))
     };
+    let is_old =
+        || estate.sources.iter().any(|source| !source.name.ends_with(".md") && source.text.lines().any(pins_old_etcd));
+    if estate.of(Kind::Patroni).all(|tree| tree.get("etcd").is_none()) || is_old() {
+        return;
+    }
     if estate.of(Kind::Etcd).any(|etcd| truth(etcd.get("enable-v2")) == Some(true)) || told() {
         return;
     }
@@ -50,4 +56,13 @@ fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 .fix("write `etcd3`; the keys in it stay as they are"),
         );
     }
+}
+
+/// Whether a line names a release of etcd that serves the v2 API by default: `etcd:v3.3.27`, `ETCD_VERSION=3.2.9`.
+fn pins_old_etcd(line: &str) -> bool {
+    line.to_ascii_lowercase().split("etcd").skip(1).any(|rest| {
+        let rest = rest.trim_start_matches('_').trim_start_matches("version").trim_start_matches("ver");
+        let version = rest.trim_start_matches([':', '=', '-', ' ', '"', '\'', 'v']);
+        ["2.3.", "3.0.", "3.1.", "3.2.", "3.3."].iter().any(|old| version.starts_with(old))
+    })
 }

@@ -8,6 +8,8 @@
 //! are one word (`option httpchk OPTIONS/master`).
 //!
 //! The rule sees only the files that you pass to it. Servers that are filled into a template later may be probed on any port.
+//! The finding is an info if neither HAProxy nor PgBouncer is among the files, or if Patroni uses Consul, whose DNS can name the
+//! leader.
 //!
 //! # Why it matters
 //! PgBouncer and a plain address point to one host. When the leader changes, clients keep connecting to the old one. The database
@@ -67,21 +69,24 @@ fn find_missing_leader_routing(estate: &View<'_>, findings: &mut Vec<Diagnostic>
     if clusters.peek().is_none() || leads(estate) {
         return;
     }
+    let has_proxy = estate.of(Kind::Haproxy).chain(estate.of(Kind::Pgbouncer)).next().is_some();
     let mut seen = BTreeSet::new();
     for tree in clusters.filter(|tree| !leads_itself(tree)) {
         let Some(scope) = text_at(tree, &["scope"]).filter(|scope| seen.insert(*scope)) else { continue };
-        findings.push(
-            RULE.finding(key(tree, &["scope"]), format!("nothing in these files routes clients to the leader of `{}`", scope.escape_debug()))
-                .label("its leader can change")
-                .because(
-                    "no router probes Patroni, no Service selects by role and no connection string names all hosts: after a \
-                     failover clients keep using the old address (X-PT-9)",
-                )
-                .fix(
-                    "add HAProxy with `option httpchk OPTIONS /primary`, or `target_session_attrs=read-write` with all hosts; \
-                     if you already have one, include its file in the check",
-                ),
-        );
+        let mut found = RULE.finding(key(tree, &["scope"]), format!("nothing in these files routes clients to the leader of `{}`", scope.escape_debug()))
+            .label("its leader can change")
+            .because(
+                "no router probes Patroni, no Service selects by role and no connection string names all hosts: after a \
+                 failover clients keep using the old address (X-PT-9)",
+            )
+            .fix(
+                "add HAProxy with `option httpchk OPTIONS /primary`, or `target_session_attrs=read-write` with all hosts; \
+                 if you already have one, include its file in the check",
+            );
+        if !has_proxy || tree.get("consul").is_some() {
+            lower(&mut found, Level::Info, "the way that clients connect may be configured elsewhere");
+        }
+        findings.push(found);
     }
 }
 

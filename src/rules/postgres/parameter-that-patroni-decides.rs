@@ -11,6 +11,8 @@
 //! `track_commit_timestamp`, `max_wal_senders`, `max_replication_slots`, `wal_keep_size`, `wal_log_hints`) or one that Patroni
 //! sets itself (`listen_addresses`, `port`, `cluster_name`, `hot_standby`). There is one finding per file. The rule also reports
 //! a number below the minimum in `bootstrap.dcs.postgresql.parameters`.
+//! The finding is an info if every ignored parameter already has that value, or asks for fewer senders or slots than the server
+//! has.
 //!
 //! # Why it matters
 //! Patroni passes these parameters on the server's command line, which overrides every file. The server uses a different value
@@ -32,8 +34,8 @@
 
 use super::configured::{DYNAMIC, SHARED, at};
 use crate::blueprint::Postgres;
-use crate::document::Path;
 use crate::document::node::Entry;
+use crate::document::{Node, Path};
 use crate::rules::prelude::*;
 use crate::rules::settings::{boolean, place, size};
 
@@ -115,11 +117,11 @@ const OWN: [&str; 4] = ["listen_addresses", "port", "cluster_name", "hot_standby
 
 fn find_ignored_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for tree in estate.of(Kind::Patroni) {
-        let local = at(tree, &["postgresql", "parameters"]).and_then(crate::document::Node::map).unwrap_or_default();
+        let local = at(tree, &["postgresql", "parameters"]).and_then(Node::map).unwrap_or_default();
         let ignored = |entry: &&Entry| DYNAMIC.contains(&&*entry.key) || OWN.contains(&&*entry.key);
         let mut ignored = local.iter().filter(ignored);
         if let Some(first) = ignored.next() {
-            let finding = RULE
+            let mut finding = RULE
                 .finding(Place::Span(first.key_span), format!("`{}` has no effect here", first.key.escape_debug()))
                 .label("Patroni ignores it")
                 .because(
@@ -129,11 +131,14 @@ fn find_ignored_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
                 .fix(
                     "move it to `bootstrap.dcs.postgresql.parameters`; for an existing cluster, use `patronictl edit-config`",
                 );
+            if ignored.clone().chain([first]).all(|entry| is_met(tree, entry)) {
+                lower(&mut finding, Level::Info, "the server's values already meet these settings");
+            }
             findings.push(ignored.fold(finding, |finding, entry| {
                 finding.also(Place::Span(entry.key_span), format!("`{}` is also ignored", entry.key.escape_debug()))
             }));
         }
-        let shared = at(tree, &SHARED).and_then(crate::document::Node::map).unwrap_or_default();
+        let shared = at(tree, &SHARED).and_then(Node::map).unwrap_or_default();
         findings.extend(shared.iter().filter_map(below_floor));
     }
 }
@@ -157,4 +162,21 @@ fn below_floor(entry: &Entry) -> Option<Diagnostic> {
             .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
             .fix(format!("write {least} or more, or leave it out")),
     )
+}
+
+/// Whether the dynamic configuration or Patroni's default gives a member what it asks for in an ignored parameter.
+fn is_met(tree: &Node, entry: &Entry) -> bool {
+    let (name, Some(asked)) = (&*entry.key, entry.value.scalar().map(|value| &*value.text)) else { return false };
+    let shared = at(tree, &SHARED).and_then(|all| all.get(name)?.scalar()).map(|value| &*value.text);
+    let actual = shared.or_else(|| FLOORS.into_iter().find(|(known, ..)| *known == name).map(|(.., default)| default));
+    let number = |text: &str| text.parse::<u64>().ok();
+    match name {
+        "hot_standby" => boolean(asked) == Some(true),
+        "wal_log_hints" => boolean(asked) == actual.map_or(Some(true), boolean),
+        "wal_level" if matches!(asked, "hot_standby" | "replica") => true,
+        "max_replication_slots" | "max_wal_senders" => {
+            number(asked).is_some_and(|asked| Some(asked) <= actual.and_then(number))
+        }
+        _ => !OWN.contains(&name) && actual == Some(asked),
+    }
 }

@@ -9,6 +9,7 @@
 //! examples. A trivial password (`postgres`, `123abc`) usually belongs to a test setup, so it is reported as info, once per file.
 //! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
+//! A short word in lower case, with or without `123`, is a warning too: no generator makes it.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
@@ -211,7 +212,7 @@ fn is_to_be_written(text: &str) -> bool {
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let asks = |word: &str| ASKS.contains(&word) || word.len() > 3 && word.bytes().all(|b| b == b'x');
     let bracketed = text.split_once('<').is_some_and(|(_, behind)| behind.contains('>'));
-    bracketed || words.clone().any(asks) || words.next_back() == Some("here")
+    bracketed || text.contains("placeholder") || words.clone().any(asks) || words.next_back() == Some("here")
 }
 
 /// What the passwords of laboratories are made of: defaults, and what they are for.
@@ -250,6 +251,9 @@ fn level(text: &str) -> Level {
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
         () if plain && !stem.is_empty() => Level::Warning,
+        () if counts && (1..=12).contains(&stem.len()) && stem.bytes().all(|b| b.is_ascii_lowercase()) => {
+            Level::Warning
+        }
         () if is_made_up(own) => Level::Warning,
         () => RULE.level,
     }

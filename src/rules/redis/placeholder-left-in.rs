@@ -7,6 +7,9 @@
 //! Descriptions are skipped. In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked.
+//! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
+//! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
+//! Kustomization applies.
 //!
 //! # Why it matters
 //! The file looks complete, but the server does not start, the record points nowhere, or the password is publicly known.
@@ -68,7 +71,15 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if found.is_empty() || is_generated_anew(estate, document) {
                 continue;
             }
-            findings.extend(found.into_iter().filter(|(node, _)| !is_replaced(node, &renamed)).map(|(_, found)| found));
+            found.retain(|(node, _)| !is_replaced(node, &renamed));
+            let is_secret = text_at(document, &["kind"]) == Some("Secret") && !estate.places().is_built(file.index);
+            let is_form = found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager;
+            for (node, mut found) in found {
+                if is_form || addresses_the_reader(estate, node) {
+                    lower(&mut found, Level::Info, "the value looks meant to be filled in at installation");
+                }
+                findings.push(found);
+            }
         }
     }
 }
@@ -179,4 +190,14 @@ fn counts(digits: &str) -> bool {
 /// The digit so many further on; 0 follows 9.
 const fn digit(from: u8, step: u8) -> u8 {
     b'0' + (from - b'0' + step) % 10
+}
+
+/// Whether a value, or a comment behind it, tells the reader to fill it in.
+fn addresses_the_reader(estate: &Estate, node: &Node) -> bool {
+    let behind =
+        estate.sources.get(node.span.file as usize).and_then(|source| source.text.get(node.span.end as usize..));
+    let comment = behind.and_then(|text| text.trim_start_matches(' ').strip_prefix('#')?.lines().next());
+    let comment = comment.unwrap_or_default().to_ascii_lowercase();
+    ["change", "replace", "update", "your"].iter().any(|word| comment.contains(word))
+        || text_at(node, &[]).is_some_and(|text| text.to_ascii_lowercase().contains("<your"))
 }

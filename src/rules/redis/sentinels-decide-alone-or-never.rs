@@ -4,6 +4,7 @@
 //! `sentinel monitor` of one master in two or more files (or in one that knows others, `known-sentinel`), with a quorum of 1, or
 //! with one above the number of sentinels. The rule also reports two sentinels with any quorum (a warning, because a third may
 //! run elsewhere). Files do not show their zones.
+//! A quorum of 1 is a warning too: failovers work, but may start without need.
 //!
 //! # Why it matters
 //! With a quorum of 1, an isolated sentinel declares a healthy master dead and asks the others to vote for a failover. With an
@@ -68,7 +69,7 @@ fn find_unsafe_sentinel_quorums(estate: &View<'_>, findings: &mut Vec<Diagnostic
                 .label(format!("quorum {quorum}, {sentinels} sentinels"))
                 .because(format!("{why} (F-RD-18)"))
                 .fix("run three sentinels in three zones, with a quorum of 2");
-            if quorum == sentinels {
+            if quorum <= sentinels {
                 finding.level = Level::Warning;
             }
             findings.push(finding);

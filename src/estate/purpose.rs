@@ -1,0 +1,167 @@
+//! What a file is kept for, as far as its path, its content and the files around it show.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Estate;
+use super::objects::{Object, list_at, objects, text_at};
+use super::places::Places;
+
+/// Why a file is not taken for a part of a system in service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// A program is tested with it.
+    Input,
+    /// It was put aside.
+    Retired,
+    /// Its path, or the names of the workloads beside it, call it an example.
+    Example,
+    /// The title of a README above it calls it an example.
+    Described,
+    /// It is part of a collection of exercises.
+    Exercise,
+    /// It is for a developer's machine or environment.
+    Development,
+    /// Another project or a generator wrote it.
+    Vendored,
+}
+
+/// Words that mark an example, anywhere in a name or a title.
+const EXAMPLE: &str = "chapter demo demos example examples exercise exercises lesson lessons playground quickstart \
+                       sample samples tutorial tutorials workshop";
+/// Words that mark a developer's setup, anywhere in a name.
+const LOCAL: &str = "fake k3d minikube mock";
+/// Whole names of directories, by what they mark.
+const DIRECTORIES: [(Purpose, &str); 3] = [
+    (Purpose::Retired, "archived attic deprecated obsolete old unused"),
+    (Purpose::Development, "dev development doc docs hack kind local"),
+    (Purpose::Vendored, "third-party third_party upstream vendor"),
+];
+/// One image in so many directories is a series of variations: few systems have as many environments.
+const VARIATIONS: usize = 5;
+/// Features of Kubernetes that a course has a directory for.
+const TOPICS: &str = "affinity autoscaling configmap hpa ingress initcontainer label namespace networking persistentvolume \
+                      pod probe rbac replicaset secret service sidecar storage storageclass taint volume";
+/// So many topics make a course. A system may well run something in `ingress`, `services` and `storage`.
+const COURSE: usize = 4;
+
+/// The purposes of the files of an estate.
+pub struct Purposes<'a> {
+    estate: &'a Estate,
+    places: &'a Places,
+    /// The directories whose README calls them examples, each with its final `/`.
+    described: Vec<&'a str>,
+    /// The files that install an extension of Kubernetes.
+    bundles: BTreeSet<u32>,
+    exercises: BTreeSet<u32>,
+}
+
+impl<'a> Purposes<'a> {
+    /// Those of these files.
+    pub fn of(estate: &'a Estate, places: &'a Places) -> Self {
+        let described = estate.sources.iter().filter_map(|source| {
+            let (directory, name) = split(&source.name);
+            let mut head = name.eq_ignore_ascii_case("README.md").then(|| source.text.lines().take(10))?;
+            let title = head.find(|line| line.starts_with("# "))?;
+            // `example.com` replaces a real name.
+            title.split(' ').any(|word| !word.contains('.') && has_word(word, EXAMPLE)).then_some(directory)
+        });
+        let extensions = ["CustomResourceDefinition", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
+        let bundles = extensions.into_iter().flat_map(|kind| estate.objects(kind)).map(|node| node.span.file);
+        // The output of `helm template` is how a team checks its own chart.
+        let is_chart =
+            |file: u32| estate.sources.get(file as usize).is_some_and(|own| own.text.starts_with("---\n# Source: "));
+        let bundles = bundles.filter(|file| !is_chart(*file));
+        let (described, bundles) = (described.collect(), bundles.collect());
+        Self { estate, places, described, bundles, exercises: &variations(estate, places) | &lessons(estate, places) }
+    }
+
+    /// The purpose of a file; none where it may be in service.
+    pub fn get(&self, file: u32) -> Option<Purpose> {
+        let source = self.estate.sources.get(file as usize)?;
+        let (directories, (_, name)) = (self.places.own(file), split(&source.name));
+        let says = |words| directories.iter().map(String::as_str).chain([name]).any(|part| has_word(part, words));
+        let marked = DIRECTORIES.iter().find(|(_, names)| directories.iter().any(|own| is_among(own, names)));
+        let marked = marked.map(|(purpose, _)| *purpose);
+        let is_copy = [".bak", ".disabled", ".old", ".orig"].iter().any(|end| name.ends_with(end));
+        match () {
+            () if self.places.is_input(file) => Some(Purpose::Input),
+            () if is_copy || marked == Some(Purpose::Retired) => Some(Purpose::Retired),
+            () if says("prd prod production") => None,
+            () if self.places.is_sample(file) || says(EXAMPLE) => Some(Purpose::Example),
+            () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
+            () if self.exercises.contains(&file) => Some(Purpose::Exercise),
+            () if says(LOCAL) => Some(Purpose::Development),
+            () if self.bundles.contains(&file) || name.starts_with("upstream.") || is_generated(&source.text) => {
+                Some(Purpose::Vendored)
+            }
+            () => marked,
+        }
+    }
+}
+
+/// The directory of a file with its final `/`, and its name.
+fn split(path: &str) -> (&str, &str) {
+    path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
+}
+
+fn is_among(word: &str, words: &str) -> bool {
+    words.split(' ').any(|known| word.eq_ignore_ascii_case(known))
+}
+
+/// Whether a name has one of these words, with or without a number: `Chapter07`, `tls-demo`.
+fn has_word(name: &str, words: &str) -> bool {
+    name.split(|c: char| !c.is_ascii_alphanumeric()).any(|word| is_among(word.trim_matches(char::is_numeric), words))
+}
+
+/// Whether the first lines forbid edits. A rendered tree is the user's own, and is judged in full.
+fn is_generated(text: &str) -> bool {
+    let head = text.lines().take(3).filter(|line| line.starts_with('#')).collect::<String>().to_ascii_lowercase();
+    head.contains("do not edit") && !head.contains("hagen")
+}
+
+/// The files of a course: directories side by side are named after features of Kubernetes, and each runs a workload to show its
+/// feature. A system that sorts its files by kind has no workloads in `secrets` or `hpa`, and one in service mostly has namespaces.
+fn lessons(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let loose = || objects(estate).filter(|object| !places.is_built(object.node.span.file));
+    let mut topics: BTreeMap<&[String], (BTreeSet<&str>, bool)> = BTreeMap::new();
+    for object in loose().filter(|object| object.template().is_some()) {
+        let Some((name, parent)) = places.own(object.node.span.file).split_last() else { continue };
+        // Only the first word counts: `billing-service` is no lesson.
+        let word = name.split(|c: char| !c.is_ascii_alphabetic()).find(|word| !word.is_empty()).unwrap_or_default();
+        let is_it = |topic: &&str| is_among(word, topic) || is_among(word.trim_end_matches('s'), topic);
+        if let Some(topic) = TOPICS.split(' ').find(is_it) {
+            let (seen, is_homeless) = topics.entry(parent).or_default();
+            seen.insert(topic);
+            *is_homeless |= object.namespace() == "default";
+        }
+    }
+    topics.retain(|_, (seen, is_homeless)| *is_homeless && seen.len() >= COURSE);
+    let files = loose().map(|object| object.node.span.file);
+    files.filter(|file| topics.keys().any(|parent| places.own(*file).starts_with(parent))).collect()
+}
+
+/// The files without a namespace in a collection of exercises. There, most workloads have neither a namespace nor resources, and
+/// one of their images recurs in many directories.
+fn variations(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let is_placed = |object: &Object<'_>| object.namespace() != "default" || places.is_built(object.node.span.file);
+    let mut directories: BTreeMap<&str, BTreeSet<&[String]>> = BTreeMap::new();
+    let (mut sketches, mut all) = (0usize, 0usize);
+    // Marked examples say nothing about the files beside them.
+    for object in objects(estate).filter(|object| !places.is_marked_sample(object.node.span.file)) {
+        let Some(first) = object.template().and_then(|pod| list_at(pod, &["spec", "containers"]).next()) else {
+            continue;
+        };
+        let Some(image) = text_at(first, &["image"]) else { continue };
+        all += 1;
+        if !is_placed(&object) && first.get("resources").is_none() {
+            sketches += 1;
+            let name = split(image).1.split(':').next().unwrap_or_default();
+            directories.entry(name).or_default().insert(places.own(object.node.span.file));
+        }
+    }
+    if sketches * 2 <= all || directories.values().all(|own| own.len() < VARIATIONS) {
+        return BTreeSet::new();
+    }
+    let placed: BTreeSet<u32> = objects(estate).filter(is_placed).map(|object| object.node.span.file).collect();
+    objects(estate).map(|object| object.node.span.file).filter(|file| !placed.contains(file)).collect()
+}

@@ -1,0 +1,68 @@
+//! Lowers the level of a finding in a hand-written file that is not in service. No finding is removed, and each one says why.
+//!
+//! A defect is one wherever it is. Advice on availability and the risk of losing data count only where somebody depends on the system.
+
+use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::estate::Estate;
+use crate::estate::places::Places;
+use crate::estate::purpose::{Purpose, Purposes};
+
+/// Rules that ask for a precaution. The file works without it.
+const ADVICE: [&str; 24] = [
+    "AL009", "AL010", "AL011", "AL012", "AL018", "AL021", "BK017", "K8002", "K8007", "K8015", "K8016", "K8020",
+    "K8021", "K8024", "K8031", "K8032", "K8103", "K8104", "K8105", "K8108", "LB004", "LB006", "PG024", "RD003",
+];
+
+/// Rules about load, data and access, which an example does not have to protect.
+const RISKS: [&str; 7] = ["K8008", "K8010", "K8101", "K8102", "PG101", "PG105", "RD102"];
+
+/// Lowers the findings in these files by the purpose of each file.
+pub(super) fn weigh(estate: &Estate, findings: &mut [Diagnostic]) {
+    if findings.iter().all(|found| found.level == Level::Info) {
+        return;
+    }
+    let places = Places::of(estate);
+    let purposes = Purposes::of(estate, &places);
+    for found in findings {
+        if let Place::Span(span) = found.primary.place
+            && let Some(purpose) = purposes.get(span.file)
+        {
+            lower(found, highest(&found.id, purpose), reason(purpose));
+        }
+    }
+}
+
+/// Lowers a finding to a level, unless it is there or below already, and adds the reason.
+pub(super) fn lower(found: &mut Diagnostic, level: Level, reason: &str) {
+    if found.level < level {
+        found.level = level;
+        let before = found.why.take().map(|why| why + "; ").unwrap_or_default();
+        found.why = Some(format!("{before}lowered to {} because {reason}", level.name()));
+    }
+}
+
+/// The highest level of a rule's findings in a file of this purpose.
+fn highest(id: &str, purpose: Purpose) -> Level {
+    match purpose {
+        // A secret has leaked, whatever the file is for.
+        _ if id == "PG022" => Level::Error,
+        Purpose::Input | Purpose::Retired => Level::Info,
+        // Vendored files run. The user chooses the controller and fills in the placeholders.
+        Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
+        _ if ADVICE.contains(&id) => Level::Info,
+        _ if RISKS.contains(&id) => Level::Warning,
+        _ => Level::Error,
+    }
+}
+
+const fn reason(purpose: Purpose) -> &'static str {
+    match purpose {
+        Purpose::Input => "the file is test data",
+        Purpose::Retired => "the path marks the file as no longer used",
+        Purpose::Example => "the path or the workloads' names mark the file as an example",
+        Purpose::Described => "the title of a README marks the directory as an example",
+        Purpose::Exercise => "the files look like a collection of exercises",
+        Purpose::Development => "the path marks the file as one for development or documentation",
+        Purpose::Vendored => "the file looks generated or copied from another project",
+    }
+}
