@@ -279,13 +279,30 @@ fn parsed(text: &str) -> Option<String> {
         deepest = deepest.max(open);
     }
     // A chain of operators is as deep a tree as nested brackets are.
-    let signs = text.bytes().filter(|byte| matches!(byte, b'+' | b'-' | b'*' | b'/' | b'%' | b'^')).count();
+    let signs = outside_strings(text).filter(|byte| matches!(byte, b'+' | b'-' | b'*' | b'/' | b'%' | b'^')).count();
     let words =
         text.split_whitespace().filter(|word| matches!(word.to_ascii_lowercase().as_str(), "and" | "or" | "unless"));
     if text.len() > LENGTH || deepest > DEPTH || signs + words.count() > OPERATORS {
         return None;
     }
     promql_parser::parser::parse(text).ok().map(|expression| expression.to_string())
+}
+
+/// The bytes of an expression outside its strings and comments: a hyphen in a list of services is not an operator.
+#[cfg(feature = "promql")]
+fn outside_strings(text: &str) -> impl Iterator<Item = u8> {
+    let (mut until, mut escaped) = (None, false);
+    text.bytes().filter(move |&byte| {
+        match (until, byte) {
+            _ if escaped => escaped = false,
+            (Some(b'"' | b'\''), b'\\') => escaped = true,
+            (Some(end), _) => until = (end != byte).then_some(end),
+            (None, b'"' | b'\'' | b'`') => until = Some(byte),
+            (None, b'#') => until = Some(b'\n'),
+            (None, _) => return true,
+        }
+        false
+    })
 }
 
 #[cfg(not(feature = "promql"))]
@@ -311,6 +328,16 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[cfg(feature = "promql")]
+    #[test]
+    fn hyphens_in_strings_are_not_operators() {
+        let hyphens = "-".repeat(600);
+        assert!(parsed(&format!("up{{pod=~\"{hyphens}\"}}")).is_some());
+        for before in ["", "up{a=\"\\\"\"} ", "up{a='\"'} ", "# \"\n"] {
+            assert!(parsed(&format!("{before}{hyphens}up")).is_none(), "{before}");
+        }
+    }
 
     #[test]
     fn a_rule_of_a_file_is_the_one_that_prometheus_tells_of() {
