@@ -94,8 +94,13 @@ fn series(cluster: &Cluster<'_>, scenario: &str, to: Option<&str>, rpo: Duration
     own.extend(to.map(|region| ("standby_region".to_owned(), region.to_owned())));
     let one = |name: &str| format!("{name}{{{}}}", matchers(&own));
     let window = context.monitoring.slo.window.go();
-    let rule =
-        |name: &str, expr: String| Record { name: name.to_owned(), expr, labels: own.clone(), tests: Vec::new() };
+    let rule = |name: &str, expr: String| Record {
+        name: name.to_owned(),
+        expr,
+        labels: own.clone(),
+        group: None,
+        tests: Vec::new(),
+    };
     let case = |name, series: Vec<Series>, value: Option<u32>| RecordCase {
         name,
         series: both(series, cluster.writes()),

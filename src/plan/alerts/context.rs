@@ -193,13 +193,6 @@ impl Context<'_> {
         let each = store.sentinels(self.region);
         each.iter().fold(base, |base, s| base.instance(&[("instance", &s.name), (names::ZONE_LABEL, &s.zone)]))
     }
-
-    /// The pods of a service.
-    pub fn service(&self, service: &Service) -> Scope {
-        let pod = format!("{}-5d4f8c7b9d-abcde", service.name);
-        let pattern = format!("{}-[a-z0-9]+-[a-z0-9]+", regex(&service.name));
-        self.pods(pattern, std::iter::once(pod), service.metrics_port())
-    }
 }
 
 /// The scrape job of Patroni's REST API on hosts.

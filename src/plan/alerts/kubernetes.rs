@@ -3,11 +3,13 @@
 //! Both sides of every join are aggregated: with two kube-state-metrics a plain join is an error, and errors are silent.
 //! The zones need kube-state-metrics' `--metric-labels-allowlist=nodes=[topology.kubernetes.io/zone]`.
 
+use std::collections::BTreeMap;
+
+use super::batch::{Batch, SERVICE};
 use super::context::Context;
 use super::model::{Alert, Series, constant};
 use super::postgres::both;
-use super::promql::{Labels, Scope, labels, quote};
-use crate::blueprint::Service;
+use super::promql::{Labels, Scope, copy_label, labels, quote};
 use crate::blueprint::raw::Severity;
 use crate::path;
 
@@ -29,15 +31,17 @@ pub fn alerts(context: &Context<'_>) -> Vec<Alert> {
         all.extend([at_maximum(&scope), blind(&scope)]);
     }
     let mut all: Vec<Alert> = all.into_iter().map(|alert| alert.about(about.clone(), &origin)).collect();
+    let mut by_replicas: BTreeMap<u32, Vec<&str>> = BTreeMap::new();
     for service in context.blueprint.services.iter().filter(|s| s.on_kubernetes()) {
-        let (declared, _) = service.replicas(context.region);
-        // Where it is kept at zero there is nothing to miss.
-        if declared > 0 {
-            all.push(down(&scope, service));
-            if declared > 1 {
-                all.push(too_few(&scope, service, declared));
-            }
-        }
+        by_replicas.entry(service.replicas(context.region).0).or_default().push(&service.name);
+    }
+    // A service that is kept at zero has no pod to miss.
+    by_replicas.remove(&0);
+    let running = by_replicas.values().flatten().copied().collect();
+    all.extend(Batch::split("kubernetes-services", running, None).iter().map(|batch| down(&scope, batch)));
+    for (declared, services) in by_replicas.into_iter().filter(|(declared, _)| *declared > 1) {
+        let batches = Batch::split(&format!("kubernetes-{declared}-replicas"), services, Some("replicas"));
+        all.extend(batches.iter().map(|batch| too_few(&scope, batch, declared)));
     }
     all
 }
@@ -249,46 +253,54 @@ fn blind(scope: &Scope) -> Alert {
         .silent("it acts", with(0))
 }
 
-fn of_service(service: &Service) -> Labels {
-    labels(&[("component", "service"), ("service", &service.name)])
+const AVAILABLE: &str = "kube_deployment_status_replicas_available";
+
+/// The labels that the expression gives an alert about a service.
+fn of_service(scope: &Scope, service: &str) -> Labels {
+    let mut all = scope.equalities();
+    all.extend(labels(&[("deployment", service), ("service", service)]));
+    all
 }
 
-fn available(scope: &Scope, service: &Service, pods: u64) -> Vec<Series> {
-    vec![constant(scope.series("kube_deployment_status_replicas_available", 0, &[("deployment", &service.name)]), pods)]
+fn available(scope: &Scope, service: &str, pods: u32) -> Series {
+    constant(scope.series(AVAILABLE, 0, &[("deployment", service)]), pods)
 }
 
-fn down(scope: &Scope, service: &Service) -> Alert {
-    let name = &service.name;
-    let metric = scope.select("kube_deployment_status_replicas_available", &[&format!("deployment={}", quote(name))]);
-    let mut gone = scope.equalities();
-    gone.insert("deployment".to_owned(), name.clone());
-    Alert::new("ServiceDown", Severity::Critical, format!("max by (namespace, deployment) ({metric}) < 1\nor\nabsent({metric})"))
+/// The Deployments of a batch that have fewer available pods than this.
+fn fewer_than(scope: &Scope, batch: &Batch, pods: u32) -> String {
+    let metric = scope.clone().like("deployment", batch.pattern()).metric(AVAILABLE);
+    format!("max by (namespace, deployment) ({metric}) < {pods}")
+}
+
+fn down(scope: &Scope, batch: &Batch) -> Alert {
+    // One `absent` over all services would stay silent as long as any of them exists.
+    let absent = |name: &String| format!("absent({})", scope.clone().is("deployment", name).metric(AVAILABLE));
+    let terms: Vec<String> =
+        std::iter::once(fewer_than(scope, batch, 1)).chain(batch.services.iter().map(absent)).collect();
+    let with = |pods: Option<u32>| {
+        let others = batch.services.iter().skip(1).map(|name| available(scope, name, 2));
+        pods.map(|pods| available(scope, batch.first(), pods)).into_iter().chain(others).collect()
+    };
+    Alert::new("ServiceDown", Severity::Critical, copy_label(&terms.join("\nor "), "deployment", "service"))
         .minutes(1)
-        .about(of_service(service), &path!["services", name])
-        .says(format!("{name} has no pod that serves"), "Not one pod is available, the Deployment is gone, or nothing is known about it any more (then KubeStateMetricsAbsent fires too).")
+        .about_each(batch)
+        .says(format!("{SERVICE} has no pod that serves"), "Not one pod is available, the Deployment is gone, or nothing is known about it any more (then KubeStateMetricsAbsent fires too).")
         .because("at least one pod is available")
-        .fires("none is available", available(scope, service, 0), gone.clone())
-        .silent("some are", available(scope, service, 2))
-        .fires_without_series(gone)
+        .fires("none is available", with(Some(0)), of_service(scope, batch.first()))
+        .silent("some are", with(Some(2)))
+        .fires("the Deployment is gone", with(None), of_service(scope, batch.first()))
 }
 
-fn too_few(scope: &Scope, service: &Service, declared: u32) -> Alert {
-    let name = &service.name;
-    let metric = scope.select("kube_deployment_status_replicas_available", &[&format!("deployment={}", quote(name))]);
-    let mut fires = scope.equalities();
-    fires.insert("deployment".to_owned(), name.clone());
-    Alert::new(
-        "ServiceReplicasMissing",
-        Severity::Warning,
-        format!("max by (namespace, deployment) ({metric}) < {declared}"),
-    )
-    .minutes(10)
-    .about(of_service(service), &path!["services", name, "replicas"])
-    .says(
-        format!("{name} has fewer pods than declared"),
-        "It serves, but the loss of a node or zone is no longer covered as declared.",
-    )
-    .because(format!("services.{name}.replicas: {declared} in this region"))
-    .fires("one is missing", available(scope, service, u64::from(declared) - 1), fires)
-    .silent("as declared", available(scope, service, u64::from(declared)))
+fn too_few(scope: &Scope, batch: &Batch, declared: u32) -> Alert {
+    let expr = copy_label(&fewer_than(scope, batch, declared), "deployment", "service");
+    Alert::new("ServiceReplicasMissing", Severity::Warning, expr)
+        .minutes(10)
+        .about_each(batch)
+        .says(
+            format!("{SERVICE} has fewer pods than declared"),
+            "It serves, but the loss of a node or zone is no longer covered as declared.",
+        )
+        .because(format!("services.{SERVICE}.replicas: {declared} in this region"))
+        .fires("one is missing", vec![available(scope, batch.first(), declared - 1)], of_service(scope, batch.first()))
+        .silent("as declared", vec![available(scope, batch.first(), declared)])
 }

@@ -4,6 +4,7 @@
 //! looks at all regions.
 
 mod backup;
+pub(crate) mod batch;
 mod certificates;
 mod compliance;
 pub(crate) mod context;

@@ -1,5 +1,6 @@
 //! An alert: what it asks, how loud it is, what it tells, and the series that prove that it fires and that it keeps silent.
 
+use super::batch::Batch;
 use super::promql::Labels;
 use crate::blueprint::raw::Severity;
 use crate::blueprint::units::Duration;
@@ -28,8 +29,10 @@ pub struct Alert {
     pub timed: bool,
     /// Whether it asks for what another Prometheus has scraped: one more scrape lies on the way.
     pub federated: bool,
-    /// The part of the blueprint that it comes from.
+    /// The part of the blueprint that it comes from; for a batch, that of its first service.
     pub origin: Path,
+    /// The services that share it. The label `service` then comes from the expression.
+    pub batch: Option<Batch>,
     /// The unit tests.
     pub tests: Vec<Case>,
 }
@@ -97,6 +100,7 @@ impl Alert {
             timed: false,
             federated: false,
             origin: Path::root(),
+            batch: None,
             tests: Vec::new(),
         }
     }
@@ -120,6 +124,20 @@ impl Alert {
         self.labels.extend(labels);
         self.origin = origin.clone();
         self
+    }
+
+    /// It is about each service of a batch.
+    #[must_use]
+    pub fn about_each(mut self, batch: &Batch) -> Self {
+        self.labels.insert("component".to_owned(), "service".to_owned());
+        self.origin = batch.origins().next().unwrap_or_else(Path::root);
+        self.batch = Some(batch.clone());
+        self
+    }
+
+    /// All parts of the blueprint that it comes from.
+    pub fn origins(&self) -> Vec<Path> {
+        self.batch.as_ref().map_or_else(|| vec![self.origin.clone()], |batch| batch.origins().collect())
     }
 
     /// What it tells.

@@ -45,6 +45,11 @@ pub fn regex(text: &str) -> String {
     escaped
 }
 
+/// An expression whose results carry the label `from` under the name `to` as well.
+pub fn copy_label(expr: &str, from: &str, to: &str) -> String {
+    format!("label_replace(\n  {},\n  \"{to}\", \"$1\", \"{from}\", \"(.+)\"\n)", expr.replace('\n', "\n  "))
+}
+
 /// How a label is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Match {

@@ -1,15 +1,17 @@
 //! Service level objectives: error ratios over several windows, burn-rate alerts (F-PR-06), what is left of the budget.
 //!
 //! Thresholds are exact decimals, computed in integers. A factor whose threshold would reach 100 % errors can never
-//! fire and is left out, with a comment that says so.
+//! fire and is left out, with a comment that says so. Services with the same objective and counter share their rules.
 
+use std::collections::BTreeMap;
+
+use super::batch::{Batch, SERVICE};
 use super::context::Context;
 use super::model::{Alert, Series, grows};
-use super::promql::{Labels, Scope, labels, quote};
+use super::promql::{Labels, Scope, copy_label, labels, quote};
 use crate::blueprint::Service;
 use crate::blueprint::raw::{DataPlane, Severity};
 use crate::blueprint::units::{Percent, exact_decimal};
-use crate::path;
 use crate::plan::calls;
 
 /// The recorded ratio of failed requests; `rate` and the window follow.
@@ -31,6 +33,8 @@ pub struct Record {
     pub expr: String,
     /// Its labels.
     pub labels: Labels,
+    /// The rule group of the batch that shares it.
+    pub group: Option<String>,
     /// The unit tests, besides those of the alerts that rest on it.
     pub tests: Vec<RecordCase>,
 }
@@ -61,16 +65,79 @@ const BURNS: [Burn; 4] = [
     Burn { name: "ErrorBudgetBurn1x", tenths: 10, long: "3d", short: "6h", severity: Severity::Warning },
 ];
 
+impl Burn {
+    /// The error ratio above which it fires, in billionths.
+    fn threshold(&self, objective: Percent) -> u64 {
+        self.tenths * objective.complement_micro()
+    }
+}
+
+/// What a Deployment appends to its name for a pod. It has exactly two hyphens, so no pod matches both `api` and `api-v2`.
+const POD_SUFFIX: &str = "-[a-z0-9]+-[a-z0-9]+";
+/// The label in which the mesh names the service.
+const DESTINATION: &str = "destination_service_name";
+
 /// What counts the requests of a service.
-struct Counter {
-    metric: String,
-    scope: Scope,
-    code: String,
+#[derive(Clone, Copy)]
+struct Counter<'a> {
+    namespace: &'a str,
+    metric: &'a str,
+    /// The label with the status code.
+    code: &'a str,
+    /// The proxies of the mesh that count; empty if the service counts by itself.
+    reporters: &'a [&'a str],
+}
+
+impl Counter<'_> {
+    const fn in_mesh(&self) -> bool {
+        !self.reporters.is_empty()
+    }
+
+    /// Its part of the name of a rule group. Different counters have different names.
+    fn name(&self) -> String {
+        if self.in_mesh() {
+            format!("in-mesh-{}", self.reporters.join("-"))
+        } else {
+            format!("{}-{}", self.metric, self.code)
+        }
+    }
+
+    /// The series of the services of a batch.
+    fn scope(&self, batch: &Batch) -> Scope {
+        let mesh =
+            || Scope::default().is("destination_service_namespace", self.namespace).like(DESTINATION, batch.pattern());
+        match self.reporters {
+            [] => Scope::default()
+                .is("namespace", self.namespace)
+                .like("pod", format!("({}){POD_SUFFIX}", batch.pattern()))
+                .instance(&[]),
+            [only] => mesh().is("reporter", only).instance(&[]),
+            [first, ..] => mesh().like("reporter", self.reporters.join("|")).instance(&[("reporter", first)]),
+        }
+    }
+
+    /// The sum of an expression for each service. The inner sum drops a scraped label `service`: overwriting it could make two
+    /// series equal, which fails the whole rule.
+    fn by_service(&self, expr: &str) -> String {
+        let (label, suffix) = if self.in_mesh() { (DESTINATION, "") } else { ("pod", POD_SUFFIX) };
+        format!(
+            "sum by (service) (label_replace(\n  sum by ({label}) (\n    {}\n  ),\n  \"service\", \"$1\", \"{label}\", \"(.+){suffix}\"\n))",
+            expr.replace('\n', "\n    ")
+        )
+    }
+
+    /// For a test: a service answers so many requests a minute with this status code.
+    fn requests(&self, scope: &Scope, service: &str, code: &str, count: u64) -> Series {
+        let pod = format!("{service}-5d4f8c7b9d-abcde");
+        let own = if self.in_mesh() { (DESTINATION, service) } else { ("pod", pod.as_str()) };
+        grows(scope.series(self.metric, 0, &[own, (self.code, code)]), count)
+    }
 }
 
 /// The SLOs of the services of a region: recorded series, alerts, and remarks on what is left out.
 pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
     let (mut records, mut alerts, mut remarks) = (Vec::new(), Vec::new(), Vec::new());
+    let mut alike: BTreeMap<String, (Percent, Counter<'_>, Vec<&str>)> = BTreeMap::new();
     for service in &context.blueprint.services {
         let Some(objective) = service.targets.availability else {
             continue;
@@ -87,9 +154,10 @@ pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
             ));
             continue;
         };
-        records.extend(record(context, service, objective, &counter));
+        let group = format!("slo-{}-{}", objective.fraction(), counter.name());
+        alike.entry(group).or_insert_with(|| (objective, counter, Vec::new())).2.push(&service.name);
         for burn in &BURNS {
-            let parts = burn.tenths * objective.complement_micro();
+            let parts = burn.threshold(objective);
             if parts >= WHOLE {
                 remarks.push(format!(
                     "{}: {} is left out: {} x the budget of {objective} is {}, more than all requests: it could never fire (R-AL-08)",
@@ -98,11 +166,16 @@ pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
                     factor(burn.tenths),
                     exact_decimal(parts, WHOLE)
                 ));
-                continue;
             }
-            alerts.push(burning(context, service, objective, &counter, burn));
         }
-        alerts.push(absent(service, &counter));
+    }
+    for (group, (objective, counter, services)) in alike {
+        for batch in Batch::split(&group, services, None) {
+            records.extend(record(context, &batch, objective, &counter));
+            let possible = BURNS.iter().filter(|burn| burn.threshold(objective) < WHOLE);
+            alerts.extend(possible.map(|burn| burning(context, &batch, objective, &counter, burn)));
+            alerts.push(absent(&batch, &counter));
+        }
     }
     (records, alerts, remarks)
 }
@@ -111,13 +184,13 @@ fn factor(tenths: u64) -> String {
     exact_decimal(tenths, 10)
 }
 
-fn counter(context: &Context<'_>, service: &Service) -> Option<Counter> {
+fn counter<'a>(context: &Context<'a>, service: &'a Service) -> Option<Counter<'a>> {
+    let namespace = &context.blueprint.namespace;
     if !service.on_kubernetes() {
         return None;
     }
     if let Some(metric) = &service.spec.metrics.requests {
-        let scope = context.service(service);
-        return Some(Counter { metric: metric.clone(), scope, code: service.spec.metrics.code.clone() });
+        return Some(Counter { namespace, metric, code: &service.spec.metrics.code, reporters: &[] });
     }
     let mesh =
         context.blueprint.spec.edge.mesh.as_ref().filter(|_| calls::counted_by_mesh(context.blueprint, service))?;
@@ -128,14 +201,7 @@ fn counter(context: &Context<'_>, service: &Service) -> Option<Counter> {
         (DataPlane::Ambient, true) => &["source", "waypoint"],
         (DataPlane::Ambient, false) => &["waypoint"],
     };
-    let scope = Scope::default()
-        .is("destination_service_namespace", &context.blueprint.namespace)
-        .is("destination_service_name", &service.name);
-    let scope = match reporters {
-        [only] => scope.is("reporter", only).instance(&[]),
-        several => scope.like("reporter", several.join("|")).instance(&[("reporter", several[0])]),
-    };
-    Some(Counter { metric: "istio_requests_total".to_owned(), scope, code: "response_code".to_owned() })
+    Some(Counter { namespace, metric: "istio_requests_total", code: "response_code", reporters })
 }
 
 /// Why the mesh does not see the requests of a service, where it does not.
@@ -146,34 +212,42 @@ fn uncounted(context: &Context<'_>, service: &Service) -> Option<&'static str> {
     edge.counts(service.spec.exposure, called).err()
 }
 
-fn record(context: &Context<'_>, service: &Service, objective: Percent, counter: &Counter) -> Vec<Record> {
-    let own = labels(&[("service", &service.name)]);
-    let all = counter.scope.metric(&counter.metric);
-    let bad = counter.scope.select(&counter.metric, &[&format!("{}=~\"5..\"", counter.code)]);
+fn record(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &Counter<'_>) -> Vec<Record> {
+    let scope = counter.scope(batch);
+    let all = scope.metric(counter.metric);
+    let bad = scope.select(counter.metric, &[&format!("{}=~\"5..\"", counter.code)]);
     let ratio = |window: &str| {
         // Before the first error there is no series of errors, and the ratio would be empty instead of 0; without any
         // request it is empty, not 0 / 0.
-        format!(
-            "(\n  sum(rate({bad}[{window}]))\n  or\n  0 * sum(rate({all}[{window}]))\n)\n/\n(sum(rate({all}[{window}])) > 0)"
-        )
+        let failed = counter.by_service(&format!("rate({bad}[{window}])\nor\n0 * rate({all}[{window}])"));
+        format!("{failed}\n/\n({} > 0)", counter.by_service(&format!("rate({all}[{window}])")))
     };
-    let rule = |name: String, expr: String| Record { name, expr, labels: own.clone(), tests: Vec::new() };
+    let rule = |name: String, expr: String| Record {
+        name,
+        expr,
+        labels: Labels::new(),
+        group: Some(batch.group.clone()),
+        tests: Vec::new(),
+    };
     let mut records: Vec<Record> = WINDOWS.iter().map(|w| rule(format!("{RATIO}{w}"), ratio(w))).collect();
-    records.push(rule(OBJECTIVE.to_owned(), format!("vector({})", objective.fraction())));
+    // The objective is recorded even for a service without any series.
+    let target = objective.fraction();
+    let declared = |name: &String| format!("label_replace(vector({target}), \"service\", {}, \"\", \"\")", quote(name));
+    records.push(rule(OBJECTIVE.to_owned(), batch.services.iter().map(declared).collect::<Vec<_>>().join("\nor ")));
     if objective.complement_micro() > 0 {
         // The mean of the recorded ratio: weighing each minute alike is what a budget in minutes means.
         let window = context.monitoring.slo.window.go();
         let budget = exact_decimal(objective.complement_micro(), 100_000_000);
-        let mean = format!("avg_over_time({RATIO}5m{{service={}}}[{window}])", quote(&service.name));
+        let mean = format!("avg_over_time({RATIO}5m{{service=~{}}}[{window}])", quote(&batch.pattern()));
         records.push(rule(LEFT.to_owned(), format!("1 - {mean} / {budget}")));
     }
     records
 }
 
-fn burning(context: &Context<'_>, service: &Service, objective: Percent, counter: &Counter, burn: &Burn) -> Alert {
-    let parts = burn.tenths * objective.complement_micro();
+fn burning(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &Counter<'_>, burn: &Burn) -> Alert {
+    let parts = burn.threshold(objective);
     let threshold = exact_decimal(parts, WHOLE);
-    let which = format!("service={}", quote(&service.name));
+    let which = format!("service=~{}", quote(&batch.pattern()));
     let over = |window: &str| format!("{RATIO}{window}{{{which}}} > {threshold}");
     let window = context.monitoring.slo.window;
     let gone =
@@ -187,27 +261,22 @@ fn burning(context: &Context<'_>, service: &Service, objective: Percent, counter
         burn.short,
         burn.long
     );
-    if context.blueprint.spec.edge.mesh.is_some() && service.spec.metrics.requests.is_none() {
+    if counter.in_mesh() {
         description.push_str(" The mesh counts the requests (sidecar, waypoint or Gateway).");
     }
+    let scope = counter.scope(batch);
+    let requests = |code: &str, count: u64| counter.requests(&scope, batch.first(), code, count);
     // Over a steady ratio every window shows the same: twice the threshold (at most everything) fires, half of it does not.
-    let traffic = |bad: u64| -> Vec<Series> {
-        let ok = counter.scope.series(&counter.metric, 0, &[(&counter.code, "200")]);
-        let failed = counter.scope.series(&counter.metric, 0, &[(&counter.code, "500")]);
-        vec![grows(ok, WHOLE - bad), grows(failed, bad)]
-    };
+    let traffic = |bad: u64| vec![requests("200", WHOLE - bad), requests("500", bad)];
     let bad = if parts == 0 { WHOLE / 10 } else { (parts * 2).min(WHOLE) };
     Alert::new(burn.name, burn.severity, format!("{}\nand\n{}", over(burn.long), over(burn.short)))
         .minutes(if burn.severity == Severity::Critical { 1 } else { 15 })
-        .about(labels(&[("component", "service"), ("service", &service.name)]), &path!["services", &service.name])
-        .says(format!("{} burns its error budget {} times too fast", service.name, factor(burn.tenths)), description)
+        .about_each(batch)
+        .says(format!("{SERVICE} burns its error budget {} times too fast", factor(burn.tenths)), description)
         .because(format!("{} x (1 - {objective}) = {threshold} (X-PR-2, F-PR-06)", factor(burn.tenths)))
-        .fires("more errors than the budget bears", traffic(bad), Labels::new())
+        .fires("more errors than the budget bears", traffic(bad), labels(&[("service", batch.first())]))
         .silent("half as many errors as the threshold", traffic(parts / 2))
-        .silent(
-            "no errors, and so no series of them",
-            vec![grows(counter.scope.series(&counter.metric, 0, &[(&counter.code, "200")]), 600)],
-        )
+        .silent("no errors, and so no series of them", vec![requests("200", 600)])
 }
 
 /// When the budget of a window is spent at a burn rate.
@@ -215,17 +284,25 @@ fn spent(window: u64, tenths: u64) -> String {
     format!("in {} h", window * 10 / tenths / 3600)
 }
 
-fn absent(service: &Service, counter: &Counter) -> Alert {
-    let name = &service.name;
-    let present = || vec![grows(counter.scope.series(&counter.metric, 0, &[(&counter.code, "200")]), 600)];
-    Alert::new("ServiceMetricsAbsent", Severity::Warning, format!("absent({})", counter.scope.metric(&counter.metric)))
+/// The services that have an objective and no counter. The alert has the labels that `absent()` of one service's counter has.
+fn absent(batch: &Batch, counter: &Counter<'_>) -> Alert {
+    let scope = counter.scope(batch);
+    let mut declared = format!("group by (service) ({OBJECTIVE}{{service=~{}}})", quote(&batch.pattern()));
+    let mut fires = labels(&[("service", batch.first())]);
+    if counter.in_mesh() {
+        declared = copy_label(&declared, "service", DESTINATION);
+        fires.insert(DESTINATION.to_owned(), batch.first().to_owned());
+    }
+    let expr = format!("{declared}\nunless on (service)\n{}", counter.by_service(&scope.metric(counter.metric)));
+    let counted = batch.services.iter().map(|name| counter.requests(&scope, name, "200", 600));
+    Alert { labels: scope.equalities(), ..Alert::new("ServiceMetricsAbsent", Severity::Warning, expr) }
         .minutes(10)
-        .about(labels(&[("component", "service"), ("service", name)]), &path!["services", name])
+        .about_each(batch)
         .says(
-            format!("{name} tells nothing about its requests"),
+            format!("{SERVICE} tells nothing about its requests"),
             "Without its counter no SLO alert of this service can fire: it is down, is not scraped, or has not had a single request since it started.",
         )
         .because("no series at all (R-AL-21)")
-        .fires_without_series(counter.scope.equalities())
-        .silent("requests are counted", present())
+        .fires("one service has no counter", counted.clone().skip(1).collect(), fires)
+        .silent("requests are counted", counted.collect())
 }

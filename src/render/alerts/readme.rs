@@ -114,10 +114,14 @@ fn row(monitoring: &Monitoring, alert: &Alert) -> Row {
     Row {
         name: alert.name,
         severity: severity(alert.severity),
-        about: BTreeSet::from([if about.is_empty() { "everything".to_owned() } else { about.join(" ") }]),
+        about: match &alert.batch {
+            Some(batch) => batch.services.iter().cloned().collect(),
+            None if about.is_empty() => BTreeSet::from(["everything".to_owned()]),
+            None => BTreeSet::from([about.join(" ")]),
+        },
         hold: alert.hold.to_string(),
         page: told_within(monitoring, alert).to_string(),
-        threshold: alert.threshold.clone(),
+        threshold: named(&alert.threshold),
         description: named(&alert.description),
     }
 }

@@ -11,6 +11,7 @@ use crate::blueprint::raw::{Monitoring, Severity};
 use crate::blueprint::{Blueprint, Region, names};
 use crate::document::Path;
 use crate::plan::alerts::Topic;
+use crate::plan::alerts::batch;
 use crate::plan::alerts::model::{Alert, Series};
 use crate::plan::alerts::promql::Labels;
 use crate::plan::alerts::slo::Record;
@@ -68,11 +69,11 @@ const GROUP: usize = 120;
 impl Topic {
     /// The parts of the blueprint that its rules come from.
     pub fn origins(&self) -> Vec<Path> {
-        let all: BTreeSet<&Path> = self.alerts.iter().map(|alert| &alert.origin).collect();
-        all.into_iter().cloned().collect()
+        let all: BTreeSet<Path> = self.alerts.iter().flat_map(Alert::origins).collect();
+        all.into_iter().collect()
     }
 
-    /// Its rules in groups: the recordings with the alerts of the same service, so that they are evaluated in order.
+    /// Its rules in groups: a batch has a group of its own, with the recordings before the alerts that read them.
     pub fn groups(&self, common: &Common<'_>) -> Vec<Group> {
         let interval = common.monitoring.interval.go();
         let mut groups: Vec<Group> = Vec::new();
@@ -80,31 +81,16 @@ impl Topic {
             Some(found) => found.rules.push(rule),
             None => groups.push(Group { name: group, interval: interval.clone(), rules: vec![rule] }),
         };
-        if self.records.is_empty() {
-            for (at, alert) in self.alerts.iter().enumerate() {
-                let part = at / GROUP;
-                let name = if part == 0 { self.name.to_owned() } else { format!("{}-{}", self.name, part + 1) };
-                push(name, common.alert(alert));
-            }
-            return groups;
-        }
-        let of = |labels: &Labels| {
-            labels.get("service").map_or_else(|| self.name.to_owned(), |s| format!("{}-{s}", self.name))
-        };
-        // Records and alerts come service by service: the last group is always the right one to look at first.
-        for service in self.records.iter().map(|r| of(&r.labels)).collect::<BTreeSet<_>>() {
-            groups.push(Group { name: service, interval: interval.clone(), rules: Vec::new() });
-        }
-        let at: BTreeMap<String, usize> = groups.iter().enumerate().map(|(at, g)| (g.name.clone(), at)).collect();
         for record in &self.records {
-            if let Some(at) = at.get(&of(&record.labels)) {
-                groups[*at].rules.push(common.record(record));
-            }
+            push(record.group.clone().unwrap_or_else(|| self.name.to_owned()), common.record(record));
         }
-        for alert in &self.alerts {
-            if let Some(at) = at.get(&of(&alert.labels)) {
-                groups[*at].rules.push(common.alert(alert));
-            }
+        for (at, alert) in self.alerts.iter().enumerate() {
+            let name = match (&alert.batch, at / GROUP) {
+                (Some(batch), _) => batch.group.clone(),
+                (None, 0) => self.name.to_owned(),
+                (None, part) => format!("{}-{}", self.name, part + 1),
+            };
+            push(name, common.alert(alert));
         }
         groups
     }
@@ -161,7 +147,7 @@ impl Common<'_> {
             name: alert.name.into(),
             expr: alert.expr.as_str().into(),
             hold: Some(alert.hold.go()),
-            labels: labels.into(),
+            labels: marked(labels, alert.batch.as_ref().map(|batch| batch.group.as_str())),
             annotations: Some(self.annotations(alert).into()),
         }
     }
@@ -180,10 +166,16 @@ impl Common<'_> {
             name: record.name.as_str().into(),
             expr: record.expr.as_str().into(),
             hold: None,
-            labels: self.labels_of_record(record).into(),
+            labels: marked(self.labels_of_record(record), record.group.as_deref()),
             annotations: None,
         }
     }
+}
+
+/// The labels of a rule, with the marker of its batch if it has one.
+fn marked(mut labels: Labels, group: Option<&str>) -> Shared {
+    labels.extend(group.map(|group| (batch::marker(group), String::new())));
+    labels.into()
 }
 
 /// The order in which people are called; Alertmanager knows neither acknowledgement nor phones.
@@ -371,8 +363,8 @@ fn tests_of(common: &Common<'_>, alerts: &[&Alert]) -> Vec<Test> {
     cases.iter().map(test).collect()
 }
 
-/// So many rules at the most stand in one object: it becomes part of a ConfigMap, which holds 1 MiB.
-const OBJECT: usize = 250;
+/// The most bytes of rules in one object, as JSON. `kubectl apply` copies the object into an annotation, which holds 256 KiB.
+const OBJECT: usize = 200 << 10;
 
 /// An object of Kubernetes.
 #[derive(Serialize)]
@@ -418,13 +410,14 @@ impl Serialize for RuleOfObject<'_> {
 
 /// PrometheusRule objects with these groups.
 pub fn objects(common: &Common<'_>, topic: &str, groups: &[Group]) -> Vec<Shared> {
-    let (mut parts, mut count): (Vec<Vec<&Group>>, usize) = (vec![Vec::new()], 0);
+    let (mut parts, mut bytes): (Vec<Vec<&Group>>, usize) = (vec![Vec::new()], 0);
     for group in groups {
-        if count > 0 && count + group.rules.len() > OBJECT {
+        let size = serde_json::to_vec(&of_group(&group)).map_or(OBJECT, |json| json.len());
+        if bytes > 0 && bytes + size > OBJECT {
             parts.push(Vec::new());
-            count = 0;
+            bytes = 0;
         }
-        count += group.rules.len();
+        bytes += size;
         if let Some(last) = parts.last_mut() {
             last.push(group);
         }

@@ -319,7 +319,7 @@ fn without_monitoring_nothing_is_rendered() {
 fn a_burn_rate_that_can_never_fire_is_left_out() {
     let (_, blueprint) = blueprints().into_iter().find(|(name, _)| name == "low-objective.yaml").unwrap();
     let slo = topics(&blueprint).into_iter().find(|topic| topic.name == "slo").unwrap();
-    let of_api = slo.alerts.iter().filter(|alert| alert.labels["service"] == "api");
+    let of_api = slo.alerts.iter().filter(|alert| alert.batch.as_ref().unwrap().services == ["api"]);
     let names: BTreeSet<&str> = of_api.map(|alert| alert.name).collect();
     assert!(!names.contains("ErrorBudgetBurn14x") && names.contains("ErrorBudgetBurn6x"), "{names:?}");
     assert!(slo.remarks.iter().any(|remark| remark.contains("is 1.44")), "{:?}", slo.remarks);
@@ -390,6 +390,26 @@ fn what_explains_others_exists_and_is_no_backup() {
         for word in ["Backup", "Snapshot", "Archive", "Restore", "Drill", "Repository", "Overdue"] {
             assert!(!cause.contains(word), "{cause} explains nothing");
             assert!(!explains.iter().any(|name| name.contains(word)), "{cause} must not hide {word}");
+        }
+    }
+}
+
+#[test]
+fn many_services_share_rules_in_objects_that_kubectl_can_apply() {
+    let (_, mut blueprint) = blueprints().into_iter().find(|(name, _)| name == "low-objective.yaml").unwrap();
+    let api = blueprint.services.iter().find(|service| service.name == "api").unwrap().clone();
+    blueprint.services = vec![api; 300];
+    for (at, service) in blueprint.services.iter_mut().enumerate() {
+        service.name = format!("s{at:062}");
+    }
+    let monitoring = blueprint.spec.monitoring.as_ref().unwrap();
+    let common = super::Common { blueprint: &blueprint, monitoring, region: blueprint.regions.first() };
+    for topic in topics(&blueprint).iter().filter(|topic| ["slo", "kubernetes"].contains(&topic.name)) {
+        assert!(topic.alerts.len() + topic.records.len() < 150, "{}", topic.name);
+        let origins = topic.origins();
+        assert!(blueprint.services.iter().all(|service| origins.contains(&crate::path!["services", &service.name])));
+        for object in super::rules::objects(&common, topic.name, &topic.groups(&common)) {
+            assert!(serde_json::to_vec(&object).unwrap().len() < 256 << 10, "{}", topic.name);
         }
     }
 }
