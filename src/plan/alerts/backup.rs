@@ -29,7 +29,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         // The region that writes archives and backs up; one that stands by only reads.
         alerts.extend(own.into_iter().map(|alert| cluster.where_written(alert)));
         if !pushes(context) {
-            remarks.push(format!("postgres.{}: monitoring.exporters.pushgateway is not given, so the results of hagen's own jobs (each repository, restore verification) cannot be seen", cluster.spec.name));
+            remarks.push(format!("postgres.{}: monitoring.exporters.pushgateway is not set, so the results of hagen's jobs (backups to each repository, restore verification) are not monitored", cluster.spec.name));
         }
     }
     for redis in context.blueprint.redis.iter().filter(|r| r.is_rendered() && r.in_region(context.region)) {
@@ -38,7 +38,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
                 alerts.push(snapshots(context, &redis.name, redis.spec.shards(), &backup.snapshot));
             } else {
                 remarks.push(format!(
-                    "redis.{}: monitoring.exporters.pushgateway is not given, so the age of snapshots cannot be seen",
+                    "redis.{}: monitoring.exporters.pushgateway is not set, so the age of snapshots is not monitored",
                     redis.name
                 ));
             }
@@ -104,14 +104,14 @@ fn archive_failing(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
     let latency = cluster.context.page(held);
     let sum = Duration::from_millis(timeout.millis() + latency.millis());
     let threshold = match rpo {
-        None => "no failure (R-AL-09); no RPO rests on the archive".to_owned(),
+        None => "any failure (R-AL-09); no RPO depends on the archive".to_owned(),
         Some(rpo) if sum.millis() < rpo.millis() => {
             format!(
-                "no failure (R-AL-09); archiveTimeout {timeout} + {latency} until the page (X-PR-1) = {sum} < RPO {rpo} (R-AL-05)"
+                "any failure (R-AL-09); archiveTimeout {timeout} + {latency} until the page (X-PR-1) = {sum} < RPO {rpo} (R-AL-05)"
             )
         }
         Some(rpo) => format!(
-            "no failure (R-AL-09); it cannot protect the RPO {rpo}: archiveTimeout {timeout} + {latency} until the page (X-PR-1) = {sum} (R-AL-05)"
+            "any failure (R-AL-09); it cannot protect the RPO {rpo}: archiveTimeout {timeout} + {latency} until the page (X-PR-1) = {sum} (R-AL-05)"
         ),
     };
     let counting = |by: u64| {
@@ -124,7 +124,7 @@ fn archive_failing(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
         .hold(held)
         .says(
             format!("PostgreSQL {name} cannot archive its WAL"),
-            "archive_command fails: nothing reaches the backup repository, and the WAL piles up on the primary's disk. A hung command does not count as failure: PostgresArchiveStopped sees that one.",
+            "archive_command fails. No WAL reaches the backup repository, and it piles up on the primary's disk. A hung command does not count as a failure: PostgresArchiveStopped reports that.",
         )
         .because(threshold)
         .fires("it fails again and again", counting(13), Labels::new())
@@ -185,17 +185,17 @@ fn archive_stopped(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
         .timed()
         .says(
             format!("PostgreSQL {name} has archived nothing for too long"),
-            "The archiver fails or hangs, or has never archived anything. What was written since then is in no backup (X-PG-1).",
+            "The archiver fails, hangs or has never archived anything. Writes since the last archived segment are not backed up (X-PG-1).",
         )
         .because(cluster.context.why("PostgresArchiveStopped", why))
         .fires("it hangs", aged(&(limit.secs() + 60).to_string()), Labels::new())
         .silent("it archived just now", both(aged(&limit.secs().min(15).to_string()), vec![location(TWO_SEGMENTS)]))
         .fires("it has never archived", aged("NaN"), Labels::new())
-        .fires("it has no row", primary(), Labels::new())
+        .fires("it has no series", primary(), Labels::new())
         .fires_without_series(cluster.exporter.equalities());
     if cluster.members > 1 {
         let row = constant(cluster.exporter.series("pg_stat_archiver_last_archive_age", 1, &[]), 5);
-        alert = alert.fires("another member has a row", both(primary(), vec![row]), Labels::new());
+        alert = alert.fires("another member has a series", both(primary(), vec![row]), Labels::new());
     }
     if let Some(still) = busy {
         let age = (still.secs() + 30).to_string();
@@ -238,7 +238,7 @@ fn ages(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
             .timed()
             .says(
                 format!("The {kind} backup of PostgreSQL {} is overdue", cluster.spec.name),
-                "The last one is too old, there is none, the repository cannot be read, or pgbackrest_exporter is gone. Restores take longer, and end earlier, than promised.",
+                "The last backup is too old or missing, the repository cannot be read, or pgbackrest_exporter is down. A restore takes longer and recovers older data than promised.",
             )
             .because(cluster.context.why(name, overdue(cron, &larger, gap)))
             .fires("the last one is old", series(limit.secs() + 60), Labels::new())
@@ -258,7 +258,7 @@ fn overdue(cron: &Cron, larger: &[&Cron], gap: Duration) -> String {
     let times: Vec<String> = larger.iter().map(|larger| format!("`{larger}`")).collect();
     let left = Duration::from_millis(limit.millis().saturating_sub(longest_gap(cron).millis()));
     format!(
-        "1.5 x {gap}, the longest time between two runs of `{cron}` without the times of {}, when a larger one is made in its place (R-AL-09); none is made while that one runs either: how long it takes is declared nowhere, and {left} fit",
+        "1.5 x {gap}, the longest time between two runs of `{cron}` without the times of {}, when a larger backup replaces it (R-AL-09); it is also skipped while the larger one runs, whose duration is not declared: the threshold allows {left} for it",
         times.join(" and ")
     )
 }
@@ -282,12 +282,12 @@ fn repositories(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
         .alert("PostgresBackupRepositoryBad", Severity::Critical, format!("(count(max by (repo_key) ({metric}) == 0) or vector(0)) < {count}"))
         .minutes(15)
         .says(
-            format!("A backup repository of PostgreSQL {} is not in order", cluster.spec.name),
-            "Fewer repositories than declared hold a usable backup: one cannot be read, is empty, or the exporter is gone. The copy that a lost region or account calls for may be that one (R-BK-04).",
+            format!("A backup repository of PostgreSQL {} is unhealthy", cluster.spec.name),
+            "Fewer repositories than declared hold a usable backup. One is unreadable or empty, or the exporter is down. You may need that copy if a region or account is lost (R-BK-04).",
         )
         .because(format!("{count} destinations in postgres.{}.backup.to", cluster.spec.name))
         .fires("one has no backup", with(2), Labels::new())
-        .silent("all are in order", with(0))
+        .silent("all are healthy", with(0))
         .fires_without_series(Labels::new())
 }
 
@@ -305,8 +305,8 @@ fn jobs(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
                 .minutes(15)
                 .timed()
                 .says(
-                    format!("No backup of PostgreSQL {name} was restored for a test in time"),
-                    "A backup that was never restored is a hope (R-BK-13). The job failed, did not run, or could not push its result.",
+                    format!("The restore test of PostgreSQL {name} is overdue"),
+                    "The job failed, did not run, or could not push its result. Only a restore shows that a backup works (R-BK-13).",
                 )
                 .because(cluster.context.why("RestoreVerificationOverdue", format!("1.5 x {}, the longest time between two runs of `{cron}`", longest_gap(cron))))
                 .fires("the last one is old", series(i128::from(limit.secs()) + 3600), Labels::new())
@@ -341,8 +341,8 @@ fn each_repository(cluster: &Cluster<'_>, backup: &PostgresBackup, scope: &Scope
         .minutes(15)
         .timed()
         .says(
-            format!("A repository of PostgreSQL {name} got no full backup in time"),
-            "The full backup into one destination failed, was not made, or could not push its result; what smaller ones add there rests on an old one. The other copies do not help where that one is needed (R-BK-04).",
+            format!("A repository of PostgreSQL {name} has no recent full backup"),
+            "The full backup to one destination failed, did not run, or could not push its result. Differential and incremental backups there depend on an old full backup. The other copies do not help when you need this one (R-BK-04).",
         )
         .because(cluster.context.why("BackupRepositoryStale", format!("1.5 x {}, the longest time between two full backups, in each of {count} repositories", longest_gap(&backup.full))))
         .fires("one is stale", of("full", stale), Labels::new())
@@ -373,7 +373,7 @@ fn snapshots(context: &Context<'_>, name: &str, shards: u32, cron: &Cron) -> Ale
     .about(labels(&[("component", "redis"), ("cluster", name)]), &path!["redis", name, "backup"])
     .says(
         format!("A shard of Redis {name} has no fresh snapshot"),
-        "The job failed, did not run, or could not push its result. A snapshot of some shards is no backup of the cluster (R-BK-09).",
+        "The job failed, did not run, or could not push its result. A backup of the cluster needs a snapshot of every shard (R-BK-09).",
     )
     .because(context.why("RedisSnapshotOverdue", format!("1.5 x {}, the longest time between two runs of `{cron}`, in each of {shards} shards", longest_gap(cron))))
     .fires("one shard is old", with(i128::from(limit.secs()) + 3600), Labels::new())

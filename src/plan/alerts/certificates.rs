@@ -32,14 +32,14 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
             alerts.extend(of_store(context, component, cluster, members));
         } else {
             remarks.push(format!(
-                "{component} {cluster}: monitoring.exporters.blackbox is not given, so nothing sees when its certificates end (R-AL-11)"
+                "{component} {cluster}: monitoring.exporters.blackbox is not set, so the expiry of its certificates is not monitored (R-AL-11)"
             ));
         }
     }
     let pools = context.blueprint.postgres.iter().filter(|p| p.is_rendered() && p.role(context.region).is_some());
     for store in pools.filter(|p| p.has_pool() && p.spec.tls.is_some()) {
         remarks.push(format!(
-            "postgres {}: PgBouncer shows its certificate in PostgreSQL's protocol only, which blackbox_exporter is not asked to speak; it takes a renewed one when the members do, by the page of the cluster (R-AL-11)",
+            "postgres {}: PgBouncer's certificate is not probed, because that requires the PostgreSQL protocol; renew it together with those of the members, as the cluster's page describes (R-AL-11)",
             store.name
         ));
     }
@@ -79,20 +79,20 @@ fn of_store(context: &Context<'_>, component: &str, cluster: &str, members: &[En
         .timed()
         .says(
             format!("A certificate of {component} {cluster} expires soon"),
-            "{{ $labels.host }} shows a certificate that nearly ends, or that was renewed and not loaded. Once it has ended members, clients and backups refuse each other, and no failover helps.",
+            "{{ $labels.host }} serves a certificate that expires soon. It was not renewed, or the new one was not loaded. After it expires, members, clients and backups cannot connect, and a failover does not help.",
         )
         .because(context.why("StoreCertificateExpiresSoon", "21 days, as for the public hosts (R-AL-11)"))
-        .fires("it ends soon", with(least.secs() / 4, count), labels(&[("host", first)]))
+        .fires("it expires soon", with(least.secs() / 4, count), labels(&[("host", first)]))
         .silent("all last", with(10 * least.secs(), count));
     let unknown = Alert::new("StoreCertificateUnknown", Severity::Warning, format!("(count({metric}) or vector(0)) < {count}"))
         .minutes(60)
         .says(
-            format!("Not every certificate of {component} {cluster} can be seen"),
-            "A member does not answer by TLS, or blackbox_exporter is gone or lacks the module tls_connect: when its certificate ends is not known (R-AL-21).",
+            format!("A certificate of {component} {cluster} cannot be probed"),
+            "A member does not accept TLS connections, or blackbox_exporter is down or lacks the module tls_connect. The expiry date of the certificate is unknown (R-AL-21).",
         )
         .because(format!("{count} members are declared"))
-        .fires("one shows none", with(10 * least.secs(), count - 1), labels(&[]))
-        .silent("all show one", with(10 * least.secs(), count))
+        .fires("one serves no certificate", with(10 * least.secs(), count - 1), labels(&[]))
+        .silent("all serve a certificate", with(10 * least.secs(), count))
         .fires_without_series(labels(&[]));
     [about(ends), about(unknown)]
 }
@@ -112,18 +112,18 @@ fn kept(context: &Context<'_>) -> [Alert; 2] {
         .timed()
         .says(
             "cert-manager did not renew a certificate",
-            "{{ $labels.name }} is past its renewal: its issuer refuses, or cannot be reached. Look at its CertificateRequest.",
+            "The renewal of {{ $labels.name }} is overdue. Its issuer refuses the request or is unreachable. Check its CertificateRequest.",
         )
-        .because(context.why("KeptCertificateExpiresSoon", "21 days: hagen's Certificates are renewed 30 days before their end (R-AL-11)"))
-        .fires("it ends soon", with(least.secs() / 4), labels(&[("name", "postgres-main-tls")]))
+        .because(context.why("KeptCertificateExpiresSoon", "21 days: hagen's Certificates are renewed 30 days before they expire (R-AL-11)"))
+        .fires("it expires soon", with(least.secs() / 4), labels(&[("name", "postgres-main-tls")]))
         .silent("it lasts", with(least.secs() * 3 + 3600));
     let unknown = Alert::new("KeptCertificatesUnknown", Severity::Warning, format!("absent({metric})"))
         .minutes(30)
         .says(
-            "cert-manager tells of no certificate",
-            "It is gone, is not scraped, or is scraped without honorLabels (then the label is exported_namespace): when certificates end is not known.",
+            "cert-manager reports no certificates",
+            "cert-manager is down, is not scraped, or is scraped without honorLabels (the label is then exported_namespace). The expiry dates of the certificates are unknown.",
         )
-        .because("no series at all (R-AL-21)")
+        .because("the metric is absent (R-AL-21)")
         .fires_without_series(scope.equalities())
         .silent("it tells", with(least.secs() * 3 + 3600));
     [about(ends), about(unknown)]
@@ -144,10 +144,10 @@ fn expiry(context: &Context<'_>, probe: &Probe) -> Alert {
     .about(labels(&[("component", "edge")]), &path!["edge", "tls"])
     .says(
         format!("The certificate of {} expires soon", probe.host),
-        "Renewal has not worked. Once it has expired there is no such series any more (the handshake fails): PublicEndpointDown or RegionEndpointDown takes over.",
+        "The renewal has failed. After the certificate expires, the handshake fails and this metric disappears. PublicEndpointDown or RegionEndpointDown then fires instead.",
     )
-    .because(context.why("CertificateExpiresSoon", "21 days: an ACME certificate is renewed 30 days before its end (R-AL-11)"))
-    .fires("it ends soon", with(least.secs() / 4), labels(&[("host", &probe.host)]))
+    .because(context.why("CertificateExpiresSoon", "21 days: an ACME certificate is renewed 30 days before it expires (R-AL-11)"))
+    .fires("it expires soon", with(least.secs() / 4), labels(&[("host", &probe.host)]))
     .silent("it lasts", with(least.secs() * 3 + 3600));
     alert.labels.insert("probe".to_owned(), probe.kind.to_owned());
     alert

@@ -1,5 +1,5 @@
-//! Whether the recovery objectives are kept (R-AL-16), as recorded series: what a loss would cost now, what it may cost, and
-//! the share of time in which the first stayed within the second.
+//! Recorded series for the recovery objectives: the current data loss, the allowed loss, and the share of time in which the
+//! objective was met (R-AL-16).
 //!
 //! Only what exporters tell is recorded. What is not known is absent, never 0 and never kept.
 
@@ -64,8 +64,8 @@ pub fn records(context: &Context<'_>) -> (Vec<Record>, Vec<String>) {
         }
     }
     if !records.is_empty() {
-        let rto = "RTO: no metric tells how long a recovery would take; what a drill took stands in its record";
-        let idle = "postgres:rpo_achieved:seconds of a restore is the age of the archive: a primary that nobody writes to archives nothing, and shows more than it would lose";
+        let rto = "RTO: no metric shows how long a recovery would take; the record of a drill has the measured time";
+        let idle = "postgres:rpo_achieved:seconds of a restore is the age of the archive: an idle primary archives nothing, so the value overstates the loss";
         remarks.extend([rto, idle].map(str::to_owned));
     }
     (records, remarks)
@@ -108,9 +108,9 @@ fn series(cluster: &Cluster<'_>, scenario: &str, to: Option<&str>, rpo: Duration
     };
     let mut ratio = rule(RATIO, format!("avg_over_time({}[{window}])", one(MET)));
     ratio.tests = vec![
-        case("unknown is absent", Vec::new(), None),
+        case("an unknown value is not recorded", Vec::new(), None),
         case("nothing would be lost", measure.kept.clone(), Some(1)),
-        case("twice what is allowed would be lost", measure.missed.clone(), Some(0)),
+        case("the loss would be twice the objective", measure.missed.clone(), Some(0)),
     ];
     vec![
         rule(TARGET, format!("vector({})", seconds(rpo))),

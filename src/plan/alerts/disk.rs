@@ -42,7 +42,7 @@ const LIMITS: [Limit; 2] = [
         ends: 4,
         at_most: 30,
         minutes: 5,
-        why: "time for whoever is paged to grow it. The shares are convention: how fast it can be grown is declared nowhere",
+        why: "this leaves the on-call engineer time to expand the volume. The percentages are a convention: the blueprint does not say how long an expansion takes",
     },
     Limit {
         name: "StoreDiskFilling",
@@ -52,7 +52,7 @@ const LIMITS: [Limit; 2] = [
         ends: 72,
         at_most: 50,
         minutes: 15,
-        why: "a ticket is for the working day, and a weekend lasts that long. The shares are convention",
+        why: "tickets are handled on working days, so this covers a weekend. The percentages are a convention",
     },
 ];
 
@@ -72,7 +72,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     let (mut all, mut remarks) = (Vec::new(), Vec::new());
     let unseen = |store: String| {
         format!(
-            "{store}: the disks of hosts are told by node_exporter, which hagen neither renders nor scrapes: nothing here says when one fills"
+            "{store}: no alert reports a full disk on hosts; that requires node_exporter, which hagen neither renders nor scrapes"
         )
     };
     for store in b.postgres.iter().filter(|p| p.is_rendered() && p.role(region).is_some()) {
@@ -83,14 +83,14 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         all.push(Volumes {
             component: "postgres",
             name: &store.name,
-            stops: "PostgreSQL ends when it cannot write its WAL, and a failover does not help where the others are as full.",
+            stops: "PostgreSQL stops when it cannot write its WAL. A failover does not help if the other members are equally full.",
             origin: path!["postgres", &store.name, "storage"],
             scope: claims(context, &store.object(), "", store.member_count(region)),
         });
         all.push(Volumes {
             component: "etcd",
             name: &store.name,
-            stops: "An etcd that cannot write gives up its place: Patroni loses its leader key with the majority.",
+            stops: "An etcd member that cannot write drops out. If the majority drops out, Patroni loses its leader key.",
             origin: path!["postgres", &store.name, "consensus"],
             scope: claims(context, &names::postgres_etcd(&store.name), "", store.etcd_count(region)),
         });
@@ -103,7 +103,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         all.push(Volumes {
             component: "redis",
             name: &store.name,
-            stops: "Redis refuses writes when it cannot append them, and needs room for a second file whenever it rewrites the first.",
+            stops: "Redis refuses writes when it cannot append them to its file. Each rewrite of that file needs space for a second copy.",
             origin: path!["redis", &store.name, "storage"],
             scope: claims(context, &store.object(), "-0", store.nodes(region).len()),
         });
@@ -155,24 +155,21 @@ fn little(volumes: &Volumes<'_>, limit: &Limit) -> Alert {
     let first = || {
         labels(&[("persistentvolumeclaim", &scope.labels_of(0).remove("persistentvolumeclaim").unwrap_or_default())])
     };
-    let short = if limit.severity == Severity::Critical { "is nearly full" } else { "fills" };
+    let short = if limit.severity == Severity::Critical { "is nearly full" } else { "is filling up" };
     Alert::new(limit.name, limit.severity, expr)
         .minutes(limit.minutes)
         .says(
             format!("A volume of {} {} {short}", volumes.component, volumes.name),
-            format!(
-                "{{{{ $labels.persistentvolumeclaim }}}} has little room left, or will have none soon. {}",
-                volumes.stops
-            ),
+            format!("{{{{ $labels.persistentvolumeclaim }}}} is low on space or will be full soon. {}", volumes.stops),
         )
         .because(format!(
-            "less than {} % free, or, once less than {} % are, nothing within {} h by the trend of {} h: {}",
+            "less than {} % free, or less than {} % free and full within {} h by the trend of the last {} h: {}",
             limit.free, limit.at_most, limit.ends, limit.trend, limit.why
         ))
         .fires("little is free", with(still(limit.free - 5)), first())
         .fires("nothing will be free", with(falls(limit.at_most - 1)), first())
         .silent("much is free", with(still(60)))
-        .silent("a volume with room is filled", with(falls(90)))
+        .silent("a volume with enough space is filling", with(falls(90)))
 }
 
 fn unknown(volumes: &Volumes<'_>) -> Alert {
@@ -188,11 +185,11 @@ fn unknown(volumes: &Volumes<'_>) -> Alert {
     )
     .minutes(15)
     .says(
-        format!("Not every volume of {} {} is told of", volumes.component, volumes.name),
-        "A member does not run, its node is lost, its driver tells nothing, or the kubelets are not scraped (honorLabels: namespace is the claim's): how full that disk is is not known (R-AL-21).",
+        format!("A volume of {} {} has no metrics", volumes.component, volumes.name),
+        "A member is not running, its node is lost, its storage driver reports no metrics, or the kubelets are not scraped (with honorLabels, to keep the claim's namespace). The usage of that disk is unknown (R-AL-21).",
     )
     .because(format!("{count} volumes are declared"))
     .fires("one is missing", told(count - 1), Labels::new())
-    .silent("all are told of", told(count))
+    .silent("all have metrics", told(count))
     .fires_without_series(Labels::new())
 }

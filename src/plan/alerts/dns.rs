@@ -1,4 +1,4 @@
-//! What the outside sees: public hosts by their name, and each region's own balancer.
+//! Alerts from probes of the public hosts, by name and at each region's load balancer.
 //!
 //! Route 53's own health is in no exporter that hagen has seen run; these probes ask the same path from here.
 
@@ -15,9 +15,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     let probes = probes(context);
     let mut remarks = Vec::new();
     if probes.is_empty() && context.blueprint.spec.dns.is_some() {
-        remarks.push(
-            "monitoring.exporters.blackbox is not given, so the public hosts are not asked from anywhere".to_owned(),
-        );
+        remarks.push("monitoring.exporters.blackbox is not set, so the public hosts are not probed".to_owned());
     }
     (probes.iter().map(|probe| unreachable(context, probe)).collect(), remarks)
 }
@@ -40,14 +38,14 @@ fn unreachable(context: &Context<'_>, probe: &Probe) -> Alert {
             "PublicEndpointDown",
             "edge",
             format!("{} does not answer", probe.host),
-            "Asked by its public name, as every client does: DNS, certificate, balancer or what is behind it fails, or blackbox_exporter is gone.".to_owned(),
+            "The probe uses the public name, as clients do. DNS, the certificate, the load balancer or a backend has failed, or blackbox_exporter is down.".to_owned(),
         )
     } else {
         (
             "RegionEndpointDown",
             "region",
             format!("{} does not answer for {}", context.region.name, probe.host),
-            "Asked at this region's own balancer, whatever DNS says: the region does not serve, or blackbox_exporter is gone. Route 53 asks the same path and takes the region out if it sees the same (F-DN-01).".to_owned(),
+            "The probe bypasses DNS and connects to this region's load balancer. The region is not serving, or blackbox_exporter is down. Route 53 probes the same path and removes the region if that fails too (F-DN-01).".to_owned(),
         )
     };
     let mut fires = scope.equalities();
@@ -60,7 +58,7 @@ fn unreachable(context: &Context<'_>, probe: &Probe) -> Alert {
         .minutes(1)
         .about(labels(&[("component", component)]), &path!["dns", "records"])
         .says(summary, description)
-        .because("every question within a minute failed")
+        .because("every probe failed for a minute")
         .fires("no answer", with(0), fires)
         .silent("it answers", with(1))
         .fires_without_series(gone)

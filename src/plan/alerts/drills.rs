@@ -1,4 +1,4 @@
-//! Rehearsals that are overdue. The system is drilled as a whole, so the primary region's Prometheus asks.
+//! Overdue drills. A drill covers the whole system, so only the primary region has these alerts.
 
 use super::backup::pushes;
 use super::context::Context;
@@ -17,7 +17,8 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         return (Vec::new(), Vec::new());
     }
     if !pushes(context) {
-        let remark = "operations.drills: monitoring.exporters.pushgateway is not given, so nothing tells when a drill last succeeded";
+        let remark =
+            "operations.drills: monitoring.exporters.pushgateway is not set, so overdue drills are not reported";
         return (Vec::new(), vec![remark.to_owned()]);
     }
     let overdue = |(name, interval): (&crate::blueprint::raw::Name, &crate::blueprint::raw::DrillInterval)| {
@@ -36,7 +37,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         .about(labels(&[("component", "drill"), ("drill", name.as_str())]), &path!["operations", "drills", name])
         .says(
             format!("The drill {name} is overdue"),
-            "It was not rehearsed successfully within its interval, or never: what it would prove is a hope (R-BK-14).",
+            "The drill has not succeeded within its interval, or has never run. The recovery that it tests is unproven (R-BK-14).",
         )
         .because(context.why("DrillOverdue", format!("operations.drills.{name}: {} days", interval.days())))
         .fires("the last one is old", series(i128::from(limit.secs()) + 86_400), labels(&[]))

@@ -53,15 +53,15 @@ fn quorum(name: &str, scope: &Scope) -> Alert {
         .minutes(1)
         .says(
             format!("The etcd of PostgreSQL {name} has no quorum"),
-            "Fewer members than a majority know a leader, or none answers at all. Without quorum Patroni can promote nobody; without failsafe mode the primary stops writing (X-PT-5).",
+            "Fewer than a majority of the members have a leader, or no member answers. Without quorum, Patroni cannot promote a standby. Without failsafe mode, the primary also stops accepting writes (X-PT-5).",
         )
         .because(format!("{majority} of {count} members are a majority"))
-        .fires("the survivor knows none", vec![constant(scope.series("etcd_server_has_leader", 0, &[]), 0)], Labels::new())
-        .fires("one less than a majority knows one", know(majority - 1), Labels::new())
-        .silent("all know one", know(count))
+        .fires("the survivor has no leader", vec![constant(scope.series("etcd_server_has_leader", 0, &[]), 0)], Labels::new())
+        .fires("one less than a majority has a leader", know(majority - 1), Labels::new())
+        .silent("all have a leader", know(count))
         .fires_without_series(Labels::new());
     if count > majority {
-        alert = alert.silent("a majority knows one, the others do not", know(majority));
+        alert = alert.silent("only a majority has a leader", know(majority));
     }
     alert
 }
@@ -73,12 +73,12 @@ fn leaderless(name: &str, scope: &Scope) -> Alert {
     Alert::new("EtcdMemberWithoutLeader", Severity::Warning, format!("min by (instance) ({leader}) == 0"))
         .minutes(2)
         .says(
-            format!("A member of the etcd of PostgreSQL {name} knows no leader"),
-            "{{ $labels.instance }} is cut off from the others, or has just been started and is not taken in. It counts for no majority; Patroni asks another member.",
+            format!("An etcd member of PostgreSQL {name} has no leader"),
+            "{{ $labels.instance }} is cut off from the other members, or has just started and not joined. It does not count towards the majority. Patroni uses another member.",
         )
-        .because("every member knows a leader")
-        .fires("one knows none", of_members(scope, "etcd_server_has_leader", &[0, 1]), own)
-        .silent("all know one", of_members(scope, "etcd_server_has_leader", &[1]))
+        .because("every member has a leader")
+        .fires("one has no leader", of_members(scope, "etcd_server_has_leader", &[0, 1]), own)
+        .silent("all have a leader", of_members(scope, "etcd_server_has_leader", &[1]))
 }
 
 fn members(name: &str, scope: &Scope) -> Alert {
@@ -90,7 +90,7 @@ fn members(name: &str, scope: &Scope) -> Alert {
         .minutes(3)
         .says(
             format!("Fewer etcd members of PostgreSQL {name} answer than declared"),
-            format!("{count} members bear the loss of {}; one is already gone or is not scraped.", (count - 1) / 2),
+            format!("{count} members tolerate the loss of {}. One is already down or is not scraped.", (count - 1) / 2),
         )
         .because(format!("{count} members are declared"))
         .fires("one is gone", one_less, Labels::new())
@@ -110,8 +110,8 @@ fn changes(name: &str, scope: &Scope) -> Alert {
     Alert::new("EtcdLeaderChanges", Severity::Warning, format!("max(increase({seen}[15m])) > 3"))
         .minutes(5)
         .says(
-            format!("The etcd of PostgreSQL {name} changes its leader again and again"),
-            "More than three changes within 15 minutes: a slow disk or a bad network. Each change can cost Patroni its leader key.",
+            format!("The etcd of PostgreSQL {name} changes its leader too often"),
+            "The leader changed more than three times in 15 minutes, because of a slow disk or a bad network. Patroni can lose its leader key at each change.",
         )
         .because("3 in 15 minutes")
         .fires("a change every other minute", series(Values::Grows("0.5".to_owned())), Labels::new())
@@ -135,7 +135,7 @@ fn space(name: &str, scope: &Scope) -> Alert {
     .minutes(10)
     .says(
         format!("The etcd of PostgreSQL {name} is nearly full"),
-        "{{ $labels.instance }} has used four fifths of its quota. A full etcd accepts no writes: Patroni can no longer renew its leader key. Compact and defragment.",
+        "{{ $labels.instance }} has used 80 % of its quota. A full etcd accepts no writes, so Patroni cannot renew its leader key. Compact and defragment etcd.",
     )
     .because("80 % of the quota")
     .fires("nine tenths", with(900), instance(scope, 0))
@@ -166,8 +166,8 @@ fn disk(context: &Context<'_>, name: &str, scope: &Scope) -> Alert {
         .minutes(5)
         .timed()
         .says(
-            format!("The etcd of PostgreSQL {name} waits for its disk"),
-            "One of a hundred writes of {{ $labels.instance }} takes longer than that to reach the disk: its heartbeats are late, and the next step is a change of leader.",
+            format!("The etcd of PostgreSQL {name} has a slow disk"),
+            "The 99th percentile of the disk write time of {{ $labels.instance }} is above the threshold. Its heartbeats are late, which leads to a leader change.",
         )
         .because(context.why("EtcdDiskSlow", "100 ms: etcd's heartbeat interval"))
         .fires("the disk is slow", into(limit.millis() * 2), instance(scope, 0))

@@ -1,4 +1,4 @@
-//! What is asked of all regions together, by a Prometheus that reads those of the regions; and the dead-man's switch.
+//! The alerts of the global Prometheus, which scrapes the regional ones, and the dead-man's switch.
 
 use std::collections::BTreeMap;
 
@@ -32,9 +32,9 @@ pub fn watchdog() -> Alert {
         .about(labels(&[("component", "monitoring")]), &path!["operations", "deadMan"])
         .says(
             "The dead-man's switch: it always fires",
-            "As long as this arrives outside, Prometheus evaluates, Alertmanager sends and the network carries. Its silence is the alarm (R-AL-12).",
+            "This alert shows that Prometheus, Alertmanager and the network work. An external monitor raises the alarm when it stops arriving (R-AL-12).",
         )
-        .because("it always fires; what is outside misses it");
+        .because("it always fires; an external monitor reports its absence");
     alert.tests.push(super::model::Case { name: "it always fires", series: Vec::new(), fires: vec![Labels::new()] });
     alert
 }
@@ -43,7 +43,7 @@ pub fn watchdog() -> Alert {
 pub fn alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> (Vec<Alert>, Vec<String>) {
     let regions = readable(blueprint, monitoring);
     if regions.is_empty() {
-        let remark = "monitoring.prometheus.endpoints is not given: no Prometheus sees more than its own region, so nothing is asked of all of them";
+        let remark = "monitoring.prometheus.endpoints is not set: each Prometheus sees only its own region, so there are no alerts across regions";
         return (Vec::new(), vec![remark.to_owned()]);
     }
     let own = |(region, _): &(&Region, String)| {
@@ -61,7 +61,7 @@ pub fn alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> (Vec<Alert>, Ve
 fn unreadable(blueprint: &Blueprint, region: &Region) -> Alert {
     let written = |p: &Postgres| p.is_rendered() && p.primary_region == region.name && p.spec.cross_region.is_some();
     let steps = match blueprint.postgres.iter().any(written) {
-        true => " If it is lost, README.md of PostgreSQL in the region that takes over has the steps.",
+        true => " If the region is lost, follow PostgreSQL's README.md in the region that takes over.",
         false => "",
     };
     let scope =
@@ -72,8 +72,8 @@ fn unreadable(blueprint: &Blueprint, region: &Region) -> Alert {
         .minutes(2)
         .about(labels(&[("component", "region")]), &path!["regions", &region.name])
         .says(
-            format!("The Prometheus of {} cannot be read", region.name),
-            format!("The region is lost, or only its monitoring is: nothing of it can alarm by itself any more. Look at its endpoints before anything else (R-AL-13).{steps}"),
+            format!("The Prometheus of {} cannot be scraped", region.name),
+            format!("The region is lost, or only its monitoring is. It can no longer send its own alerts. Check its endpoints first (R-AL-13).{steps}"),
         )
         .because("it answers")
         .fires("it does not answer", series(0), Labels::new())
@@ -106,7 +106,7 @@ fn silent(region: &Region, scope: &Scope) -> Alert {
         .minutes(2)
         .says(
             format!("The dead-man's switch of {} is silent", region.name),
-            "That region's Prometheus answers no more, or evaluates no rules: none of its alerts can fire. Only the switch of the Prometheus above the regions goes outside, so that no region's hides another's (R-AL-12).",
+            "The region's Prometheus is down or evaluates no rules, so none of its alerts can fire. Only the global Prometheus sends its switch to the external monitor, so that one region cannot hide the silence of another (R-AL-12).",
         )
         .because("it fires at all times")
         .federated()
@@ -121,8 +121,8 @@ fn untold(region: &Region, scope: &Scope) -> Alert {
     let alert = Alert::new("RegionAlertsUntold", Severity::Critical, format!("count({}) > 0", scope.metric("ALERTS")))
         .minutes(1)
         .says(
-            format!("The alerts of {} do not reach people", region.name),
-            "Its Prometheus has no Alertmanager, cannot send to it, or the Alertmanager cannot reach a receiver. The region cannot say so itself: look at what fires there.",
+            format!("The alerts of {} are not delivered", region.name),
+            "The region's Prometheus has no Alertmanager or cannot send to it, or the Alertmanager cannot reach a receiver. The region cannot report this itself. Check which alerts are firing there.",
         )
         .because("no such alert fires in the region")
         .federated()
@@ -173,10 +173,10 @@ fn writers(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &Postgres) -
             .hold(Duration::from_secs((failover + seen).div_ceil(60) * 60))
             .about(labels(&[("component", "postgres"), ("cluster", &cluster.name)]), &path!["postgres", &cluster.name, "crossRegion"])
             .says(
-                format!("PostgreSQL {} has not exactly one writer over all regions", cluster.name),
-                "None: nothing can be written anywhere. Two: both regions accept writes that will not be merged (R-PG-31); stop one of them now.",
+                format!("PostgreSQL {} does not have exactly one writer across all regions", cluster.name),
+                "With no writer, all writes fail. With two, both regions accept writes that will not be merged: stop one of them now (R-PG-31).",
             )
-            .because(format!("a failover takes at most {failover} s (X-PT-1) and is seen at most {seen} s later, two scrapes: its region's and that of the region's Prometheus"))
+            .because(format!("a failover takes at most {failover} s (X-PT-1) and shows at most {seen} s later, after one scrape by the regional Prometheus and one by the global Prometheus"))
             .federated()
             .fires("both regions write", with(&[1, 1]), labels(&[("scope", &cluster.scope())]))
             .silent("one region writes", with(&[1, 0]))
@@ -209,7 +209,7 @@ fn nowhere(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Alert> {
             .about(labels(&[("component", "region")]), &path!["dns", "records"])
             .says(
                 format!("No region answers for {host}"),
-                "Every region's balancer fails. Route 53 treats a record set whose every health check fails as if all were healthy: clients are sent to regions that do not answer (F-DN-04).",
+                "The load balancers of all regions fail. When all health checks of a record set fail, Route 53 treats them all as healthy, so it sends clients to regions that do not answer (F-DN-04).",
             )
             .because("at least one region answers")
             .federated()

@@ -1,4 +1,4 @@
-//! What kube-state-metrics tells: zones, nodes, services without pods, pods that fit nowhere, autoscalers, budgets.
+//! Alerts from kube-state-metrics: zones, nodes, services, unschedulable pods, autoscalers and disruption budgets.
 //!
 //! Both sides of every join are aggregated: with two kube-state-metrics a plain join is an error, and errors are silent.
 //! The zones need kube-state-metrics' `--metric-labels-allowlist=nodes=[topology.kubernetes.io/zone]`.
@@ -60,10 +60,10 @@ fn exporter() -> Alert {
     Alert::new("KubeStateMetricsAbsent", Severity::Critical, format!("absent({READY})"))
         .minutes(2)
         .says(
-            "Nothing is known about this region's Kubernetes cluster",
-            "kube-state-metrics is gone or is not scraped: no alert about nodes, pods and autoscalers can fire until it is back.",
+            "This region's Kubernetes metrics are missing",
+            "kube-state-metrics is down or is not scraped. Alerts about nodes, pods and autoscalers cannot fire until it is back.",
         )
-        .because("no series at all (R-AL-21)")
+        .because("the metric is absent (R-AL-21)")
         .fires_without_series(labels(&[("condition", "Ready"), ("status", "true")]))
         .silent("nodes are known", node_series("node-1", "zone-a", 1))
 }
@@ -73,10 +73,10 @@ fn zone_labels() -> Alert {
     Alert::new("NodeZonesUnknown", Severity::Warning, format!("absent({known})"))
         .minutes(10)
         .says(
-            "kube-state-metrics does not tell the zones of the nodes",
-            "The loss of a zone cannot be seen. Start kube-state-metrics with --metric-labels-allowlist=nodes=[topology.kubernetes.io/zone].",
+            "kube-state-metrics does not report the zones of the nodes",
+            "The loss of a zone cannot be detected. Start kube-state-metrics with --metric-labels-allowlist=nodes=[topology.kubernetes.io/zone].",
         )
-        .because("no series at all (R-AL-21)")
+        .because("the metric is absent (R-AL-21)")
         .fires_without_series(Labels::new())
         .silent("zones are known", node_series("node-1", "zone-a", 1))
 }
@@ -86,7 +86,7 @@ fn node() -> Alert {
         .minutes(5)
         .says(
             "A node is not ready",
-            "{{ $labels.node }} is not ready or cannot be reached (a lost node is `unknown`, not `false`: R-AL-22). Its pods move when their toleration ends.",
+            "{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost node has the status `unknown`, not `false` (R-AL-22).",
         )
         .because("a node that restarts is back within 5 minutes")
         .fires("it is lost", node_series("node-1", "zone-a", 0), labels(&[("node", "node-1")]))
@@ -106,7 +106,7 @@ fn zone_lost(zone: &str) -> Alert {
         .minutes(1)
         .says(
             format!("Zone {zone} has no ready node"),
-            "The whole zone is lost, or has no nodes any more. The others carry the load; no second zone may be lost now.",
+            "The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.",
         )
         .because("at least one node is ready in each declared zone")
         .fires("its node is lost", with(0), Labels::new())
@@ -123,8 +123,8 @@ fn unschedulable(scope: &Scope) -> Alert {
     Alert::new("PodsUnschedulable", Severity::Warning, format!("sum(max by (pod) ({metric})) > 0"))
         .minutes(5)
         .says(
-            "Pods fit on no node",
-            "The scheduler finds no place: no room, or a spread or a volume that no node can satisfy. After the loss of a zone this is the capacity that is missing.",
+            "Pods cannot be scheduled",
+            "No node has enough capacity or satisfies the spread constraints and volumes of the pods. After the loss of a zone, these pods are the missing capacity.",
         )
         .because("none")
         .fires("one waits", pod(1), Labels::new())
@@ -148,8 +148,8 @@ fn pod_not_ready(scope: &Scope) -> Alert {
     Alert::new("PodNotReady", Severity::Warning, expr)
         .minutes(10)
         .says(
-            "A pod runs and is not ready",
-            "{{ $labels.pod }} receives no traffic. Finished pods of jobs are not meant (R-AL-07).",
+            "A running pod is not ready",
+            "{{ $labels.pod }} receives no traffic. This alert ignores the finished pods of jobs (R-AL-07).",
         )
         .because("a start takes less than 10 minutes")
         .fires("it is not ready", with(1), fires)
@@ -170,7 +170,7 @@ fn stateful(scope: &Scope) -> Alert {
     fires.insert("statefulset".to_owned(), "a".to_owned());
     Alert::new("StatefulSetReplicasMissing", Severity::Warning, format!("{by} ({wanted})\n-\n{by} ({ready})\n> 0"))
         .minutes(10)
-        .says("A StatefulSet has too few ready pods", "{{ $labels.statefulset }} misses a pod: a member or node of a data store, bound to its volume and its zone.")
+        .says("A StatefulSet has too few ready pods", "{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to its volume and zone.")
         .because("a start takes less than 10 minutes")
         .fires("one of three is missing", with(2), fires)
         .silent("all are ready", with(3))
@@ -198,12 +198,19 @@ fn budget(scope: &Scope) -> Alert {
     };
     let mut fires = scope.equalities();
     fires.insert("poddisruptionbudget".to_owned(), "a".to_owned());
-    Alert::new("DisruptionBudgetExhausted", Severity::Warning, format!("{by} ({allowed}) == 0\nand on (namespace, poddisruptionbudget)\n{by} ({expected}) > 0"))
-        .minutes(15)
-        .says("No pod of a budget may be moved", "{{ $labels.poddisruptionbudget }} has no room: a node drain waits for ever, and something behind it is already missing.")
-        .because("a drained pod is back within 15 minutes")
-        .fires("no room", with(0), fires)
-        .silent("one may go", with(1))
+    Alert::new(
+        "DisruptionBudgetExhausted",
+        Severity::Warning,
+        format!("{by} ({allowed}) == 0\nand on (namespace, poddisruptionbudget)\n{by} ({expected}) > 0"),
+    )
+    .minutes(15)
+    .says(
+        "A PodDisruptionBudget allows no evictions",
+        "{{ $labels.poddisruptionbudget }} blocks node drains indefinitely. One of its pods is already missing.",
+    )
+    .because("a drained pod is back within 15 minutes")
+    .fires("no room", with(0), fires)
+    .silent("one eviction is allowed", with(1))
 }
 
 fn at_maximum(scope: &Scope) -> Alert {
@@ -230,7 +237,10 @@ fn at_maximum(scope: &Scope) -> Alert {
     fires.insert("horizontalpodautoscaler".to_owned(), "a".to_owned());
     Alert::new("AutoscalerAtMaximum", Severity::Warning, format!("{by} ({desired})\n>=\n{by} ({most})"))
         .minutes(15)
-        .says("An autoscaler has reached its maximum", "{{ $labels.horizontalpodautoscaler }} may start no more pods: the next rise of the load is not answered (X-K8-6).")
+        .says(
+            "An autoscaler has reached its maximum",
+            "{{ $labels.horizontalpodautoscaler }} cannot add pods if the load rises further (X-K8-6).",
+        )
         .because("services.*.replicas.max")
         .fires("10 of 10", with(10), fires)
         .silent("3 of 10", with(3))
@@ -247,9 +257,9 @@ fn blind(scope: &Scope) -> Alert {
     fires.insert("horizontalpodautoscaler".to_owned(), "a".to_owned());
     Alert::new("AutoscalerBlind", Severity::Warning, format!("max by (namespace, horizontalpodautoscaler) ({condition}) == 1"))
         .minutes(10)
-        .says("An autoscaler gets no figures", "{{ $labels.horizontalpodautoscaler }} does not act: the metrics server is missing or its pods have no requests.")
+        .says("An autoscaler gets no metrics", "{{ $labels.horizontalpodautoscaler }} is not scaling. The metrics server is missing, or the pods have no resource requests.")
         .because("ScalingActive is true")
-        .fires("it is blind", with(1), fires)
+        .fires("it has no metrics", with(1), fires)
         .silent("it acts", with(0))
 }
 
@@ -284,7 +294,7 @@ fn down(scope: &Scope, batch: &Batch) -> Alert {
     Alert::new("ServiceDown", Severity::Critical, copy_label(&terms.join("\nor "), "deployment", "service"))
         .minutes(1)
         .about_each(batch)
-        .says(format!("{SERVICE} has no pod that serves"), "Not one pod is available, the Deployment is gone, or nothing is known about it any more (then KubeStateMetricsAbsent fires too).")
+        .says(format!("{SERVICE} has no available pod"), "No pod is available, the Deployment was deleted, or its metrics are missing (KubeStateMetricsAbsent then fires too).")
         .because("at least one pod is available")
         .fires("none is available", with(Some(0)), of_service(scope, batch.first()))
         .silent("some are", with(Some(2)))
@@ -298,7 +308,7 @@ fn too_few(scope: &Scope, batch: &Batch, declared: u32) -> Alert {
         .about_each(batch)
         .says(
             format!("{SERVICE} has fewer pods than declared"),
-            "It serves, but the loss of a node or zone is no longer covered as declared.",
+            "The service is up, but no longer tolerates the loss of a node or zone as declared.",
         )
         .because(format!("services.{SERVICE}.replicas: {declared} in this region"))
         .fires("one is missing", vec![available(scope, batch.first(), declared - 1)], of_service(scope, batch.first()))

@@ -93,14 +93,12 @@ pub fn region_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
         },
         |context| plain("kubernetes", "Zones, nodes, services and pods", kubernetes::alerts(context)),
         |context| plain("postgres", "PostgreSQL: leader, standbys, connections", postgres::alerts(context)),
-        |context| {
-            plain("replication", "PostgreSQL: what lags and what is about to be lost", replication::alerts(context))
-        },
+        |context| plain("replication", "PostgreSQL: replication lag and slots", replication::alerts(context)),
         |context| plain("etcd", "etcd, where Patroni keeps its leader key", etcd::alerts(context)),
         |context| remarked("redis", "Redis", redis::alerts(context)),
         |context| {
             let (records, remarks) = compliance::records(context);
-            let title = "Recovery objectives: what would be lost now, and what may be";
+            let title = "Recovery objectives: current and allowed data loss";
             Topic { name: "compliance", title, records, alerts: Vec::new(), remarks }
         },
         |context| remarked("disk", "Disks of the data stores", disk::alerts(context)),

@@ -1,4 +1,4 @@
-//! An alert: what it asks, how loud it is, what it tells, and the series that prove that it fires and that it keeps silent.
+//! An alert: its condition, severity and texts, and the series that test it firing and silent.
 
 use super::batch::Batch;
 use super::promql::Labels;

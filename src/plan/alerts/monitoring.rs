@@ -47,7 +47,7 @@ fn rules(window: &str) -> Alert {
         |by: u64| vec![grows(super::promql::series("prometheus_rule_evaluation_failures_total", &of_group), by)];
     Alert::new("RuleEvaluationFailing", Severity::Critical, format!("sum by (rule_group) (increase(prometheus_rule_evaluation_failures_total[{window}])) > 0"))
         .minutes(5)
-        .says("A group of rules cannot be evaluated", "An alert of {{ $labels.rule_group }} is in error, which is silence: a join that met two series is the usual cause.")
+        .says("A group of rules cannot be evaluated", "A rule of {{ $labels.rule_group }} fails, so its alert cannot fire. The usual cause is a join that matches two series.")
         .because("no evaluation fails")
         .fires("each evaluation fails", series(2), of_group.clone())
         .silent("none fails", series(0))
@@ -58,8 +58,8 @@ fn alertmanager() -> Alert {
     Alert::new("AlertmanagerMissing", Severity::Critical, format!("max({metric}) < 1\nor\nabsent({metric})"))
         .minutes(2)
         .says(
-            "Prometheus knows no Alertmanager, or is not scraped itself",
-            "No alert of this region reaches anybody. The dead-man's switch is what tells outside.",
+            "Prometheus has no Alertmanager, or is not scraped itself",
+            "The alerts of this region are not delivered. Only the dead-man's switch reports this externally.",
         )
         .because("at least one")
         .fires("none is known", one(metric, &Labels::new(), 0), Labels::new())
@@ -100,7 +100,7 @@ fn receivers(window: &str) -> Alert {
     .minutes(5)
     .says(
         "Alertmanager cannot reach a receiver",
-        "Messages by {{ $labels.integration }} fail: whoever waits for them is not told.",
+        "Notifications through {{ $labels.integration }} fail and do not reach their recipients.",
     )
     .because("no request fails for five minutes")
     .fires("each request fails", series(1), of.clone())
@@ -112,11 +112,8 @@ fn silent_alertmanager() -> Alert {
     let of = labels(&[("integration", "pagerduty")]);
     Alert::new("AlertmanagerMetricsAbsent", Severity::Warning, format!("absent({metric})"))
         .minutes(10)
-        .says(
-            "Alertmanager is not scraped",
-            "Whether receivers can be reached is not known: ReceiverFailing cannot fire.",
-        )
-        .because("no series at all (R-AL-21)")
+        .says("Alertmanager is not scraped", "ReceiverFailing cannot fire, so failed notifications go unnoticed.")
+        .because("the metric is absent (R-AL-21)")
         .fires_without_series(Labels::new())
         .silent("it is scraped", one(metric, &of, 1))
 }
@@ -127,7 +124,10 @@ fn reload() -> Alert {
     let of = labels(&[("instance", "a")]);
     Alert::new("ConfigurationReloadFailing", Severity::Warning, format!("{prometheus} == 0\nor\n{alertmanager} == 0"))
         .minutes(5)
-        .says("Prometheus or Alertmanager refuses its configuration", "{{ $labels.instance }} goes on with the last one that it accepted: new rules and receivers are not in force.")
+        .says(
+            "Prometheus or Alertmanager cannot reload its configuration",
+            "{{ $labels.instance }} still uses its last valid configuration. New rules and receivers are not active.",
+        )
         .because("the last reload succeeded")
         .fires("refused", one(prometheus, &of, 0), of.clone())
         .silent("accepted", one(prometheus, &of, 1))
@@ -141,7 +141,7 @@ fn targets(scope: &Scope) -> Alert {
     fires.retain(|label, _| label == "job" || label == "instance");
     Alert::new("TargetDown", Severity::Warning, format!("max by (job, instance) ({up}) == 0\nor\nabsent({up})"))
         .minutes(5)
-        .says("A target cannot be scraped", "{{ $labels.job }} {{ $labels.instance }} does not answer, or nothing of this system is scraped at all: what it would tell is not known (R-AL-01, R-AL-02).")
+        .says("A target cannot be scraped", "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its metrics are missing (R-AL-01, R-AL-02).")
         .because("a restart takes less than five minutes")
         .fires("it does not answer", series(0), fires)
         .silent("it answers", series(1))
@@ -153,10 +153,10 @@ fn pushgateway() -> Alert {
     Alert::new("PushgatewayAbsent", Severity::Warning, format!("absent({metric})"))
         .minutes(10)
         .says(
-            "The Pushgateway is gone",
-            "Backup, snapshot and restore jobs have no place to leave their results: the alerts about them will fire.",
+            "The Pushgateway is missing",
+            "Backup, snapshot and restore jobs cannot push their results, so their alerts will fire.",
         )
-        .because("no series at all (R-AL-21)")
+        .because("the metric is absent (R-AL-21)")
         .fires_without_series(Labels::new())
         .silent("it is scraped", one(metric, &labels(&[("version", "1.5.1")]), 1))
 }

@@ -127,7 +127,7 @@ impl<'a> Cluster<'a> {
             }
         }
         match fired {
-            Some(case) => alert.silent("this region stands by", both(case.series, of_role(u64::from(!standby)))),
+            Some(case) => alert.silent("this region is a standby", both(case.series, of_role(u64::from(!standby)))),
             None => alert,
         }
     }
@@ -178,11 +178,11 @@ fn leader(cluster: &Cluster<'_>) -> Alert {
         .alert("PostgresLeaderMissing", Severity::Critical, expr)
         .hold(Duration::from_secs(failover.div_ceil(60) * 60))
         .says(
-            format!("PostgreSQL {} has not exactly one leader", cluster.name()),
-            "No member holds the leader key, or more than one believes so, for longer than a failover takes: nothing can be written (or, in a standby region, nothing is received).",
+            format!("PostgreSQL {} does not have exactly one leader", cluster.name()),
+            "No member holds the leader key, or several claim it, for longer than a failover takes. Writes fail. In a standby region, replication stops.",
         )
         .because(format!("a failover takes at most ttl {} + loopWait {} + 2 s = {failover} s (X-PT-1)", f.ttl, f.loop_wait))
-        .fires("nobody holds the key", as_declared(&[0], &[0]), cluster.scope())
+        .fires("no member holds the key", as_declared(&[0], &[0]), cluster.scope())
         .silent("one leader", healthy)
         .fires_without_series(cluster.patroni.equalities())
 }
@@ -198,12 +198,12 @@ fn synchronous(cluster: &Cluster<'_>) -> Option<Alert> {
     let wanted = u64::from(spec.synchronous_nodes).min(cluster.members as u64 - 1);
     let expr = format!("{} < {wanted}\nor\nabsent({})", cluster.sum(metric), cluster.patroni.metric(metric));
     let follows = match spec.replication {
-        Replication::SynchronousStrict => "Every commit waits until a standby is back: writes stand still (X-PT-12).",
+        Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back (X-PT-12).",
         Replication::Quorum => {
-            "The quorum that a commit waits for is smaller than declared: the promise of no loss is weaker or gone (X-PT-13)."
+            "Commits wait for a smaller quorum than declared. The protection against data loss is weaker or gone (X-PT-13)."
         }
         _ => {
-            "The primary goes on alone: what is written now is lost with it, and Patroni promotes nobody if it dies (X-PT-11, R-PG-07)."
+            "The primary continues alone. If it fails, new writes are lost and Patroni does not promote a standby (X-PT-11, R-PG-07)."
         }
     };
     let mut healthy = vec![0];
@@ -236,7 +236,7 @@ fn members(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(5)
             .says(
                 format!("Fewer members of PostgreSQL {name} answer than declared"),
-                "A member's Patroni does not answer, or is not scraped: one failure less can be borne, and no alert that rests on its metrics can fire.",
+                "Patroni on a member does not answer or is not scraped. The cluster tolerates one failure fewer, and alerts that use the member's metrics cannot fire.",
             )
             .because(format!("{n} members are declared"))
             .fires("one member is gone", one_less, Labels::new())
@@ -247,7 +247,7 @@ fn members(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(5)
             .says(
                 format!("Fewer servers of PostgreSQL {name} are up than declared"),
-                "A server does not accept connections, or its exporter is gone; every other figure of it is gone with it. Patroni takes care of the primary; a standby that stays down leaves no candidate.",
+                "A server does not accept connections, or its exporter is down. Its other metrics are missing too. Patroni replaces a failed primary, but cannot promote a standby that stays down.",
             )
             .because(format!("{n} members are declared"))
             .fires("one server is down", cluster.of_servers("pg_up", &[0, 1]), Labels::new())
@@ -265,9 +265,9 @@ fn state(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(15)
             .says(
                 format!("Automatic failover of PostgreSQL {name} is switched off"),
-                "Patroni is paused: if the primary dies, nobody takes over until people resume it (patronictl resume).",
+                "Patroni is paused. If the primary fails, no standby takes over until you run patronictl resume.",
             )
-            .because("a maintenance that is over within 15 minutes is nobody's business")
+            .because("maintenance of up to 15 minutes needs no alert")
             .fires("paused", cluster.of_members("patroni_is_paused", &[1]), cluster.scope())
             .silent("not paused", cluster.of_members("patroni_is_paused", &[0])),
     ];
@@ -278,9 +278,9 @@ fn state(cluster: &Cluster<'_>) -> Vec<Alert> {
                 .minutes(1)
                 .says(
                     format!("PostgreSQL {name} runs without its consensus store"),
-                    "The primary goes on only because it still reaches all members (F-PT-08): the loss of any one of them stops the writes. Bring the consensus store back first.",
+                    "The primary keeps running only because it still reaches all members. If one of them is lost, writes stop. Restore the consensus store first (F-PT-08).",
                 )
-                .because("failsafe mode is active at all")
+                .because("failsafe mode is active")
                 .fires("failsafe is active", cluster.of_members("patroni_failsafe_mode_is_active", &[1, 0]), cluster.scope())
                 .silent("the store is there", cluster.of_members("patroni_failsafe_mode_is_active", &[0])),
         );
@@ -310,7 +310,7 @@ fn timelines(cluster: &Cluster<'_>) -> [Alert; 2] {
             .minutes(5)
             .says(
                 format!("Members of PostgreSQL {name} are on different timelines"),
-                "A member did not follow the last failover: it is no standby any more and must be rewound or cloned again.",
+                "A member did not follow the last failover and is no longer a standby. Rewind it or clone it again.",
             )
             .because("after a failover all members are on one timeline within minutes")
             .fires("one stayed behind", cluster.of_members("patroni_postgres_timeline", &[2, 1, 2]), cluster.scope())
@@ -319,7 +319,7 @@ fn timelines(cluster: &Cluster<'_>) -> [Alert; 2] {
             .alert("PostgresFailoverHappened", Severity::Info, over)
             .says(
                 format!("PostgreSQL {name} has a new leader"),
-                "A failover or switchover took place within the last 15 minutes. For the record: ask why.",
+                "A failover or switchover happened in the last 15 minutes. Find and record the cause.",
             )
             .because("the timeline rose")
             .fires("the timeline rises", failover, cluster.scope())
@@ -344,7 +344,7 @@ fn connections(cluster: &Cluster<'_>) -> Alert {
         .minutes(5)
         .says(
             format!("PostgreSQL {} is running out of connections", cluster.name()),
-            "More than 80 % of max_connections of {{ $labels.instance }} are in use: soon clients are refused (X-PG-6).",
+            "{{ $labels.instance }} uses more than 80 % of max_connections. It will soon refuse clients (X-PG-6).",
         )
         .because("80 % of max_connections (X-PG-6)")
         .fires("85 of 100", with(85), labels(&[("instance", &instance)]))
@@ -391,7 +391,7 @@ fn pools(cluster: &Cluster<'_>) -> Vec<Alert> {
         cluster
             .alert("PgbouncerDown", Severity::Critical, format!("(sum({answering}) or vector(0)) < 1"))
             .minutes(1)
-            .says(format!("No pool of PostgreSQL {name} answers"), "No PgBouncer accepts connections, or none is scraped: services that go through the pool reach no database.")
+            .says(format!("No pool of PostgreSQL {name} answers"), "No PgBouncer accepts connections, or none is scraped. Services that use the pool cannot reach the database.")
             .because("none of the declared pools is up")
             .fires("all are down", up(&[0]), Labels::new())
             .silent("all are up", up(&[1]))
@@ -408,14 +408,14 @@ fn pools(cluster: &Cluster<'_>) -> Vec<Alert> {
             .alert("PgbouncerClientsWait", Severity::Warning, waiting)
             .minutes(2)
             .timed()
-            .says(format!("Clients wait for a connection to PostgreSQL {name}"), "The oldest waiting client of database {{ $labels.database }} waits longer than that: the pool is full, or the server does not answer.")
+            .says(format!("Clients wait for a connection to PostgreSQL {name}"), "A client of database {{ $labels.database }} has waited longer than the threshold. The pool is full, or the server does not answer.")
             .because(cluster.context.why("PgbouncerClientsWait", "5 s: a small part of every request's timeout"))
             .fires("the oldest waits", clients("pgbouncer_pools_client_maxwait_seconds", wait.secs() + 16), of_database.clone())
-            .silent("nobody waits", clients("pgbouncer_pools_client_maxwait_seconds", 0)),
+            .silent("no client waits", clients("pgbouncer_pools_client_maxwait_seconds", 0)),
         cluster
             .alert("PgbouncerPoolSaturated", Severity::Warning, full)
             .minutes(5)
-            .says(format!("A pool of PostgreSQL {name} is nearly full"), "Of the server connections that {{ $labels.instance }} may open to database {{ $labels.database }}, nine tenths are busy: the next burst waits (X-PG-6).")
+            .says(format!("A pool of PostgreSQL {name} is nearly full"), "{{ $labels.instance }} uses 90 % of its allowed server connections to database {{ $labels.database }}. The next burst of clients will wait (X-PG-6).")
             .because("90 % of postgres.*.pool.size")
             .fires("24 of 25", saturation(24), of_pool)
             .silent("3 of 25", saturation(3)),
@@ -438,13 +438,13 @@ fn router(cluster: &Cluster<'_>) -> Alert {
     // In a standby region the router asks for the leader, in whichever role: it is up there before and after a promotion.
     let (summary, description) = if cluster.role == PostgresRole::Standby {
         (
-            format!("The router of PostgreSQL {} knows no leader in this standby region", cluster.name()),
-            "HAProxy finds no member that says it leads here (as the standby leader, or as the primary after a promotion), for longer than a failover and its checks take: reads through it fail now, and so would writes after a promotion.",
+            format!("The router of PostgreSQL {} finds no leader in this standby region", cluster.name()),
+            "HAProxy has found no standby leader and no promoted primary for longer than a failover and its health checks take. Reads through the router fail now. Writes would fail after a promotion.",
         )
     } else {
         (
-            format!("The router of PostgreSQL {} knows no primary", cluster.name()),
-            "HAProxy finds no member that says it is the primary, for longer than a failover and its checks take: clients of the router cannot write.",
+            format!("The router of PostgreSQL {} finds no primary", cluster.name()),
+            "HAProxy has found no primary for longer than a failover and its health checks take. Clients of the router cannot write.",
         )
     };
     let mut alert = cluster

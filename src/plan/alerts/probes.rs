@@ -1,4 +1,4 @@
-//! What is asked from outside by blackbox_exporter: the public hosts, by their name and at each region's own balancer.
+//! The targets of blackbox_exporter: the public hosts, by name and at each region's load balancer.
 
 use std::collections::BTreeMap;
 

@@ -57,7 +57,7 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     for spec in context.blueprint.redis.iter().filter(|r| r.in_region(context.region)) {
         if !spec.is_rendered() {
             remarks.push(format!(
-                "redis.{}: its provider runs it, and hagen knows no exporter of its figures: no alerts",
+                "redis.{}: no alerts, because a provider runs it and hagen knows no exporter for its metrics",
                 spec.name
             ));
             continue;
@@ -101,7 +101,7 @@ fn nodes(cluster: &Cluster<'_>) -> Alert {
         .minutes(2)
         .says(
             format!("Fewer nodes of Redis {} answer than declared", cluster.name()),
-            "A node does not answer its exporter, or the exporter is gone (its own `up` stays 1 when only Redis is down). Its shard has no copy left, or fewer than declared.",
+            "A node does not answer its exporter, or the exporter is down (its own `up` stays 1 when only Redis is down). The shard has fewer copies than declared, or none.",
         )
         .because(format!("{count} nodes are declared"))
         .fires("one is down", cluster.of_nodes("redis_up", &[0, 1]), Labels::new())
@@ -122,11 +122,11 @@ fn primaries(cluster: &Cluster<'_>) -> Alert {
         .alert("RedisPrimaryCount", Severity::Critical, format!("count({info}) != {shards}\nor\nabsent({info})"))
         .hold(failover(cluster))
         .says(
-            format!("Redis {} has not {}", cluster.name(), if cluster.spec.spec.is_sentinel() { "exactly one primary" } else { "as many primaries as shards" }),
+            format!("Redis {} does not have {}", cluster.name(), if cluster.spec.spec.is_sentinel() { "exactly one primary" } else { "as many primaries as shards" }),
             if cluster.spec.spec.is_sentinel() {
-                "None: the primary is gone and no replica was promoted. More: a node that was cut off still believes to be one; what it accepts is lost (X-RD-4)."
+                "If there is none, the primary is down and no replica was promoted. If there are more, a node that was cut off still acts as a primary, and the writes that it accepts are lost (X-RD-4)."
             } else {
-                "Fewer: a shard has lost its primary and nobody took over, or the exporter of one is gone. More: a node that was cut off still believes to be one; what it accepts is lost (X-RD-4)."
+                "If there are fewer, a shard lost its primary and no replica took over, or an exporter is down. If there are more, a node that was cut off still acts as a primary, and the writes that it accepts are lost (X-RD-4)."
             },
         )
         .because(format!("{shards} primaries are declared; a failover takes at most {}", cluster.spec.failover_why()))
@@ -157,7 +157,7 @@ fn slots(cluster: &Cluster<'_>) -> Vec<Alert> {
             .hold(hold)
             .says(
                 format!("Redis {name} does not serve all slots"),
-                "A whole shard is lost, for longer than a failover takes: the keys of its slots can be neither read nor written, while the cluster's state may still say ok (R-AL-23).",
+                "A whole shard has been down for longer than a failover takes. Its keys cannot be read or written, although the cluster state may still be ok (R-AL-23).",
             )
             .because(format!("{all} slots; a failover takes at most 1.5 x nodeTimeout + 3 s (X-RD-2)"))
             .fires("a shard is lost", cluster.of_nodes("redis_cluster_slots_ok", &[all - lost]), Labels::new())
@@ -167,7 +167,7 @@ fn slots(cluster: &Cluster<'_>) -> Vec<Alert> {
             .alert("RedisSlotsFailed", Severity::Critical, format!("max({fail}) > 0"))
             .hold(hold)
             .says(
-                format!("A node of Redis {name} holds slots for failed"),
+                format!("A node of Redis {name} reports failed slots"),
                 "A majority of the primaries agrees that the owner of these slots is dead, and no replica was promoted.",
             )
             .because("no slot fails for longer than a failover (X-RD-2)")
@@ -178,7 +178,7 @@ fn slots(cluster: &Cluster<'_>) -> Vec<Alert> {
             .hold(hold)
             .says(
                 format!("Redis {name} refuses all commands"),
-                "A node sees no majority of the primaries, or slots are not covered while full coverage is required: its clients get CLUSTERDOWN (F-RD-11).",
+                "A node cannot reach a majority of the primaries, or slots are not covered while full coverage is required. Its clients get CLUSTERDOWN (F-RD-11).",
             )
             .because("cluster_state is ok on every node")
             .fires("no majority", cluster.of_nodes("redis_cluster_state", &[0, 1]), Labels::new())
@@ -233,7 +233,7 @@ fn one_zone(cluster: &Cluster<'_>, zone: &str, here: &[&Node], half: usize) -> A
         .says(
             format!("Zone {zone} holds half of the primaries of Redis {}", cluster.name()),
             format!(
-                "After a failover they gathered there: if this zone is lost next, the others have no majority and the cluster stops. Give the primaries back: {back}."
+                "Failovers moved the primaries into this zone. If it is lost, the other zones have no majority and the cluster stops. Move the primaries back: {back}."
             ),
         )
         .because(format!("{half} of {} primaries in one zone leave no majority (R-RD-06, X-RD-6)", cluster.spec.spec.shards()))
@@ -281,7 +281,7 @@ fn replicas(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(2)
             .says(
                 format!("A replica of Redis {name} has lost its primary"),
-                "{{ $labels.instance }} receives nothing from {{ $labels.master_host }}: what is written meanwhile is on one node only.",
+                "{{ $labels.instance }} receives nothing from {{ $labels.master_host }}. New writes exist on one node only.",
             )
             .because("the link is up; after a failover it comes back within a minute")
             .fires("the link is down", linked(0), of_link)
@@ -291,8 +291,8 @@ fn replicas(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(2)
             .timed()
             .says(
-                format!("A replica of Redis {name} answers late"),
-                "Its last acknowledgement is older than that: a failover to it loses what it has not received (X-RD-4). A dead replica has no such row: RedisReplicaMissing sees that one.",
+                format!("A replica of Redis {name} is lagging"),
+                "The replica's last acknowledgement is older than the threshold. A failover to it loses the writes that it has not received (X-RD-4). A dead replica has no lag metric: RedisReplicaMissing reports that.",
             )
             .because(cluster.context.why("RedisReplicaLag", "10 s: min-replicas-max-lag's default; a healthy replica acknowledges each second"))
             .fires("it is late", lagging(most.secs() * 3), Labels::new())
@@ -319,7 +319,7 @@ fn memory(cluster: &Cluster<'_>) -> Alert {
         .minutes(5)
         .says(
             format!("Redis {} is nearly full", cluster.name()),
-            format!("{{{{ $labels.instance }}}} has used nine tenths of maxmemory. {follows}"),
+            format!("{{{{ $labels.instance }}}} has used 90 % of maxmemory. {follows}"),
         )
         .because(format!("90 % of redis.{}.memory", cluster.name()))
         .fires("95 %", with(bytes / 100 * 95), cluster.instance(0))
@@ -347,7 +347,7 @@ fn persistence(cluster: &Cluster<'_>) -> Vec<Alert> {
             .minutes(5)
             .says(
                 format!("A node of Redis {} cannot write to its disk", cluster.name()),
-                "{{ $labels.instance }} failed to write its snapshot or its append-only file. If it restarts as primary it comes back older or empty, and its replicas copy that (measured).",
+                "{{ $labels.instance }} failed to write its snapshot or append-only file. If it restarts as a primary, it has old data or none, and its replicas copy that state (measured).",
             )
             .because("the last write succeeded")
             .fires("the last write failed", cluster.of_nodes(first, &[0, 1]), cluster.instance(0))

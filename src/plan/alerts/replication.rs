@@ -1,4 +1,4 @@
-//! What lags, and what is about to be lost, between the members of a PostgreSQL cluster and between regions.
+//! Replication lag and slots, between the members of a PostgreSQL cluster and between regions.
 //!
 //! Seconds of lag stay at 0 when a standby is cut off, and rows about it vanish; so every figure of time has the WAL that
 //! is kept for a slot, or a count of standbys, beside it (R-AL-20).
@@ -80,7 +80,7 @@ fn streaming(cluster: &Cluster<'_>, standbys: u64) -> Alert {
         .minutes(5)
         .says(
             format!("Fewer standbys of PostgreSQL {name} stream than declared"),
-            "The leader counts its own connections: a standby that is down, or cut off although it believes to stream, is missed here (R-AL-20). One failure less can be borne.",
+            "The leader has too few replication connections. A standby is down, or is cut off even if it reports that it streams. The cluster tolerates one failure fewer (R-AL-20).",
         )
         .because(format!(
             "{} further members and {} standby regions are declared",
@@ -108,7 +108,7 @@ fn behind(cluster: &Cluster<'_>) -> Alert {
         .minutes(5)
         .says(
             format!("A standby of PostgreSQL {} is too far behind to take over", cluster.spec.name),
-            "More WAL is kept for slot {{ $labels.slot_name }} than a candidate may lack: Patroni does not promote that member (F-PT-05), whether it is slow, cut off or down.",
+            "Slot {{ $labels.slot_name }} retains more WAL than the lag allowed for a failover. The member is slow, cut off or down, and Patroni will not promote it (F-PT-05).",
         )
         .because(format!("postgres.{}.failover.maximumLag = {most} (X-PT-16)", cluster.spec.name))
         .fires("a standby is cut off", with(most.get() * 4), labels(&[("slot_name", "member_1")]))
@@ -141,8 +141,8 @@ fn slots(cluster: &Cluster<'_>) -> [Alert; 2] {
             .alert("PostgresSlotInactive", Severity::Warning, inactive)
             .minutes(15)
             .says(
-                format!("Nobody reads a replication slot of PostgreSQL {name}"),
-                "Slot {{ $labels.slot_name }} of the primary keeps WAL for a standby that is not there: the disk fills until the limit, then the standby must be cloned again.",
+                format!("A replication slot of PostgreSQL {name} is inactive"),
+                "Slot {{ $labels.slot_name }} of the primary retains WAL for a standby that is not connected. The disk fills up to the slot's limit. After that, you must clone the standby again.",
             )
             .because("a standby that restarts is back within 15 minutes")
             .fires("its standby is gone", with(0), fires())
@@ -151,8 +151,8 @@ fn slots(cluster: &Cluster<'_>) -> [Alert; 2] {
             .alert("PostgresSlotNearlyLost", Severity::Critical, nearly_lost)
             .minutes(1)
             .says(
-                format!("A replication slot of PostgreSQL {name} loses its WAL"),
-                "Slot {{ $labels.slot_name }} has passed max_slot_wal_keep_size: at the next checkpoint its standby can no longer catch up and must be cloned again (F-PG-03).",
+                format!("A replication slot of PostgreSQL {name} is losing its WAL"),
+                "Slot {{ $labels.slot_name }} has exceeded max_slot_wal_keep_size. After the next checkpoint its standby cannot catch up, and you must clone it again (F-PG-03).",
             )
             .because("wal_status unreserved or lost")
             .fires("the limit is passed", wal("unreserved"), fires())
@@ -174,12 +174,15 @@ pub fn target(cluster: &Cluster<'_>, scenario: Scenario) -> Option<Duration> {
 /// The threshold of a lag in seconds of an alert that pages, and why it is that.
 fn lag(cluster: &Cluster<'_>, alert: &str, rpo: Option<Duration>, hold: Duration) -> (Duration, String) {
     let Some(rpo) = rpo.filter(|rpo| rpo.millis() > 0) else {
-        return (Duration::from_secs(30), "30 s: the RPO is 0 or not written, so no lag is allowed for".to_owned());
+        return (
+            Duration::from_secs(30),
+            "30 s: the RPO is 0 or not set, so no allowed lag follows from it".to_owned(),
+        );
     };
     if cluster.context.severity(alert, Severity::Critical) != Severity::Critical {
         let half = Duration::from_secs((rpo.secs() / 2).max(1));
         let why = format!(
-            "half of the RPO {rpo}; monitoring.alerts.{alert}.severity pages nobody, so nothing keeps it (R-AL-05)"
+            "half of the RPO {rpo}; with monitoring.alerts.{alert}.severity the alert does not page, so it cannot protect the RPO (R-AL-05)"
         );
         return (half, why);
     }
@@ -189,7 +192,9 @@ fn lag(cluster: &Cluster<'_>, alert: &str, rpo: Option<Duration>, hold: Duration
     let verdict = if in_time {
         format!("{threshold} + {latency} until the page (X-PR-1) = {sum} < RPO {rpo} (R-AL-05, R-PG-33)")
     } else {
-        format!("half of the RPO {rpo}; the page itself takes {latency} (X-PR-1) and comes too late for it (R-AL-05)")
+        format!(
+            "half of the RPO {rpo}; the page itself takes {latency} (X-PR-1) and comes too late to protect the RPO (R-AL-05)"
+        )
     };
     (threshold, verdict)
 }
@@ -199,8 +204,7 @@ fn seconds(cluster: &Cluster<'_>) -> Alert {
     // Where every commit waits for a standby no RPO rests on the lag: replaying what was received takes time at a failover.
     let waits = cluster.role == PostgresRole::Primary && cluster.spec.spec.replication.is_synchronous();
     let (severity, derived, why) = if waits {
-        let why =
-            "30 s that a failover would take longer; commits wait for a synchronous standby, so no RPO rests on it";
+        let why = "30 s, which would be added to a failover; commits wait for a synchronous standby, so the RPO is not affected";
         (Severity::Warning, Duration::from_secs(30), why.to_owned())
     } else {
         let (derived, why) = lag(cluster, "ReplicationLag", rpo(cluster), hold);
@@ -234,12 +238,12 @@ fn seconds(cluster: &Cluster<'_>) -> Alert {
         .hold(hold)
         .timed()
         .says(
-            format!("Standbys of PostgreSQL {} replay too late", cluster.spec.name),
-            "A standby has received WAL that it has not replayed for so long. A standby that is cut off shows 0 here: PostgresStandbysMissing and PostgresStandbyBehind see that one (R-AL-20).",
+            format!("A standby of PostgreSQL {} lags in replaying WAL", cluster.spec.name),
+            "A standby has received WAL, and its replay lag is above the threshold. A standby that is cut off shows a lag of 0: PostgresStandbysMissing and PostgresStandbyBehind report that (R-AL-20).",
         )
         .because(cluster.context.why("ReplicationLag", why))
-        .fires("replay stands still", both(lagging(), positions(2 * SEGMENT, SEGMENT)), Labels::new())
-        .fires("Patroni tells nothing", lagging(), Labels::new())
+        .fires("replay has stopped", both(lagging(), positions(2 * SEGMENT, SEGMENT)), Labels::new())
+        .fires("Patroni has no metrics", lagging(), Labels::new())
         .silent("it follows", cluster.of_servers("pg_replication_lag_seconds", &[0]))
         .silent("all of it was replayed, from the archive", both(lagging(), positions(SEGMENT, 2 * SEGMENT)))
         .fires_without_series(cluster.exporter.equalities())
@@ -339,9 +343,9 @@ impl Rates {
         });
         let at = match per_hour {
             Some(wal) => format!(
-                "of the declared {wal} an hour, or of what was written within the last {window} if it is over 16MiB"
+                "of WAL at the declared {wal} an hour, or at the write rate of the last {window} if the lag is over 16MiB"
             ),
-            None => format!("of what was written within the last {window}, if it is over 16MiB"),
+            None => format!("of WAL at the write rate of the last {window}, if the lag is over 16MiB"),
         };
         Self { allowed, declared, measured, because: format!("{allowed} {at}; {why}") }
     }
@@ -381,7 +385,7 @@ fn other_region(cluster: &Cluster<'_>, reader: &Reader<'_>, rates: &Rates) -> Al
         .timed()
         .says(
             format!("The {copy} of PostgreSQL {} in {region} is too far behind", cluster.spec.name),
-            format!("That region lacks more WAL than the RPO of a region's loss allows, or its slot is not there. It does not matter whether it is slow, cut off or down: what it has not {lost} is lost with this region."),
+            format!("That region lacks more WAL than the RPO for the loss of a region allows, or its slot is missing. It may be slow, cut off or down. If this region is lost, so is all WAL that the other has not {lost}."),
         )
         .because(rates.because.clone())
         .fires("the region is cut off while little is written", with(2 * SEGMENT, little), fires())
@@ -391,7 +395,7 @@ fn other_region(cluster: &Cluster<'_>, reader: &Reader<'_>, rates: &Rates) -> Al
         alert = alert.fires("the region is cut off", with(bytes.saturating_mul(3), bytes), fires());
     }
     if declared > 4 * SEGMENT {
-        alert = alert.silent("much is on its way, and much is written", with(2 * SEGMENT, busy));
+        alert = alert.silent("the backlog is large, and so is the write rate", with(2 * SEGMENT, busy));
     }
     alert.labels.insert("standby_region".to_owned(), (*region).to_owned());
     alert
@@ -412,7 +416,7 @@ fn cut_off(cluster: &Cluster<'_>) -> Alert {
         .minutes(1)
         .says(
             format!("PostgreSQL {} receives nothing from the primary region", cluster.spec.name),
-            "The leader of this standby cluster does not stream: from now on everything that the primary region writes is lost with it. Seconds of lag stay at 0 meanwhile.",
+            "The leader of this standby cluster is not streaming. If the primary region is lost, all writes from now on are lost too. The lag in seconds stays at 0 meanwhile.",
         )
         .because("the standby leader streams at all times")
         .fires("it does not stream", with(0), cluster.scope())

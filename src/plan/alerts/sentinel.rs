@@ -40,7 +40,7 @@ pub(super) fn alerts(context: &Context<'_>, store: &Redis) -> Vec<Alert> {
             .minutes(5)
             .says(
                 format!("Fewer sentinels of Redis {name} answer than declared"),
-                format!("With fewer than {majority} no failover can start, and no client learns of a new primary."),
+                format!("With fewer than {majority} sentinels, a failover cannot start and clients cannot discover a new primary."),
             )
             .because(format!("{count} sentinels are declared"))
             .fires("one is down", of_each("redis_up", &[], 1), Labels::new())
@@ -49,8 +49,8 @@ pub(super) fn alerts(context: &Context<'_>, store: &Redis) -> Vec<Alert> {
         alert("RedisSentinelQuorumLost", Severity::Critical, format!("(sum({quorum}) or vector(0)) < {majority}"))
             .minutes(2)
             .says(
-                format!("The sentinels of Redis {name} could not fail over"),
-                "Fewer than a majority of them see enough others to agree that the primary is gone and to authorise a failover (F-RD-18): if it dies now, nobody takes over.",
+                format!("The sentinels of Redis {name} have no quorum for a failover"),
+                "Fewer than a majority of the sentinels reach enough others to declare the primary down and authorise a failover. If the primary fails now, no replica takes over (F-RD-18).",
             )
             .because(format!("{majority} of {count} sentinels must see a quorum (R-RD-25)"))
             .fires("too few see one", of_each("redis_sentinel_master_ckquorum_status", &seen, count - majority + 1), Labels::new())
@@ -59,8 +59,8 @@ pub(super) fn alerts(context: &Context<'_>, store: &Redis) -> Vec<Alert> {
         alert("RedisSentinelsDisagree", Severity::Critical, format!("count(count by (master_address) ({status})) > 1"))
             .minutes(2)
             .says(
-                format!("The sentinels of Redis {name} name different primaries"),
-                "Clients that ask different sentinels write to different nodes, and what one of them takes is lost (X-RD-4). After a failover all name the new one within seconds.",
+                format!("The sentinels of Redis {name} report different primaries"),
+                "Clients of different sentinels write to different nodes, and the writes to one of these nodes are lost (X-RD-4). After a normal failover, all sentinels report the new primary within seconds.",
             )
             .because("every sentinel learns of a failover within 2 s (F-RD-20)")
             .fires("two are named", named([one, other]), Labels::new())

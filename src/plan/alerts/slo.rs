@@ -143,12 +143,12 @@ pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
             continue;
         };
         if service.replicas(context.region) == (0, 0) {
-            remarks.push(format!("{}: nothing runs here, so there is nothing to count", service.name));
+            remarks.push(format!("{}: no SLO alerts, because it has no pods in this region", service.name));
             continue;
         }
         let Some(counter) = counter(context, service) else {
             remarks.push(format!(
-                "{}: no counter of requests is named (services.*.metrics.requests) and {}: no SLO alerts",
+                "{}: no SLO alerts, because no request counter is set (services.*.metrics.requests) and {}",
                 service.name,
                 uncounted(context, service).unwrap_or("there is no mesh")
             ));
@@ -160,7 +160,7 @@ pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
             let parts = burn.threshold(objective);
             if parts >= WHOLE {
                 remarks.push(format!(
-                    "{}: {} is left out: {} x the budget of {objective} is {}, more than all requests: it could never fire (R-AL-08)",
+                    "{}: {} is left out because it could never fire: {} x the budget of {objective} is {}, more than all requests (R-AL-08)",
                     service.name,
                     burn.name,
                     factor(burn.tenths),
@@ -254,8 +254,7 @@ fn burning(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &C
         if burn.tenths == 10 { "at the end of the window".to_owned() } else { spent(window.secs(), burn.tenths) };
     let least = if parts == 0 { 0 } else { WHOLE.div_ceil(parts) };
     let mut description = format!(
-        "{} % of the requests or more fail over {} and over {}: at this rate the error budget of {window} is spent {gone}. \
-         One failed request among fewer than {least} in {} is enough: with less traffic than that look before you act.",
+        "At least {} % of the requests failed over the last {} and the last {}. At this rate the error budget of {window} is spent {gone}. With fewer than {least} requests in {}, one failure fires this alert, so check the traffic before you act.",
         exact_decimal(parts, WHOLE / 100),
         burn.long,
         burn.short,
@@ -274,7 +273,7 @@ fn burning(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &C
         .about_each(batch)
         .says(format!("{SERVICE} burns its error budget {} times too fast", factor(burn.tenths)), description)
         .because(format!("{} x (1 - {objective}) = {threshold} (X-PR-2, F-PR-06)", factor(burn.tenths)))
-        .fires("more errors than the budget bears", traffic(bad), labels(&[("service", batch.first())]))
+        .fires("more errors than the budget allows", traffic(bad), labels(&[("service", batch.first())]))
         .silent("half as many errors as the threshold", traffic(parts / 2))
         .silent("no errors, and so no series of them", vec![requests("200", 600)])
 }
@@ -299,10 +298,10 @@ fn absent(batch: &Batch, counter: &Counter<'_>) -> Alert {
         .minutes(10)
         .about_each(batch)
         .says(
-            format!("{SERVICE} tells nothing about its requests"),
-            "Without its counter no SLO alert of this service can fire: it is down, is not scraped, or has not had a single request since it started.",
+            format!("{SERVICE} has no request metrics"),
+            "The service is down, is not scraped, or has had no request since it started. Its SLO alerts cannot fire without the request counter.",
         )
-        .because("no series at all (R-AL-21)")
+        .because("the metric is absent (R-AL-21)")
         .fires("one service has no counter", counted.clone().skip(1).collect(), fires)
         .silent("requests are counted", counted.collect())
 }

@@ -1,4 +1,4 @@
-//! Alertmanager: who is told what, and what is not told because something larger explains it.
+//! Alertmanager: routes, receivers, and the inhibition of alerts that a larger failure explains.
 //!
 //! A severity goes to the first contact of the escalation that a machine can reach; the order behind stands in the
 //! alerts' annotations and in the runbooks. Secrets are files, never values.
@@ -79,7 +79,7 @@ pub fn config(blueprint: &Blueprint, monitoring: &Monitoring) -> Config {
     let dead_man = operations.dead_man.as_ref().map(|dead_man| {
         let each: Vec<String> = switches.iter().map(|switch| format!("{} to the address in {}", switch.whose, switch.file)).collect();
         format!(
-            "{WATCHDOG} goes outside every {}, and what is there alarms when it stops: {}. One address for several would hear the others when one is silent.",
+            "{WATCHDOG} is sent to an external monitor every {}, which raises an alarm when it stops: {}. Do not share an address: one sender would hide the silence of another.",
             dead_man.interval,
             each.join(", ")
         )
@@ -89,7 +89,7 @@ pub fn config(blueprint: &Blueprint, monitoring: &Monitoring) -> Config {
         has_global: global.as_object().is_some_and(|map| !map.is_empty()),
         global,
         critical: who("A critical alert", &critical, "page"),
-        warning: who("A warning", &warning, "tell"),
+        warning: who("A warning", &warning, "notify"),
         dead_man,
         route: route(operations, &switches, !critical.is_empty(), !warning.is_empty()),
         inhibit: inhibit(),
@@ -115,7 +115,7 @@ fn switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Switch> {
     let alone = readable.is_empty() && blueprint.regions.len() == 1;
     let mut switches = Vec::new();
     if !readable.is_empty() {
-        let (receiver, whose) = ("dead-man".to_owned(), "that of the Prometheus above the regions".to_owned());
+        let (receiver, whose) = ("dead-man".to_owned(), "from the global Prometheus".to_owned());
         switches.push(Switch { receiver, file: file.to_owned(), region: String::new(), whose });
     }
     for region in blueprint.regions.iter().filter(|r| !readable.iter().any(|(known, _)| known.name == r.name)) {
@@ -124,7 +124,7 @@ fn switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Switch> {
             receiver: if alone { "dead-man".to_owned() } else { format!("dead-man-{name}") },
             file: if alone { file.to_owned() } else { format!("{file}-{name}") },
             region: name.clone(),
-            whose: format!("that of {name}"),
+            whose: format!("from {name}"),
         });
     }
     switches
@@ -133,7 +133,7 @@ fn switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Switch> {
 fn who(what: &str, channels: &[Channel], verb: &str) -> String {
     if channels.is_empty() {
         return format!(
-            "{what} reaches NOBODY: operations.escalation names no contact that Alertmanager can {verb} (a phone number is for people: it cannot call)."
+            "{what} is NOT DELIVERED: operations.escalation names no contact that Alertmanager can {verb} (it cannot call a phone number)."
         );
     }
     let words: Vec<&str> = channels.iter().map(|channel| channel.words.as_str()).collect();
@@ -266,13 +266,13 @@ const IN_SERVICE: &[&str] = &["system", "region", "service"];
 /// silence nothing; and what is worth a page of its own is not muted, unless the same person is already up for its cause.
 const CAUSES: [Cause; 16] = [
     Cause {
-        comment: "A Prometheus that cannot be read shows no dead-man's switch either.",
+        comment: "If a Prometheus cannot be scraped, its dead-man's switch is missing too.",
         name: "RegionMonitoringDown",
         explains: &["RegionWatchdogMissing"],
         within: IN_REGION,
     },
     Cause {
-        comment: "A region that does not serve explains its services; its data stores still speak for themselves.",
+        comment: "If a region is down, mute the alerts of its services, but not those of its data stores.",
         name: "RegionEndpointDown",
         explains: &[
             "ServiceDown",
@@ -286,13 +286,13 @@ const CAUSES: [Cause; 16] = [
         within: IN_REGION,
     },
     Cause {
-        comment: "Nothing is known of a region's Kubernetes: that its services are missing is not known either.",
+        comment: "Without kube-state-metrics, the state of a region's services is unknown.",
         name: "KubeStateMetricsAbsent",
         explains: &["ServiceDown", "NodeZonesUnknown"],
         within: IN_REGION,
     },
     Cause {
-        comment: "A lost zone explains nodes, pods and members that are missing; that they fit nowhere else is still told.",
+        comment: "A lost zone explains missing nodes, pods and members. Unschedulable pods are still reported.",
         name: "ZoneLost",
         explains: &[
             "NodeNotReady",
@@ -313,73 +313,73 @@ const CAUSES: [Cause; 16] = [
         within: IN_REGION,
     },
     Cause {
-        comment: "A volume that is nearly full has been filling.",
+        comment: "If a volume is nearly full, mute the warning that it is filling up.",
         name: "StoreDiskNearlyFull",
         explains: &["StoreDiskFilling"],
         within: IN_PART,
     },
     Cause {
-        comment: "Without a leader members are missing, and no router can know a primary.",
+        comment: "If the leader is missing, members are missing too, and the routers find no primary.",
         name: "PostgresLeaderMissing",
         explains: &["PostgresServerDown", "PatroniMemberMissing", "PostgresStandbysMissing", "HaproxyPrimaryMissing"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "No pool answers: that some are missing says less.",
+        comment: "If all pools are down, mute the alert that some are missing.",
         name: "PgbouncerDown",
         explains: &["PgbouncerMissing"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "Without a quorum of the consensus store members are missing, and Patroni runs in failsafe mode.",
+        comment: "If the consensus store has no quorum, members are missing and Patroni runs in failsafe mode.",
         name: "EtcdQuorumLost",
         explains: &["EtcdMemberMissing", "EtcdMemberWithoutLeader", "EtcdLeaderChanges", "PatroniFailsafeActive"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "A shard that is lost has lost its nodes.",
+        comment: "If a shard is lost, its nodes are down too.",
         name: "RedisSlotsNotServed",
         explains: &["RedisNodeDown", "RedisReplicaMissing", "RedisReplicaLinkDown", "RedisSlotsFailed"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "A cluster that refuses commands has lost nodes.",
+        comment: "If a cluster refuses commands, some of its nodes are down too.",
         name: "RedisClusterDown",
         explains: &["RedisNodeDown", "RedisReplicaMissing", "RedisReplicaLinkDown"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "A primary that is missing is a node that is down.",
+        comment: "If a primary is missing, a node is down too.",
         name: "RedisPrimaryCount",
         explains: &["RedisNodeDown", "RedisReplicaLinkDown"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "A node that does not answer is the replica that its primary misses.",
+        comment: "A node that is down explains the missing replica of its primary.",
         name: "RedisNodeDown",
         explains: &["RedisReplicaMissing"],
         within: IN_CLUSTER,
     },
     Cause {
-        comment: "A service without any pod has too few, and counts nothing.",
+        comment: "A service without pods also has too few replicas and no request metrics.",
         name: "ServiceDown",
         explains: &["ServiceReplicasMissing", "ServiceMetricsAbsent"],
         within: IN_SERVICE,
     },
     Cause {
-        comment: "The fastest burn says what the slower ones say.",
+        comment: "The fastest burn rate mutes the slower ones.",
         name: "ErrorBudgetBurn14x",
         explains: &["ErrorBudgetBurn6x", "ErrorBudgetBurn3x", "ErrorBudgetBurn1x"],
         within: IN_SERVICE,
     },
     Cause {
-        comment: "So does the second.",
+        comment: "The second fastest burn rate mutes the slower ones.",
         name: "ErrorBudgetBurn6x",
         explains: &["ErrorBudgetBurn3x", "ErrorBudgetBurn1x"],
         within: IN_SERVICE,
     },
     Cause {
-        comment: "And the third.",
+        comment: "The third fastest burn rate mutes the slowest.",
         name: "ErrorBudgetBurn3x",
         explains: &["ErrorBudgetBurn1x"],
         within: IN_SERVICE,

@@ -28,7 +28,7 @@ pub fn jobs(context: &Context<'_>) -> Vec<Discovered> {
     }
     let (b, region) = (context.blueprint, context.region);
     let mut jobs = vec![Discovered {
-        comment: "kube-state-metrics: its labels namespace and pod are those of what it tells about, and must stay.",
+        comment: "kube-state-metrics. Keep its labels namespace and pod: they name the object that it reports on.",
         job: json!({
             "job_name": "kube-state-metrics",
             "honor_labels": true,
@@ -48,7 +48,7 @@ pub fn jobs(context: &Context<'_>) -> Vec<Discovered> {
     }
     if has_cert_manager(b) {
         jobs.push(Discovered {
-            comment: "cert-manager: its labels name and namespace are those of the certificate, and must stay.",
+            comment: "cert-manager. Keep its labels name and namespace: they name the certificate.",
             job: json!({
                 "job_name": "cert-manager",
                 "honor_labels": true,
@@ -74,7 +74,7 @@ pub fn jobs(context: &Context<'_>) -> Vec<Discovered> {
         if let Some(steps) = job.get_mut("relabel_configs").and_then(Value::as_array_mut) {
             steps.insert(0, proxies);
         }
-        jobs.push(Discovered { comment: "The mesh's own count of requests, at every proxy and waypoint.", job });
+        jobs.push(Discovered { comment: "The request counters of the mesh, from every proxy and waypoint.", job });
     }
     jobs
 }
@@ -83,7 +83,7 @@ pub fn jobs(context: &Context<'_>) -> Vec<Discovered> {
 fn kubelet(context: &Context<'_>) -> Discovered {
     let account = "/var/run/secrets/kubernetes.io/serviceaccount";
     Discovered {
-        comment: "The kubelets, for how full volumes are: the label namespace is that of the claim, and must stay. Their certificates are their own; the token needs nodes/metrics.",
+        comment: "The kubelets, for volume usage. Keep the label namespace: it belongs to the claim. Kubelets use their own certificates. The token needs access to nodes/metrics.",
         job: json!({
             "job_name": "kubelet",
             "honor_labels": true,
@@ -110,7 +110,7 @@ fn services(context: &Context<'_>) -> Vec<Discovered> {
     for service in b.services.iter().filter(|s| s.on_kubernetes() && s.replicas(region).0 > 0) {
         pods(
             format!("services/{}", service.name),
-            "Its own metrics.",
+            "The metrics of the service.",
             pattern(service),
             service.metrics_port(),
             service.spec.metrics.path.as_str(),
@@ -171,7 +171,7 @@ fn stores(context: &Context<'_>) -> Vec<Discovered> {
             let etcd = format!("{}-[0-9]+", regex(&names::postgres_etcd(name)));
             pods(
                 format!("etcd/{name}"),
-                "etcd's own metrics, at a port of their own that asks for no certificate.",
+                "etcd's metrics, on a separate port that requires no certificate.",
                 etcd,
                 ETCD_METRICS,
                 "/metrics",
@@ -197,7 +197,7 @@ fn stores(context: &Context<'_>) -> Vec<Discovered> {
         let mut sentinel = of_pods(context, &format!("redis-sentinel/{name}"), &nodes, port, "/scrape", false);
         called(&mut sentinel, JOB_SENTINEL);
         sentinel["params"] = json!({"target": [cluster.sentinel_beside()]});
-        jobs.push(Discovered { comment: "redis_exporter, told to ask the sentinel in its pod.", job: sentinel });
+        jobs.push(Discovered { comment: "redis_exporter, with the sentinel in its pod as the target.", job: sentinel });
     }
     jobs
 }

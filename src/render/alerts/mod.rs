@@ -109,7 +109,7 @@ fn region_jobs(context: &Context<'_>, jobs: &mut Jobs<'_>) -> Vec<readme::Told> 
         let scraped = scrape::jobs(context);
         objects.extend(scraped.iter().map(|job| Value::from_serializable(&scrape::object(context, job))));
         let title = format!(
-            "What Prometheus asks and scrapes in {}: the rules of {}/alerts as objects, and what no monitor covers.",
+            "Prometheus objects for {}: the rules of {}/alerts, and the scrape targets that no ServiceMonitor or PodMonitor covers.",
             region.name, region.name
         );
         let path = objects_path(&region.name);
@@ -151,7 +151,7 @@ fn files(common: &Common<'_>, topic: &Topic, groups: Vec<Group>, jobs: &mut Jobs
     let whose = if common.region.is_some() {
         "For this region's own Prometheus"
     } else {
-        "For the Prometheus that reads those of the regions, never for one of these"
+        "For the global Prometheus only, never for a regional one"
     };
     let rules =
         RuleFile { title: format!("{}, in {place}.", topic.title), whose, remarks: topic.remarks.clone(), groups };
@@ -170,9 +170,10 @@ fn files(common: &Common<'_>, topic: &Topic, groups: Vec<Group>, jobs: &mut Jobs
     if tests.is_empty() {
         return;
     }
-    let what = if topic.alerts.is_empty() { "what is recorded" } else { "each alert once firing and once silent" };
+    let what =
+        if topic.alerts.is_empty() { "tests of the recorded series" } else { "tests of each alert, firing and silent" };
     let tests = TestFile {
-        title: format!("{}, in {place}: {what}. promtool test rules", topic.title),
+        title: format!("{}, in {place}: {what}. Run them with `promtool test rules`.", topic.title),
         rules: format!("{}.rules.yaml", topic.name),
         tests,
     };

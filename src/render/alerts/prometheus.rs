@@ -31,7 +31,7 @@ struct Entry {
 pub fn region(context: &Context<'_>) -> Config {
     let own = json!({names::REGION_LABEL: context.region.name});
     let mut jobs = vec![Entry {
-        comment: "Prometheus itself: the alerts about rules and notifications rest on it.",
+        comment: "Prometheus itself, for the alerts about rules and notifications.",
         job: json!({"job_name": "prometheus", "static_configs": [{"targets": ["localhost:9090"], "labels": own}]}),
     }];
     jobs.extend(alertmanager(context.monitoring, &own));
@@ -58,7 +58,7 @@ pub fn global(blueprint: &Blueprint, monitoring: &Monitoring) -> Option<Config> 
             job: json!({"job_name": "prometheus", "static_configs": [{"targets": ["localhost:9090"]}]}),
         },
         Entry {
-            comment: "Every region's Prometheus: what the rules over all regions ask for. The region is put on here. /federate writes the time of each sample, and a series with times of its own gets no mark when it ends: without honor_timestamps a dead member would count as primary for five minutes more.",
+            comment: "Each regional Prometheus, for the metrics that the global rules use. This job adds the region label. honor_timestamps is off because /federate sends timestamps, and such series get no staleness marker: a dead member would count as primary for five more minutes.",
             job: json!({
                 "job_name": "federate",
                 "honor_labels": true,
@@ -80,7 +80,7 @@ fn alertmanager(monitoring: &Monitoring, labels: &Value) -> Option<Entry> {
         return None;
     }
     let job = json!({"job_name": "alertmanager", "static_configs": [{"targets": targets, "labels": labels}]});
-    Some(Entry { comment: "Alertmanager: whether receivers can be reached.", job })
+    Some(Entry { comment: "Alertmanager, for the alert about failing receivers.", job })
 }
 
 fn config(
@@ -93,12 +93,12 @@ fn config(
     let (title, external_labels) = match region {
         Some(region) => (
             format!(
-                "Prometheus of {region}: it looks at this region only, so that another one's silence fires nothing here."
+                "Prometheus of {region}. It monitors only this region, so an outage of another region fires no alert here."
             ),
             json!({"system": blueprint.name, "prometheus": region}),
         ),
         None => (
-            "The Prometheus that reads those of all regions. It belongs outside of every one of them (R-AL-13)."
+            "The global Prometheus, which scrapes the regional ones. Run it outside all regions, so that it survives the loss of any (R-AL-13)."
                 .to_owned(),
             json!({"system": blueprint.name, "prometheus": "global"}),
         ),

@@ -1,4 +1,4 @@
-//! What is scraped, and with which labels: the part of the rules that no rule can express.
+//! The scrape targets, with the labels that the rules rely on.
 //!
 //! One list of jobs, written as a scrape configuration (`flavour: files`) or as ScrapeConfig objects of the operator for
 //! what no ServiceMonitor or PodMonitor covers: hosts, probes, what jobs pushed.
@@ -86,7 +86,7 @@ pub fn jobs(context: &Context<'_>) -> Vec<Job> {
     if let Some(address) = &context.monitoring.exporters.pushgateway {
         let mut job = Job::new(
             "pushgateway",
-            "What backup, snapshot, restore and drill jobs pushed: their own labels must stay as they are.",
+            "The results that backup, snapshot, restore and drill jobs push. Keep their labels.",
         );
         job.honor_labels = true;
         job.targets.push((address.clone(), region(context)));
@@ -175,7 +175,7 @@ fn postgres(context: &Context<'_>, cluster: &Postgres) -> Vec<Job> {
 }
 
 fn redis(context: &Context<'_>, cluster: &Redis) -> Job {
-    let mut job = Job::new(JOB_REDIS, "redis_exporter, beside every node: it is told which node to ask.");
+    let mut job = Job::new(JOB_REDIS, "redis_exporter, beside every node, with that node as the target.");
     job.path = "/scrape";
     let scheme = if cluster.spec.tls.is_some() { "rediss" } else { "redis" };
     for node in cluster.nodes(context.region) {
@@ -189,7 +189,7 @@ fn redis(context: &Context<'_>, cluster: &Redis) -> Job {
 
 /// A sentinel on a host of its own has no exporter beside it: one of its zone asks it, or the first one.
 fn sentinels(context: &Context<'_>, store: &Redis) -> Job {
-    let mut job = Job::new(JOB_SENTINEL, "redis_exporter, told to ask a sentinel.");
+    let mut job = Job::new(JOB_SENTINEL, "redis_exporter, with a sentinel as the target.");
     job.path = "/scrape";
     let scheme = if store.spec.tls.is_some() { "rediss" } else { "redis" };
     let nodes = store.nodes(context.region);
@@ -207,9 +207,9 @@ fn sentinels(context: &Context<'_>, store: &Redis) -> Job {
 
 fn probe(context: &Context<'_>, probe: &Probe) -> Job {
     let comment = if probe.kind == "public" {
-        "The public host by its name, as every client reaches it."
+        "Probes the public host by name, as clients reach it."
     } else {
-        "This region's own balancer, asked for the public host whatever DNS says."
+        "Probes the public host at this region's load balancer, bypassing DNS."
     };
     // An object's name holds 253 characters, a host's name alone may have as many.
     let short: String = probe.host.replace('.', "-").chars().take(160).collect();
@@ -230,7 +230,7 @@ fn probe(context: &Context<'_>, probe: &Probe) -> Job {
 /// What blackbox_exporter asks the data stores for: their certificates.
 fn stores(context: &Context<'_>) -> Option<Job> {
     let exporter = context.monitoring.exporters.blackbox.as_ref()?;
-    let mut job = Job::new("probe-store", "The certificates that the data stores show.");
+    let mut job = Job::new("probe-store", "Probes the certificates of the data stores.");
     job.path = "/probe";
     job.params = vec![("module", MODULE_TLS.to_owned())];
     for store in encrypted(context) {
