@@ -28,19 +28,17 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 );
                 let title = format!("no alert `{}` is rendered", name.escape_debug());
                 problems.push(
-                    Diagnostic::error("BP090", Place::Key(at), title)
-                        .because("an override of nothing changes nothing")
-                        .fix(fix),
+                    Diagnostic::error("BP090", Place::Key(at), title).because("the override has no effect").fix(fix),
                 );
             }
             Some(false) if own.above.is_some() => problems.push(
                 Diagnostic::error(
                     "BP091",
                     Place::Key(at.key("above")),
-                    format!("the threshold of `{name}` is no time"),
+                    format!("the threshold of `{name}` is not a duration"),
                 )
-                .because("`above` replaces a threshold in seconds; this alert counts something else")
-                .fix("leave `above` out; `for`, `severity` and `enabled` can be changed"),
+                .because("`above` replaces a threshold in seconds, and this alert measures something else")
+                .fix("leave `above` out; you can change `for`, `severity` and `enabled`"),
             ),
             Some(_) => {}
         }
@@ -75,9 +73,9 @@ fn unmeasured(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic>
         ("redis", "1.88.0", &exporters.redis, redis.map(|store| format!("the nodes of redis.{}", store.name))),
     ];
     let say = |(field, version, pods): (&str, &str, String)| {
-        Diagnostic::warning("BP257", Place::Key(path!["monitoring", "exporters"]), format!("nobody measures {pods}"))
-            .because(format!("without {field}_exporter beside them the alerts that rest on it see nothing: those about what is missing fire all the time, the others never"))
-            .fix(format!("write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest IMAGE` tells the digest), or switch those alerts off if another one exports the same (global/alerts/README.md lists them)"))
+        Diagnostic::warning("BP257", Place::Key(path!["monitoring", "exporters"]), format!("no exporter is set for {pods}"))
+            .because(format!("without {field}_exporter some alerts fire constantly and others never fire"))
+            .fix(format!("write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest IMAGE` prints the digest), or disable those alerts if another exporter provides the metrics (global/alerts/README.md lists them)"))
     };
     let unnamed = all.into_iter().filter(|(_, _, image, _)| image.is_none());
     unnamed.filter_map(|(field, version, _, pods)| Some(say((field, version, pods?)))).collect()
@@ -90,14 +88,14 @@ fn unheard(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
         let which = if monitoring.prometheus.flavour == Flavour::Files {
             Some((path!["monitoring", "prometheus", "flavour"], "a region's Prometheus"))
         } else if !monitoring.prometheus.endpoints.is_empty() {
-            Some((path!["monitoring", "prometheus", "endpoints"], "the Prometheus that looks at all regions"))
+            Some((path!["monitoring", "prometheus", "endpoints"], "the global Prometheus"))
         } else {
             None
         };
         if let Some((at, who)) = which {
             problems.push(
                 Diagnostic::warning("BP220", Place::Key(at), format!("{who} has no Alertmanager to send its alerts to"))
-                    .because("its rules are evaluated, and what fires reaches nobody; only an operator's Prometheus is told of Alertmanagers elsewhere")
+                    .because("it evaluates its rules, but the alerts are not delivered; only a Prometheus that the operator manages gets its Alertmanagers from elsewhere")
                     .fix("name them in monitoring.exporters.alertmanagers: `[alertmanager.example.com:9093]`"),
             );
         }
@@ -106,9 +104,9 @@ fn unheard(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
         let written = !blueprint.spec.operations.escalation.is_empty();
         let at = Place::Key(if written { path!["operations", "escalation"] } else { path!["monitoring"] });
         problems.push(
-            Diagnostic::warning("BP221", at, "a critical alert reaches nobody")
-                .because("operations.escalation names no contact that Alertmanager can page: one with `pagerduty`, or with `email` and operations.smtp, or a chat channel with operations.slack")
-                .fix("give the first contact of operations.escalation a way to be paged"),
+            Diagnostic::warning("BP221", at, "critical alerts are not delivered")
+                .because("operations.escalation names no contact that Alertmanager can page; that requires `pagerduty`, or `email` with operations.smtp, or a chat channel with operations.slack")
+                .fix("add one of these to the first contact of operations.escalation"),
         );
     }
     problems
