@@ -30,7 +30,7 @@ pub struct File<'a> {
 }
 
 /// What does not agree, each with the file that it is to be mended in.
-pub fn check<'a>(blueprint: &Blueprint, files: &[File<'a>]) -> Vec<(&'a Artifact, Fault)> {
+pub fn find_disagreements<'a>(blueprint: &Blueprint, files: &[File<'a>]) -> Vec<(&'a Artifact, Fault)> {
     let by_hand = certificates(blueprint);
     let of_region = |region: &Region| {
         let own = files.iter().filter(|file| {
@@ -42,13 +42,13 @@ pub fn check<'a>(blueprint: &Blueprint, files: &[File<'a>]) -> Vec<(&'a Artifact
         let world = world::World::new(&estate, view.cluster());
         let mut found = world.twice();
         found.extend(rules::check_references(&view).into_iter().filter_map(fault));
-        found.extend(selectors::check(&world));
-        found.extend(network::check(&world, blueprint.spec.platform.kubernetes.domain.as_str()));
-        found.extend(references::check(&world, &by_hand));
+        found.extend(selectors::find_missing_targets(&world));
+        found.extend(network::find_dead_ends(&world, blueprint.spec.platform.kubernetes.domain.as_str()));
+        found.extend(references::find_missing_references(&world, &by_hand));
         found
     };
     let regions: Vec<Vec<_>> = blueprint.regions.par_iter().map(of_region).collect();
-    let found = regions.into_iter().flatten().chain(files::check(files));
+    let found = regions.into_iter().flatten().chain(files::verify_file_lists(files));
     found.filter_map(|(file, fault)| Some((files.get(file as usize)?.artifact, fault))).collect()
 }
 

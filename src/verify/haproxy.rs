@@ -6,7 +6,7 @@ use super::Fault;
 use super::known::{self, HAPROXY_GLOBAL, HAPROXY_OTHER, HAPROXY_PROXY, HAPROXY_TIMEOUTS};
 
 /// Checks a file.
-pub fn check(text: &str) -> Vec<Fault> {
+pub fn verify_config(text: &str) -> Vec<Fault> {
     let mut faults = Vec::new();
     let mut section = "";
     let mut names: BTreeMap<(&str, String), u32> = BTreeMap::new();
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn what_haproxy_would_not_start_with_is_refused() {
         let good = "global\n    maxconn 10\ndefaults\n    timeout client 30m\nlisten a\n    bind :1\n    server x 1.2.3.4:5 check\n";
-        assert_eq!(check(good), []);
+        assert_eq!(verify_config(good), []);
         for (from, to, expected) in [
             ("timeout client 30m", "timeout klient 30m", "no timeout"),
             ("timeout client 30m", "timeout client 30x", "no time"),
@@ -133,7 +133,7 @@ mod tests {
             ("    bind :1", "    default_backend b", "there is no backend `b`"),
             ("global\n", "", "before the first section"),
         ] {
-            let faults = check(&good.replace(from, to));
+            let faults = verify_config(&good.replace(from, to));
             assert!(faults.iter().any(|f| f.message.contains(expected)), "{to}: {faults:?}");
         }
     }

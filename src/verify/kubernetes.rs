@@ -22,13 +22,13 @@ const CLUSTER_WIDE: [&str; 9] = [
 ];
 
 /// Checks one object.
-pub fn check(node: &Node<'_>, faults: &mut Vec<Fault>) {
+pub fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let (Some(version), Some(kind)) = (node.text_at(&["apiVersion"]), node.text_at(&["kind"])) else {
         faults.push(Fault::at(node.line, "this is no Kubernetes object: `apiVersion` or `kind` is missing"));
         return;
     };
     let name = format!("{version}/{kind}");
-    if !KUBERNETES_SCHEMAS.check(&name, node, faults) {
+    if !KUBERNETES_SCHEMAS.validate(&name, node, faults) {
         let near = nearest(&name, KUBERNETES_SCHEMAS.kinds());
         let hint = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
         faults.push(Fault::at(node.line, format!("the kind `{name}` is not known{hint}")));
@@ -90,11 +90,11 @@ fn embedded(node: &Node<'_>, faults: &mut Vec<Fault>) {
         let Value::Text(text) = &value.value else { continue };
         let found = match key.text.as_ref() {
             name if name.ends_with(".sh") => shell::embedded(text),
-            "redis.conf" => redis::check(text, false),
-            "sentinel.conf" => redis::check(text, true),
+            "redis.conf" => redis::verify_config(text, false),
+            "sentinel.conf" => redis::verify_config(text, true),
             "pgbouncer.ini" => ini::pgbouncer(text),
             "pgbackrest.conf" => ini::pgbackrest(text),
-            "haproxy.cfg" => haproxy::check(text),
+            "haproxy.cfg" => haproxy::verify_config(text),
             "patroni.yml" | "patroni.yaml" => patroni::embedded(text),
             _ => continue,
         };

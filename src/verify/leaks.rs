@@ -13,7 +13,7 @@ const ALERTMANAGER: [&str; 2] = ["routing_key", "service_key"];
 const FOR_PEOPLE: [&str; 8] = ["annotations", "description", "summary", "title", "text", "html", "details", "Comment"];
 
 /// Looks through a file that was read.
-pub fn check(artifact: &Artifact, read: &mut Read<'_>) {
+pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
     let text = artifact.text.as_str();
     for (line, what) in credential::lines_with_key_material(text) {
         read.faults.push(Fault::at(line, format!("{what} stands here: secrets are named, never written")));

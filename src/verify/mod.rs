@@ -134,7 +134,7 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     if selection.only.is_empty() && selection.skip.is_empty() {
         let files = artifacts.iter().zip(&reads).map(|(artifact, (_, read))| cross::File { artifact, read });
         let files: Vec<cross::File<'_>> = files.collect();
-        problems.extend(cross::check(blueprint, &files));
+        problems.extend(cross::find_disagreements(blueprint, &files));
     }
     verified.problems = problems
         .into_iter()
@@ -165,27 +165,27 @@ fn read(artifact: &Artifact) -> Read<'_> {
         return Read { faults: vec![Fault::at(line, "a NUL character stands in the file")], documents: Vec::new() };
     }
     let mut read = match artifact.kind {
-        ArtifactKind::Kubernetes => trees(text, kubernetes::check),
+        ArtifactKind::Kubernetes => trees(text, kubernetes::verify_object),
         ArtifactKind::Kustomization => tree(text, "kustomization", |_, _| {}),
         ArtifactKind::PrometheusRules => tree(text, "prometheus-rules", prometheus::rules),
         ArtifactKind::PrometheusTests => tree(text, "prometheus-tests", prometheus::tests),
         ArtifactKind::PrometheusConfig => tree(text, "prometheus-config", prometheus::config),
-        ArtifactKind::Alertmanager => tree(text, "alertmanager", alertmanager::check),
+        ArtifactKind::Alertmanager => tree(text, "alertmanager", alertmanager::verify_routes),
         ArtifactKind::Blackbox => tree(text, "blackbox", |_, _| {}),
-        ArtifactKind::Patroni => tree(text, "patroni", patroni::check),
+        ArtifactKind::Patroni => tree(text, "patroni", patroni::verify_config),
         ArtifactKind::Etcd => tree(text, "etcd", patroni::etcd),
-        ArtifactKind::Haproxy => lines(haproxy::check(text)),
+        ArtifactKind::Haproxy => lines(haproxy::verify_config(text)),
         ArtifactKind::Pgbouncer => lines(ini::pgbouncer(text)),
         ArtifactKind::Pgbackrest => lines(ini::pgbackrest(text)),
-        ArtifactKind::Redis => lines(redis::check(text, artifact.path.ends_with("sentinel.conf"))),
+        ArtifactKind::Redis => lines(redis::verify_config(text, artifact.path.ends_with("sentinel.conf"))),
         ArtifactKind::Route53Changes => json_tree(text, "route53-changes", route53::changes),
         ArtifactKind::Route53HealthCheck => json_tree(text, "route53-health-check", route53::health_check),
-        ArtifactKind::Systemd => lines(systemd::check(text)),
-        ArtifactKind::Shell => lines(shell::check(text)),
+        ArtifactKind::Systemd => lines(systemd::verify_unit(text)),
+        ArtifactKind::Shell => lines(shell::verify_script(text)),
         ArtifactKind::Json => json_tree(text, "", |_, _| {}),
         ArtifactKind::Markdown | ArtifactKind::Text => Read::default(),
     };
-    leaks::check(artifact, &mut read);
+    leaks::find_leaks(artifact, &mut read);
     let_go(artifact.kind, &mut read.documents);
     read
 }
@@ -254,7 +254,7 @@ fn json_tree<'a>(text: &'a str, schema: &str, check: fn(&Node<'_>, &mut Vec<Faul
 
 /// Holds a tree against its schema, and against what a schema cannot say once that is right.
 fn held_against(schema: &str, node: &Node<'_>, check: fn(&Node<'_>, &mut Vec<Fault>), faults: &mut Vec<Fault>) {
-    if !schema.is_empty() && !FILE_SCHEMAS.check(schema, node, faults) {
+    if !schema.is_empty() && !FILE_SCHEMAS.validate(schema, node, faults) {
         faults.push(Fault::at(0, format!("there is no schema `{schema}`")));
     }
     if faults.is_empty() {

@@ -22,7 +22,7 @@ const CONTROLLED: [&str; 11] = [
 const OWN: [&str; 4] = ["listen_addresses", "port", "cluster_name", "hot_standby"];
 
 /// Checks patroni.yml.
-pub fn check(node: &Node<'_>, faults: &mut Vec<Fault>) {
+pub fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
     if let Some(dcs) = node.at(&["bootstrap", "dcs"]) {
         let number = |key: &str| dcs.get(key).and_then(Node::int).unwrap_or_default();
         let (ttl, wait, retry) = (number("ttl"), number("loop_wait"), number("retry_timeout"));
@@ -94,11 +94,11 @@ pub fn embedded(text: &str) -> Vec<Fault> {
         Err(fault) => faults.push(fault),
         Ok(documents) => {
             for document in &documents {
-                FILE_SCHEMAS.check("patroni", document, &mut faults);
+                FILE_SCHEMAS.validate("patroni", document, &mut faults);
                 // What comes from the pod's environment need not stand in the file.
                 faults.retain(|fault| !fault.message.ends_with("is missing"));
                 if faults.is_empty() {
-                    check(document, &mut faults);
+                    verify_config(document, &mut faults);
                 }
             }
         }

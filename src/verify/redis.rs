@@ -19,7 +19,7 @@ const REPEATED: [&str; 8] = [
 ];
 
 /// Checks a file.
-pub fn check(text: &str, sentinel: bool) -> Vec<Fault> {
+pub fn verify_config(text: &str, sentinel: bool) -> Vec<Fault> {
     let mut faults = Vec::new();
     let mut seen: BTreeMap<String, (u32, Vec<String>)> = BTreeMap::new();
     for (number, line) in text.lines().enumerate() {
@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn what_redis_would_not_start_with_is_refused() {
         let good = "port 6379\nsave 900 1\nsave \"\"\nlogfile \"\"\nclient-output-buffer-limit replica 1 2 3\n";
-        assert_eq!(check(good, false), []);
+        assert_eq!(verify_config(good, false), []);
         for (line, expected) in [
             ("cluster-require-full-coverage no # partial", "a comment stands behind"),
             ("cluster-node-timout 5", "did you mean `cluster-node-timeout`?"),
@@ -152,10 +152,10 @@ mod tests {
             ("requirepass x", "holds a secret"),
             ("logfile \"x", "not closed"),
         ] {
-            let faults = check(&format!("{good}{line}\n"), false);
+            let faults = verify_config(&format!("{good}{line}\n"), false);
             assert!(faults.iter().any(|f| f.message.contains(expected) && f.line == 6), "{line}: {faults:?}");
         }
-        assert!(!check("cluster-enabled yes\nreplicaof 1.2.3.4 6379\n", false).is_empty());
-        assert_eq!(check("sentinel monitor m h 1 2\n", true), []);
+        assert!(!verify_config("cluster-enabled yes\nreplicaof 1.2.3.4 6379\n", false).is_empty());
+        assert_eq!(verify_config("sentinel monitor m h 1 2\n", true), []);
     }
 }

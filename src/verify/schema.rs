@@ -82,7 +82,7 @@ impl Schemas {
     }
 
     /// Holds a value against the schema of a kind; `false` when there is none.
-    pub fn check(&self, kind: &str, node: &Node<'_>, faults: &mut Vec<Fault>) -> bool {
+    pub fn validate(&self, kind: &str, node: &Node<'_>, faults: &mut Vec<Fault>) -> bool {
         let Some(name) = self.kinds.get(kind) else {
             return false;
         };
@@ -390,7 +390,7 @@ mod tests {
         let schemas = Schemas::parse(crate::verify::KUBERNETES);
         let documents = yaml::read(text).unwrap_or_default();
         let mut faults = Vec::new();
-        assert!(schemas.check(kind, &documents[0], &mut faults));
+        assert!(schemas.validate(kind, &documents[0], &mut faults));
         faults.into_iter().map(|fault| format!("{}: {}", fault.line, fault.message)).collect()
     }
 

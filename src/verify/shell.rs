@@ -4,7 +4,7 @@
 use super::Fault;
 
 /// Checks a script.
-pub fn check(text: &str) -> Vec<Fault> {
+pub fn verify_script(text: &str) -> Vec<Fault> {
     let mut faults = Vec::new();
     let first = text.lines().next().unwrap_or_default();
     let bash = first.starts_with("#!") && first.ends_with("bash");
@@ -34,7 +34,7 @@ pub fn check(text: &str) -> Vec<Fault> {
 
 /// Checks a script that stands inside of another file. One without a first line of its own is read in by others.
 pub fn embedded(text: &str) -> Vec<Fault> {
-    if text.starts_with("#!") { check(text) } else { tokens(text).err().into_iter().collect() }
+    if text.starts_with("#!") { verify_script(text) } else { tokens(text).err().into_iter().collect() }
 }
 
 /// What a script is made of, for comparing two of them: words, quoted texts, signs, here-documents.
@@ -317,7 +317,7 @@ impl Lexer<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::check;
+    use super::verify_script;
 
     const GOOD: &str = "#!/usr/bin/env bash
 # it's fine
@@ -335,14 +335,14 @@ esac
 
     #[test]
     fn quotes_and_documents_that_are_not_closed_are_found() {
-        assert_eq!(check(GOOD), []);
+        assert_eq!(verify_script(GOOD), []);
         for (from, to, line) in
             [("echo \"x\"", "echo \"x", 11), ("\nEND\n", "\nEND2\n", 7), ("$(printf", "$( (printf", 4)]
         {
-            let faults = check(&GOOD.replace(from, to));
+            let faults = verify_script(&GOOD.replace(from, to));
             assert_eq!(faults.first().map(|f| f.line), Some(line), "{to}: {faults:?}");
         }
-        assert!(check("#!/bin/sh\necho a\n")[0].message.contains("set -eu"));
-        assert!(check("echo a\n")[0].message.contains("names no shell"));
+        assert!(verify_script("#!/bin/sh\necho a\n")[0].message.contains("set -eu"));
+        assert!(verify_script("echo a\n")[0].message.contains("names no shell"));
     }
 }

@@ -4,7 +4,7 @@ use super::known::{self, SYSTEMD_INSTALL, SYSTEMD_SERVICE, SYSTEMD_SLICE, SYSTEM
 use super::{Fault, ini};
 
 /// Checks a unit.
-pub fn check(text: &str) -> Vec<Fault> {
+pub fn verify_unit(text: &str) -> Vec<Fault> {
     let mut faults: Vec<Fault> = Vec::new();
     let mut section = "";
     let mut found: Vec<(&str, &str)> = Vec::new();
@@ -77,14 +77,14 @@ fn secret(value: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::check;
+    use super::verify_unit;
 
     #[test]
     fn what_systemd_would_skip_with_a_warning_is_refused() {
         let good = "[Unit]\nDescription=x\n[Service]\nExecStart=/bin/a \\\n  --option=1\nRestart=always\n";
-        assert_eq!(check(good), []);
-        assert!(check(&good.replace("Restart=", "Restrat="))[0].message.contains("did you mean `Restart`?"));
-        assert!(check(&good.replace("[Service]", "[Servcie]"))[0].message.contains("no section"));
-        assert!(check("[Timer]\nPersistent=true\n")[0].message.contains("never fires"));
+        assert_eq!(verify_unit(good), []);
+        assert!(verify_unit(&good.replace("Restart=", "Restrat="))[0].message.contains("did you mean `Restart`?"));
+        assert!(verify_unit(&good.replace("[Service]", "[Servcie]"))[0].message.contains("no section"));
+        assert!(verify_unit("[Timer]\nPersistent=true\n")[0].message.contains("never fires"));
     }
 }

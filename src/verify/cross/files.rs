@@ -10,7 +10,7 @@ use crate::render::ArtifactKind;
 use crate::verify::Fault;
 
 /// What names a file that is not there, or leaves one out.
-pub fn check(files: &[File<'_>]) -> Vec<Found> {
+pub fn verify_file_lists(files: &[File<'_>]) -> Vec<Found> {
     let text = |node: &Node| node.scalar().map_or_else(String::new, |scalar| scalar.text.to_string());
     let mut found = Vec::new();
     let paths: BTreeSet<&str> = files.iter().map(|file| file.artifact.path.as_str()).collect();

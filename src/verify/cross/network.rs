@@ -11,7 +11,7 @@ use crate::estate::objects::{Object, at, list_at, of_kind, text_at};
 use crate::estate::services::{Picked, Selector};
 
 /// What leads nowhere.
-pub fn check(world: &World<'_, '_>, domain: &str) -> Vec<Found> {
+pub fn find_dead_ends(world: &World<'_, '_>, domain: &str) -> Vec<Found> {
     let mut found = Vec::new();
     of_kind(world.estate, "NetworkPolicy").for_each(|policy| self::policy(world, policy, &mut found));
     of_kind(world.estate, "HTTPRoute").for_each(|route| parents(world, route, &mut found));

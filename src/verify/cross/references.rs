@@ -8,7 +8,7 @@ use crate::estate::objects::{Object, at, list_at, of_kind, text_at};
 use crate::estate::services::Pods;
 
 /// What refers to nothing. The Secrets with these names hold certificates, which no object makes.
-pub fn check(world: &World<'_, '_>, by_hand: &BTreeSet<&str>) -> Vec<Found> {
+pub fn find_missing_references(world: &World<'_, '_>, by_hand: &BTreeSet<&str>) -> Vec<Found> {
     let mut found = Vec::new();
     let secrets = secrets(world);
     for pods in world.cluster.all() {

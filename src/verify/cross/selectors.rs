@@ -16,7 +16,7 @@ const SIDECAR_METRICS: &str = "http-envoy-prom";
 const OF_GATEWAY: &str = "gateway.networking.k8s.io/gateway-name";
 
 /// What asks for what is not there.
-pub fn check(world: &World<'_, '_>) -> Vec<Found> {
+pub fn find_missing_targets(world: &World<'_, '_>) -> Vec<Found> {
     let mut found = Vec::new();
     of_kind(world.estate, "Service").for_each(|service| of_service(world, service, &mut found));
     pod_monitors(world, &mut found);
