@@ -7,8 +7,6 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
-use super::node::Entry;
-
 /// Maps with fewer entries are looked through.
 const MANY: usize = 64;
 /// So many maps are known at a time.
@@ -26,10 +24,10 @@ thread_local! {
 }
 
 /// The entry of a key.
-pub fn find<'a>(entries: &'a [Entry], key: &str) -> Option<&'a Entry> {
-    let is_it = |entry: &&Entry| &*entry.key == key;
+pub fn find<'a, E>(entries: &'a [E], key: &str, key_of: impl Fn(&E) -> &str) -> Option<&'a E> {
+    let is_it = |entry: &&E| key_of(entry) == key;
     if entries.len() >= MANY {
-        let guess = INDEX.with_borrow_mut(|index| index.guess(entries, key));
+        let guess = INDEX.with_borrow_mut(|index| index.guess(entries, key, &key_of));
         if let Some(entry) = guess.and_then(|at| entries.get(at)).filter(is_it) {
             return Some(entry);
         }
@@ -38,14 +36,14 @@ pub fn find<'a>(entries: &'a [Entry], key: &str) -> Option<&'a Entry> {
 }
 
 impl Index {
-    fn guess(&mut self, entries: &[Entry], key: &str) -> Option<usize> {
+    fn guess<E>(&mut self, entries: &[E], key: &str, key_of: impl Fn(&E) -> &str) -> Option<usize> {
         let Self { hasher, maps } = self;
         let map = (entries.as_ptr() as usize, entries.len());
         if maps.len() >= KNOWN && !maps.contains_key(&map) {
             maps.clear();
         }
         let places = maps.entry(map).or_insert_with(|| {
-            entries.iter().enumerate().rev().map(|(at, entry)| (hasher.hash_one(&*entry.key), at)).collect()
+            entries.iter().enumerate().rev().map(|(at, entry)| (hasher.hash_one(key_of(entry)), at)).collect()
         });
         places.get(&hasher.hash_one(key)).copied()
     }

@@ -133,7 +133,7 @@ impl Node {
 
     /// The entry of a key, when it is a map that has it.
     pub fn entry(&self, key: &str) -> Option<&Entry> {
-        index::find(self.map()?, key)
+        index::find(self.map()?, key, |entry| &entry.key)
     }
 
     /// Whether it is null.

@@ -1,26 +1,13 @@
 //! The `.gitattributes` of a tree. It is written where there is none, and then belongs to the repository: the lock does not list
 //! it, so a team keeps the one that it has, and may add lines.
 
-use super::{Found, State, Write, digest};
-
 /// Its path below the directory.
 pub const PATH: &str = ".gitattributes";
 
-const TEXT: &str = "\
+/// Its content.
+pub const TEXT: &str = "\
 # Scripts and servers fail on Windows line ends, so git keeps line feeds here on every system.
 # hagen writes this file only where it is missing. You may add lines.
 * text=auto eol=lf
 hagen.lock.json linguist-generated
 ";
-
-/// The file, where the directory has none.
-pub fn missing(state: &State) -> Option<Write<'static>> {
-    (*state.at(PATH) == Found::Missing).then(|| Write {
-        path: PATH.to_owned(),
-        text: TEXT.into(),
-        sha256: digest(TEXT.as_bytes()),
-        before: None,
-        executable: false,
-        new: true,
-    })
-}

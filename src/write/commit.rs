@@ -15,17 +15,10 @@ use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::lock::digest;
-use super::paths::{PROBE, fault};
+use super::paths::{JOURNAL, PROBE, STAGE_PREFIX, fault};
 use super::plan::Plan;
 use super::{LOCK, Recovery, WriteError, state};
 use crate::env::{Entry, Env};
-
-/// The journal: it stands in the directory while files are renamed.
-pub const JOURNAL: &str = ".hagen-journal.json";
-/// The lock file of a run: whoever holds it writes.
-pub const RUNNING: &str = ".hagen-running";
-/// How the name of a stage begins.
-pub const STAGE_PREFIX: &str = ".hagen-stage-";
 
 /// In the stage: what was done outside of it before the journal stood.
 const PREPARED: &str = "prepared.json";

@@ -1,5 +1,6 @@
 //! `hagen.lock.json`: what a run wrote, so that the next one knows its own files from those of people.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use clap::ValueEnum;
@@ -165,4 +166,13 @@ pub fn digest(bytes: &[u8]) -> String {
         let _ = write!(text, "{byte:02x}");
     }
     text
+}
+
+/// One lock of several: the first, with the files that only the others list.
+pub fn united(locks: &[Lock]) -> Option<Lock> {
+    let mut files: BTreeMap<&str, &LockedFile> = BTreeMap::new();
+    for file in locks.iter().flat_map(|lock| &lock.files) {
+        files.entry(&file.path).or_insert(file);
+    }
+    Some(Lock { files: files.into_values().cloned().collect(), ..locks.first()?.clone() })
 }

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
+use super::markers::split;
 use super::state::{Found, State};
-use super::{Lock, LockedFile, digest};
+use super::{LockedFile, digest};
 use crate::render::ArtifactSet;
 
 /// A merge that version control knows of.
@@ -22,48 +23,6 @@ pub struct Merge {
 
 /// Who knows the merges that these files took part in. The flag says that the tree itself shows a merge, by its conflict markers.
 pub type History<'a> = &'a dyn Fn(&[&str], bool) -> Vec<Merge>;
-
-/// A text with conflict markers, as it would be with each side of all its conflicts; `None` for a text without.
-pub fn split(text: &str) -> Option<[String; 2]> {
-    #[derive(Clone, Copy, PartialEq)]
-    enum Part {
-        Both,
-        Ours,
-        Base,
-        Theirs,
-    }
-    const LEAST: usize = 7;
-    if !text.contains("<<<<<<<") {
-        return None;
-    }
-    let (mut sides, mut part, mut width) = ([String::new(), String::new()], Part::Both, None);
-    for line in text.split_inclusive('\n') {
-        let word = line.split([' ', '\n']).next().unwrap_or_default();
-        // A base may hold conflicts of its own, which have longer markers.
-        let fits = width.map_or(word.len() >= LEAST, |width| word.len() == width);
-        let sign = word.chars().next().filter(|sign| fits && word.chars().all(|c| c == *sign));
-        match (part, sign) {
-            (Part::Both, Some('<')) => (part, width) = (Part::Ours, Some(word.len())),
-            (Part::Ours, Some('|')) => part = Part::Base,
-            (Part::Ours | Part::Base, Some('=')) => part = Part::Theirs,
-            (Part::Theirs, Some('>')) => part = Part::Both,
-            (Part::Both, _) => sides.iter_mut().for_each(|side| side.push_str(line)),
-            (Part::Ours, _) => sides[0].push_str(line),
-            (Part::Theirs, _) => sides[1].push_str(line),
-            (Part::Base, _) => {}
-        }
-    }
-    (width.is_some() && part == Part::Both).then_some(sides)
-}
-
-/// One lock of several: the first, with the files that only the others list.
-pub fn united(locks: &[Lock]) -> Option<Lock> {
-    let mut files: BTreeMap<&str, &LockedFile> = BTreeMap::new();
-    for file in locks.iter().flat_map(|lock| &lock.files) {
-        files.entry(&file.path).or_insert(file);
-    }
-    Some(Lock { files: files.into_values().cloned().collect(), ..locks.first()?.clone() })
-}
 
 /// Enters into the lock of a state the files that a merge alone made of what hagen wrote: they are then stale, and not edited.
 pub fn adopt(state: &mut State, rendered: &ArtifactSet, history: History<'_>) {
@@ -143,10 +102,7 @@ fn is_made_of(merged: &str, sources: &[&str]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use proptest::prelude::*;
-    use proptest::test_runner::RngSeed;
-
-    use super::{is_made_of, split};
+    use super::is_made_of;
 
     #[test]
     fn an_added_changed_moved_or_deleted_line_is_no_work_of_a_merge() {
@@ -161,24 +117,6 @@ mod tests {
             "a: 3\nb: 1\nc: 2\n",
         ] {
             assert!(!is_made_of(edited, &sides), "{edited}");
-        }
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
-        #[test]
-        fn both_sides_come_back_in_every_style(
-            [around, ours, base, theirs] in proptest::array::uniform4("([<=>|é ]{0,6}\n){0,3}"),
-            width in 7usize..12,
-            with_base: bool,
-        ) {
-            let [open, old, middle, close] = ["<", "|", "=", ">"].map(|sign| sign.repeat(width));
-            let base = if with_base { format!("{old} base\n{base}") } else { String::new() };
-            let unclosed = format!("{around}{open} HEAD\n{ours}{base}{middle}\n{theirs}");
-            prop_assert_eq!(split(&unclosed), None);
-            let sides = [ours, theirs].map(|side| format!("{around}{side}").repeat(2));
-            prop_assert_eq!(split(&format!("{unclosed}{close} other\n").repeat(2)), Some(sides));
         }
     }
 }

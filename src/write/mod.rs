@@ -9,6 +9,7 @@ mod commit;
 mod error;
 mod kustomization;
 mod lock;
+mod markers;
 mod merge;
 pub mod paths;
 mod plan;
@@ -17,10 +18,10 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-pub use commit::{JOURNAL, RUNNING, STAGE_PREFIX};
 pub use error::{Conflict, ConflictKind, WriteError};
 pub use lock::{LOCK, Lock, LockedFile, digest};
 pub use merge::{History, Merge};
+pub use paths::{JOURNAL, RUNNING, STAGE_PREFIX};
 pub use plan::{Plan, Write};
 pub use state::{Found, State};
 

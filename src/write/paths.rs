@@ -1,6 +1,5 @@
 //! Paths of rendered files: below the directory, with one form only, and none in another's way.
 
-use super::commit::{JOURNAL, RUNNING, STAGE_PREFIX};
 use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
@@ -47,3 +46,12 @@ pub fn fault(path: &str) -> Option<&'static str> {
 
 /// The file that is moved into a directory and back to see whether files can be put there.
 pub const PROBE: &str = ".hagen-probe";
+
+/// The journal: it stands in the directory while files are renamed.
+pub const JOURNAL: &str = ".hagen-journal.json";
+
+/// The lock file of a run: whoever holds it writes.
+pub const RUNNING: &str = ".hagen-running";
+
+/// How the name of a stage begins.
+pub const STAGE_PREFIX: &str = ".hagen-stage-";

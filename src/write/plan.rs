@@ -7,7 +7,7 @@ use rayon::prelude::*;
 use similar::TextDiff;
 
 use super::error::{Conflict, ConflictKind, WriteError};
-use super::lock::{FORMAT, VERSION};
+use super::lock::{FORMAT, VERSION, digest};
 use super::state::{Found, State};
 use super::{Difference, LOCK, Lock, LockedFile, Request, Staleness, attributes, kustomization};
 use crate::render::{Artifact, ArtifactKind, Family};
@@ -96,7 +96,7 @@ pub fn plan<'a>(request: &Request<'a>, state: &State) -> Result<Plan<'a>, WriteE
             }
         }
     }
-    if let Some(file) = attributes::missing(state).filter(|file| !request.files.contains_key(&file.path)) {
+    if let Some(file) = missing_attributes(state).filter(|file| !request.files.contains_key(&file.path)) {
         plan.upkeep.insert(file.path.clone());
         plan.writes.push(file);
     }
@@ -297,4 +297,16 @@ pub fn diff(artifact: &Artifact, found: &Found) -> String {
     let diff = TextDiff::from_lines(text.as_str(), artifact.text.as_str());
     let (there, rendered) = (format!("{} (there)", artifact.path), format!("{} (rendered)", artifact.path));
     diff.unified_diff().context_radius(3).header(&there, &rendered).to_string()
+}
+
+/// The `.gitattributes`, where the directory has none.
+fn missing_attributes(state: &State) -> Option<Write<'static>> {
+    (*state.at(attributes::PATH) == Found::Missing).then(|| Write {
+        path: attributes::PATH.to_owned(),
+        text: attributes::TEXT.into(),
+        sha256: digest(attributes::TEXT.as_bytes()),
+        before: None,
+        executable: false,
+        new: true,
+    })
 }

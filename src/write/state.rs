@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 
-use super::lock::digest;
-use super::{LOCK, Lock, WriteError, attributes, kustomization, merge, paths};
+use super::lock::{digest, united};
+use super::{LOCK, Lock, WriteError, attributes, kustomization, markers, paths};
 use crate::document::text::{decode, with_line_feeds};
 use crate::env::{Entry, Env};
 use crate::render::ArtifactSet;
@@ -79,8 +79,8 @@ impl State {
         force: bool,
     ) -> Result<Self, WriteError> {
         let (sides, lock_text) = read_lock(env, root, force)?;
-        let lock = merge::united(&sides);
-        let conflicted = merge::split(&lock_text).map(|_| LOCK.to_owned()).into_iter().collect();
+        let lock = united(&sides);
+        let conflicted = markers::split(&lock_text).map(|_| LOCK.to_owned()).into_iter().collect();
         let mut wanted: BTreeMap<&str, Option<&str>> =
             files.values().map(|a| (a.path.as_str(), Some(a.text.as_str()))).collect();
         for file in lock.iter().flat_map(|lock| &lock.files) {
@@ -118,7 +118,7 @@ fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, Stri
     let bytes = env.read(&path).map_err(|e| WriteError::io("read", &path, e))?;
     let text = with_line_feeds(decode(bytes).unwrap_or_else(|broken| broken.text));
     let (mut locks, mut damage) = (Vec::new(), None);
-    for side in merge::split(&text).map_or_else(|| vec![text.clone()], Vec::from) {
+    for side in markers::split(&text).map_or_else(|| vec![text.clone()], Vec::from) {
         match Lock::parse(side.as_bytes()) {
             Ok(lock) => locks.push(lock),
             Err(why) if Lock::newer(side.as_bytes()).is_some() => return Err(unreadable(why)),

@@ -1,0 +1,60 @@
+//! The conflict markers that a merge leaves in a text.
+
+/// A text with conflict markers, as it would be with each side of all its conflicts; `None` for a text without.
+pub fn split(text: &str) -> Option<[String; 2]> {
+    #[derive(Clone, Copy, PartialEq)]
+    enum Part {
+        Both,
+        Ours,
+        Base,
+        Theirs,
+    }
+    const LEAST: usize = 7;
+    if !text.contains("<<<<<<<") {
+        return None;
+    }
+    let (mut sides, mut part, mut width) = ([String::new(), String::new()], Part::Both, None);
+    for line in text.split_inclusive('\n') {
+        let word = line.split([' ', '\n']).next().unwrap_or_default();
+        // A base may hold conflicts of its own, which have longer markers.
+        let fits = width.map_or(word.len() >= LEAST, |width| word.len() == width);
+        let sign = word.chars().next().filter(|sign| fits && word.chars().all(|c| c == *sign));
+        match (part, sign) {
+            (Part::Both, Some('<')) => (part, width) = (Part::Ours, Some(word.len())),
+            (Part::Ours, Some('|')) => part = Part::Base,
+            (Part::Ours | Part::Base, Some('=')) => part = Part::Theirs,
+            (Part::Theirs, Some('>')) => part = Part::Both,
+            (Part::Both, _) => sides.iter_mut().for_each(|side| side.push_str(line)),
+            (Part::Ours, _) => sides[0].push_str(line),
+            (Part::Theirs, _) => sides[1].push_str(line),
+            (Part::Base, _) => {}
+        }
+    }
+    (width.is_some() && part == Part::Both).then_some(sides)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    use super::split;
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn both_sides_come_back_in_every_style(
+            [around, ours, base, theirs] in proptest::array::uniform4("([<=>|é ]{0,6}\n){0,3}"),
+            width in 7usize..12,
+            with_base: bool,
+        ) {
+            let [open, old, middle, close] = ["<", "|", "=", ">"].map(|sign| sign.repeat(width));
+            let base = if with_base { format!("{old} base\n{base}") } else { String::new() };
+            let unclosed = format!("{around}{open} HEAD\n{ours}{base}{middle}\n{theirs}");
+            prop_assert_eq!(split(&unclosed), None);
+            let sides = [ours, theirs].map(|side| format!("{around}{side}").repeat(2));
+            prop_assert_eq!(split(&format!("{unclosed}{close} other\n").repeat(2)), Some(sides));
+        }
+    }
+}
