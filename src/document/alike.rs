@@ -25,9 +25,9 @@ impl Alike {
     }
 }
 
-const BLANK: &str = "type blanks in its place: text that is copied from a page or a chat often has it";
+const BLANK: &str = "replace it with ordinary spaces; text copied from a web page or a chat often contains it";
 const QUOTE: &str = "write plain quotes: \"…\" or '…'";
-const WIDE: &str = "type it again with the keyboard set to plain letters";
+const WIDE: &str = "replace it with the ASCII character";
 
 /// Whether a sign looks like a blank, or like nothing at all.
 fn is_blank(c: char) -> bool {
@@ -47,13 +47,15 @@ fn is_wide(c: char) -> bool {
 fn sign(at: usize, c: char) -> Alike {
     let number = u32::from(c);
     let (said, fix) = match c {
-        '\u{a0}' | '\u{202f}' => (format!("a no-break space (U+{number:04X}) is no blank to YAML"), BLANK),
+        '\u{a0}' | '\u{202f}' => (format!("a no-break space (U+{number:04X}) is not whitespace in YAML"), BLANK),
         c if is_blank(c) => {
-            (format!("the sign U+{number:04X} looks like a blank or like nothing, and is no blank to YAML"), BLANK)
+            (format!("the character U+{number:04X} is invisible, but is not whitespace in YAML"), BLANK)
         }
-        c if is_quote(c) => (format!("`{c}` is a typographic quote, which YAML takes for a part of the text"), QUOTE),
-        c if is_wide(c) => (format!("`{c}` has full width and is another sign to YAML"), WIDE),
-        _ => (format!("`{c}` is a typographic dash, which YAML takes for a part of the text"), "write `- `"),
+        c if is_quote(c) => (format!("`{c}` is a typographic quote, which YAML reads as part of the text"), QUOTE),
+        c if is_wide(c) => {
+            (format!("`{c}` is a full-width character, which YAML does not read as its ASCII form"), WIDE)
+        }
+        _ => (format!("`{c}` is a typographic dash, which YAML reads as part of the text"), "write `- `"),
     };
     Alike { range: at..at + c.len_utf8(), said, fix }
 }
@@ -63,8 +65,8 @@ fn in_line(line: &str) -> Option<(Alike, String)> {
     let indent = line.find(|c: char| !c.is_ascii_whitespace() && !is_blank(c)).unwrap_or(line.len());
     let (before, rest) = line.split_at(indent);
     if rest.starts_with("```") {
-        let said = "a fence of Markdown is no YAML".to_owned();
-        let fix = "take out this line, and the one that closes the block";
+        let said = "a Markdown code fence is not YAML".to_owned();
+        let fix = "remove this line and the one that closes the block";
         return Some((Alike { range: indent..indent + 3, said, fix }, String::new()));
     }
     if rest.starts_with('#') {

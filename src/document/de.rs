@@ -41,7 +41,7 @@ impl Node {
         match &self.kind {
             NodeKind::Scalar(scalar) => Ok(&scalar.text),
             _ => {
-                placed(self, Err(de::Error::custom(format!("{} stands where a single value belongs", self.describe()))))
+                placed(self, Err(de::Error::custom(format!("found {}, but expected a single value", self.describe()))))
             }
         }
     }
@@ -74,7 +74,7 @@ impl<'de> de::Deserializer<'de> for &'de Node {
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, TypeError> {
         match self.scalar().map(super::node::Scalar::kind) {
             Some(ScalarType::Bool(value)) => visitor.visit_bool(value),
-            _ => placed(self, Err(de::Error::custom("neither true nor false"))),
+            _ => placed(self, Err(de::Error::custom("expected true or false"))),
         }
     }
 
@@ -140,7 +140,7 @@ impl<'de> MapAccess<'de> for Entries<'de> {
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, TypeError> {
         match self.value.take() {
             Some(node) => seed.deserialize(node),
-            None => Err(de::Error::custom("a value without a key")),
+            None => Err(de::Error::custom("a value has no key")),
         }
     }
 }

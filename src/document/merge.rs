@@ -1,4 +1,4 @@
-//! Overlays and environments: merge patches (RFC 7386) on the tree, with conflicts shown at both places (decision 2).
+//! Overlays and environments: merge patches (RFC 7386) on the tree, with conflicts shown at both places.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -43,8 +43,8 @@ impl Merge {
                         format!("`{path}` is {was} in the base and {is} here"),
                     )
                     .also(Place::Span(key), format!("{was} here"))
-                    .because("a patch that changes the kind of a value is most often a slip")
-                    .fix("give both the same kind; to replace a map, delete its keys with `null`"),
+                    .because("a patch that changes the type of a value is usually a mistake")
+                    .fix("give both the same type; to replace a map, delete its keys with `null`"),
                 );
             }
             _ => *base = patch.clone(),
@@ -61,9 +61,9 @@ impl Merge {
                     Diagnostic::error(
                         "BP004",
                         Place::Span(change.key_span),
-                        format!("`{path}` is deleted here, but it is not there"),
+                        format!("`{path}` is deleted here, but it does not exist"),
                     )
-                    .also(Place::Span(parent), "not in here")
+                    .also(Place::Span(parent), "this map has no such key")
                     .fix(fix),
                 );
             }
@@ -96,8 +96,9 @@ impl Merge {
         let required = problem.rests_on.iter().filter(|_| problem.id == "BP008" && !self.added.is_empty());
         let added = required.flat_map(above).find_map(|path| Some((self.added.get(&path)?.clone(), path)));
         if let Some((near, path)) = added {
-            problem.fix =
-                Some(format!("did you mean `{near}`? `{path}` is new here; a patch of what is there needs its name"));
+            problem.fix = Some(format!(
+                "did you mean `{near}`? `{path}` is new here; to patch an existing entry, use its exact name"
+            ));
         }
         for span in places {
             *problem = problem.clone().also(Place::Span(span), "deleted here");
@@ -178,8 +179,8 @@ pub fn conflicts(a: &Node, b: &Node, path: &Path, problems: &mut Vec<Diagnostic>
                 format!("two overlays of one directory set `{path}` to different values"),
             )
             .also(Place::Span(a.span), "the other value")
-            .because("in a directory no overlay comes before another")
-            .fix("keep one of them, or name the files in the order in which they count"),
+            .because("the overlays in a directory have no order")
+            .fix("keep one of them, or list the files in the order in which they apply"),
         );
     }
 }

@@ -91,8 +91,8 @@ impl FromStr for Path {
         let (mut steps, mut rest) = (Vec::new(), text);
         while !rest.is_empty() {
             if let Some(inside) = rest.strip_prefix('[') {
-                let (number, after) = inside.split_once(']').ok_or(PathError("a `[` without its `]`"))?;
-                let index = number.parse().map_err(|_| PathError("a place in a list is a number: `[0]`"))?;
+                let (number, after) = inside.split_once(']').ok_or(PathError("a `[` is not closed"))?;
+                let index = number.parse().map_err(|_| PathError("a list index must be a number, such as `[0]`"))?;
                 steps.push(Step::Index(index));
                 rest = after;
             } else {
@@ -119,9 +119,9 @@ fn read_key(text: &str) -> Result<(String, &str), PathError> {
     };
     let (mut key, mut chars) = (String::new(), inside.chars());
     loop {
-        match chars.next().ok_or(PathError("a quote without its end"))? {
+        match chars.next().ok_or(PathError("a quote is not closed"))? {
             '"' => return Ok((key, chars.as_str())),
-            '\\' => key.push(escaped(&mut chars).ok_or(PathError("an escape that means nothing"))?),
+            '\\' => key.push(escaped(&mut chars).ok_or(PathError("an escape sequence is invalid"))?),
             c => key.push(c),
         }
     }

@@ -34,7 +34,7 @@ enum Manner {
 }
 
 /// Reads a file of others: all of its documents, as far as they can be read, and what is wrong with it as YAML. Of a key that
-/// stands twice the first one counts, and it is said.
+/// appears twice the first one counts, and it is said.
 pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>) {
     let mut found = read(&source.text, file, Manner::Foreign);
     let mut text = None;
@@ -73,7 +73,7 @@ fn read(text: &str, file: u32, manner: Manner) -> (Vec<Node>, Vec<Diagnostic>) {
     if let Some(at) = text.find('\0') {
         let span = Span { file, start: at as u32, end: at as u32 + 1 };
         let problem =
-            Diagnostic::error("BP001", Place::Span(span), "the file holds a NUL byte").fix("save it as UTF-8 text");
+            Diagnostic::error("BP001", Place::Span(span), "the file contains a NUL byte").fix("save it as UTF-8 text");
         return (Vec::new(), vec![problem]);
     }
     let parser = parser(text);
@@ -183,12 +183,12 @@ fn tab(text: &str, at: u32) -> u32 {
 
 fn syntax_error(info: &str, span: Span) -> Diagnostic {
     let hint = if info.contains("tab") {
-        "indent with blanks; YAML allows no tabs"
+        "indent with spaces; YAML does not allow tabs"
     } else if info.contains("mapping values")
         || info.contains("did not find expected key")
         || info.contains("simple key")
     {
-        "check the indentation, and put a text that holds `: ` or `#` in quotes"
+        "check the indentation, and quote any text that contains `: ` or `#`"
     } else if info.contains("nest") || info.contains("limit") {
         "a blueprint is at most 64 levels deep"
     } else {
@@ -250,7 +250,7 @@ impl Builder {
     fn event(&mut self, event: Event<'_>, span: Span) {
         match event {
             Event::DocumentStart(..) if !self.roots.is_empty() && self.manner == Manner::Blueprint => {
-                self.problem(span, "a second document begins here", "one file holds one document; use a file for each");
+                self.problem(span, "a second document begins here", "put each document in its own file");
                 self.ended = true;
             }
             Event::Scalar(text, style, anchor, tag) => {
@@ -275,7 +275,7 @@ impl Builder {
                     }
                     self.value(node, 0);
                 } else {
-                    self.problem(span, "an alias inside of its own anchor", "write the value out");
+                    self.problem(span, "an alias is used inside its own anchor", "write the value out");
                     self.fatal = true;
                 }
             }
@@ -297,13 +297,13 @@ impl Builder {
 
     fn no_tag(&mut self, tagged: bool, span: Span) {
         if tagged && self.manner == Manner::Blueprint {
-            self.problem(span, "a YAML tag", "leave it out: the schema decides the type");
+            self.problem(span, "a YAML tag is not allowed", "leave it out: the schema decides the type");
         }
     }
 
     fn open(&mut self, span: Span, frame: Frame) {
         if self.stack.len() >= DEPTH {
-            self.problem(span, "nested more than 64 deep", "a blueprint is at most 64 levels deep");
+            self.problem(span, "values are nested more than 64 deep", "a blueprint is at most 64 levels deep");
             self.fatal = true;
         }
         if let Some(Frame::Map { key: None, .. }) = self.stack.last() {
@@ -395,15 +395,15 @@ impl Builder {
     }
 }
 
-/// A key that stands twice.
+/// A key that appears twice.
 fn twice(name: &str, key_span: Span, entries: &[Entry]) -> Diagnostic {
     let first = entries.iter().find(|entry| &*entry.key == name).map(|entry| entry.key_span);
-    let title = format!("`{}` stands twice", name.escape_debug());
+    let title = format!("`{}` appears twice", name.escape_debug());
     let problem = Diagnostic::error("BP002", Place::Span(key_span), title)
         .because("YAML readers disagree on which of the two counts")
         .fix("keep one of them");
     match first {
-        Some(first) => problem.also(Place::Span(first), "here already"),
+        Some(first) => problem.also(Place::Span(first), "first defined here"),
         None => problem,
     }
 }
@@ -425,7 +425,7 @@ fn sign(node: &mut Node) -> Option<Span> {
 fn glued(key: &str, again: Span, sign: Span) -> Diagnostic {
     Diagnostic::error("BP002", Place::Span(sign), "two documents are glued together")
         .label("belongs on a line of its own")
-        .also(Place::Span(again), format!("so that `{}` stands twice", key.escape_debug()))
+        .also(Place::Span(again), format!("as a result, `{}` appears twice", key.escape_debug()))
         .because("`---` begins a document only at the start of a line; here it is a part of the value before it")
         .fix("begin a new line before `---`")
 }

@@ -101,15 +101,13 @@ impl Engine {
             let quoted = [format!("\"{path}\""), format!("'{path}'")];
             let included = |text: &String| quoted.iter().any(|name| text.contains(name));
             let message = if Syntax::of(path).is_none() {
-                "the name says no known syntax, such as `.yaml.tera`".to_owned()
+                "the name does not end in a known suffix, such as `.yaml.tera`".to_owned()
             } else if overrides.values().any(included) {
                 continue;
             } else {
                 let near = nearest(path, embedded_paths());
                 let hint = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
-                format!(
-                    "hagen has no template of this name, and none of these includes it: nothing would read it{hint}"
-                )
+                format!("hagen has no template of this name, and no override includes it, so it would be ignored{hint}")
             };
             errors.push(TemplateError { template: path.clone(), message });
         }
@@ -222,7 +220,7 @@ fn register(tera: &mut Tera) {
     });
     tera.register_filter("block", |value: Value, args: Kwargs, _: &State| -> tera::TeraResult<Value> {
         let indent: usize = args.get("indent")?.unwrap_or(0);
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`block` wants a text"))?;
+        let text = value.as_str().ok_or_else(|| tera::Error::message("`block` requires a string"))?;
         Ok(Value::safe_string(&super::yaml::literal(text, indent)))
     });
     tera.register_filter("json", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
@@ -230,14 +228,14 @@ fn register(tera: &mut Tera) {
     });
     // A line inside of a code block of a page: nothing is escaped there, so nothing may end the block or the line.
     tera.register_filter("code", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`code` wants a text"))?;
+        let text = value.as_str().ok_or_else(|| tera::Error::message("`code` requires a string"))?;
         if text.contains('`') || text.chars().any(char::is_control) {
-            return Err(tera::Error::message(format!("{text:?} cannot stand in a code block")));
+            return Err(tera::Error::message(format!("{text:?} cannot be written into a code block")));
         }
         Ok(Value::safe_string(text))
     });
     tera.register_filter("comment", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
-        let text = value.as_str().ok_or_else(|| tera::Error::message("`comment` wants a text"))?;
+        let text = value.as_str().ok_or_else(|| tera::Error::message("`comment` requires a string"))?;
         // A comment ends with its line, whatever the text holds.
         let clean: String = text
             .chars()
@@ -277,7 +275,7 @@ fn lint(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
         let whole = composite || before.trim().is_empty() || before.ends_with(": ") || before.ends_with("- ");
         let once = line.matches("{{").count() == 1 || line.matches("}}: {{").count() == 1;
         if !comment && (!whole || !once || !(after.trim().is_empty() || after.trim() == ":")) {
-            error(number, "in YAML a `{{ … }}` is one whole scalar: join texts inside it with `~`");
+            error(number, "in YAML a `{{ … }}` must be one whole scalar; join strings inside it with `~`");
         }
         if comment && !line.contains("| comment") {
             error(number, "in a comment write `{{ … | comment }}`");

@@ -16,7 +16,7 @@ pub fn verify_routes(node: &Node<'_>, faults: &mut Vec<Fault>) {
     }
     let Some(route) = node.get("route") else { return };
     if !route.list("matchers").is_empty() || route.get("match").is_some() {
-        faults.push(Fault::at(route.line, "the first route must take every alert"));
+        faults.push(Fault::at(route.line, "the root route must match every alert"));
     }
     let mut reached = BTreeSet::new();
     walk(route, &receivers, &mut reached, faults);

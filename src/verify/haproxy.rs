@@ -29,7 +29,7 @@ pub fn verify_config(text: &str) -> Vec<Fault> {
                 faults.push(Fault::at(number, format!("`{kind}` needs a name")));
             }
             if proxy && let Some(first) = names.insert((kind, second.clone()), number) {
-                faults.push(Fault::at(number, format!("`{kind} {second}` stands twice, first on line {first}")));
+                faults.push(Fault::at(number, format!("`{kind} {second}` appears twice, first on line {first}")));
             }
             if matches!(kind, "listen" | "backend") {
                 backends.push(second);
@@ -39,7 +39,7 @@ pub fn verify_config(text: &str) -> Vec<Fault> {
         let keyword = if word == "no" { second.as_str() } else { word };
         let list = match section {
             "" => {
-                faults.push(Fault::at(number, format!("`{word}` stands before the first section")));
+                faults.push(Fault::at(number, format!("`{word}` appears before the first section")));
                 continue;
             }
             "global" => HAPROXY_GLOBAL,
@@ -49,21 +49,21 @@ pub fn verify_config(text: &str) -> Vec<Fault> {
         let tuned = section == "global" && keyword.starts_with("tune.");
         if !known::has(list, keyword) && !tuned {
             let hint = known::hint(&[list], keyword);
-            faults.push(Fault::at(number, format!("`{section}` knows no keyword `{keyword}`{hint}")));
+            faults.push(Fault::at(number, format!("`{section}` has no keyword `{keyword}`{hint}")));
         }
         match keyword {
             "timeout" if section != "global" && (words.len() != 3 || !known::has(HAPROXY_TIMEOUTS, &second)) => {
-                faults.push(Fault::at(number, format!("no timeout: {}", line.trim())));
+                faults.push(Fault::at(number, format!("invalid timeout: {}", line.trim())));
             }
             "timeout" if section != "global" && !duration(&words[2]) => {
-                faults.push(Fault::at(number, format!("no time: {}", words[2])));
+                faults.push(Fault::at(number, format!("invalid duration: {}", words[2])));
             }
             "server" => {
                 if words.len() < 3 {
                     faults.push(Fault::at(number, "`server` needs a name and an address"));
                 }
                 if let Some(first) = servers.insert(second, number) {
-                    faults.push(Fault::at(number, format!("this server stands twice, first on line {first}")));
+                    faults.push(Fault::at(number, format!("this server appears twice, first on line {first}")));
                 }
             }
             "default_backend" | "use_backend" => wanted.push((number, second)),
@@ -126,10 +126,10 @@ mod tests {
         let good = "global\n    maxconn 10\ndefaults\n    timeout client 30m\nlisten a\n    bind :1\n    server x 1.2.3.4:5 check\n";
         assert_eq!(verify_config(good), []);
         for (from, to, expected) in [
-            ("timeout client 30m", "timeout klient 30m", "no timeout"),
-            ("timeout client 30m", "timeout client 30x", "no time"),
+            ("timeout client 30m", "timeout klient 30m", "invalid timeout"),
+            ("timeout client 30m", "timeout client 30x", "invalid duration"),
             ("maxconn", "maxcon", "did you mean `maxconn`?"),
-            ("    bind :1", "    server x 1.1.1.1:1", "stands twice"),
+            ("    bind :1", "    server x 1.1.1.1:1", "appears twice"),
             ("    bind :1", "    default_backend b", "there is no backend `b`"),
             ("global\n", "", "before the first section"),
         ] {

@@ -33,25 +33,25 @@ pub fn entries(text: &str) -> (Vec<Entry<'_>>, Vec<Fault>) {
         if let Some(name) = content.strip_prefix('[') {
             match name.strip_suffix(']') {
                 Some(name) if !name.is_empty() && !name.contains(['[', ']']) => section = name,
-                _ => faults.push(Fault::at(number, format!("no section: {content}"))),
+                _ => faults.push(Fault::at(number, format!("invalid section header: {content}"))),
             }
             if let Some(first) = sections.insert(section, number) {
-                faults.push(Fault::at(number, format!("the section [{section}] stands twice, first on line {first}")));
+                faults.push(Fault::at(number, format!("the section [{section}] appears twice, first on line {first}")));
             }
             continue;
         }
         let Some((key, value)) = content.split_once('=') else {
-            faults.push(Fault::at(number, format!("neither a section nor an option: {content}")));
+            faults.push(Fault::at(number, format!("this line is neither a section nor an option: {content}")));
             continue;
         };
         let (key, value) = (key.trim(), value.trim());
         if section.is_empty() {
-            faults.push(Fault::at(number, format!("`{key}` stands before the first section")));
+            faults.push(Fault::at(number, format!("`{key}` appears before the first section")));
         }
         if let Some(first) = seen.insert((section, key), number)
             && !repeatable(key)
         {
-            faults.push(Fault::at(number, format!("`{key}` stands twice in [{section}], first on line {first}")));
+            faults.push(Fault::at(number, format!("`{key}` appears twice in [{section}], first on line {first}")));
         }
         entries.push(Entry { line: number, section, key, value });
     }
@@ -81,7 +81,7 @@ pub fn pgbouncer(text: &str) -> Vec<Fault> {
         let mut wrong = |message: String| faults.push(Fault::at(entry.line, message));
         match entry.section {
             "pgbouncer" if !known::has(PGBOUNCER, entry.key) => {
-                wrong(format!("PgBouncer knows no option `{}`{}", entry.key, known::hint(&[PGBOUNCER], entry.key)));
+                wrong(format!("PgBouncer has no option `{}`{}", entry.key, known::hint(&[PGBOUNCER], entry.key)));
             }
             "pgbouncer"
                 if entry.value.is_empty()
@@ -93,19 +93,22 @@ pub fn pgbouncer(text: &str) -> Vec<Fault> {
                 for word in words(entry.value) {
                     let key = word.split('=').next().unwrap_or_default();
                     if !word.contains('=') || !known::has(PGBOUNCER_DATABASE, key) {
-                        wrong(format!("`{key}` is no part of a connection{}", known::hint(&[PGBOUNCER_DATABASE], key)));
+                        wrong(format!(
+                            "`{key}` is not an allowed connection parameter{}",
+                            known::hint(&[PGBOUNCER_DATABASE], key)
+                        ));
                     }
                 }
             }
             "pgbouncer" | "users" | "peers" => {}
-            other => wrong(format!("PgBouncer knows no section [{other}]")),
+            other => wrong(format!("PgBouncer has no section [{other}]")),
         }
     }
     if !entries.iter().any(|entry| entry.section == "databases") {
-        faults.push(Fault::at(1, "[databases] is empty: nobody could connect anywhere"));
+        faults.push(Fault::at(1, "[databases] is empty, so clients cannot connect to any database"));
     }
     if value("auth_type").is_some_and(|kind| kind == "any" || kind == "trust") {
-        faults.push(Fault::at(1, "auth_type lets anybody in without a password"));
+        faults.push(Fault::at(1, "auth_type lets anyone log in without a password"));
     }
     faults
 }
@@ -137,7 +140,7 @@ pub fn pgbackrest(text: &str) -> Vec<Fault> {
             let hint = known::hint(&[PGBACKREST], &generic);
             faults.push(Fault::at(
                 entry.line,
-                format!("pgBackRest knows no option `{}`, and would go on without it{hint}", entry.key),
+                format!("pgBackRest has no option `{}` and would ignore it{hint}", entry.key),
             ));
         }
         if entry.value.is_empty() {
@@ -147,7 +150,7 @@ pub fn pgbackrest(text: &str) -> Vec<Fault> {
     }
     let repository = entries.iter().any(|e| e.section == "global" && numbered(e.key).starts_with("repo#-"));
     if !repository {
-        faults.push(Fault::at(1, "no repository: backups would go nowhere"));
+        faults.push(Fault::at(1, "no repository is configured, so backups cannot be stored"));
     }
     if stanzas == 0 {
         faults.push(Fault::at(1, "no stanza names the data directory of a server"));
@@ -183,13 +186,13 @@ mod tests {
         assert_eq!(first(pgbouncer(good)), "");
         assert_eq!(
             first(pgbouncer(&good.replace("auth_type", "auth_typ"))),
-            "4: PgBouncer knows no option `auth_typ`; did you mean `auth_type`?"
+            "4: PgBouncer has no option `auth_typ`; did you mean `auth_type`?"
         );
         assert_eq!(
             first(pgbouncer(&format!("{good}auth_type = md5\n"))),
-            "5: `auth_type` stands twice in [pgbouncer], first on line 4"
+            "5: `auth_type` appears twice in [pgbouncer], first on line 4"
         );
-        assert!(first(pgbouncer(&good.replace("port=", "password="))).starts_with("2: `password` is no part"));
+        assert!(first(pgbouncer(&good.replace("port=", "password="))).starts_with("2: `password` is not an allowed"));
     }
 
     #[test]

@@ -13,7 +13,7 @@ pub fn read(text: &str) -> Result<Node<'_>, Fault> {
     let mut reader = Reader { text, at: 0, line: 1 };
     let node = reader.value(0)?;
     reader.blank();
-    if reader.at < text.len() { reader.fault("something stands behind the value") } else { Ok(node) }
+    if reader.at < text.len() { reader.fault("unexpected text follows the value") } else { Ok(node) }
 }
 
 struct Reader<'a> {
@@ -24,7 +24,7 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn fault<T>(&self, message: &str) -> Result<T, Fault> {
-        Err(Fault::at(self.line, format!("no JSON: {message}")))
+        Err(Fault::at(self.line, format!("invalid JSON: {message}")))
     }
 
     fn rest(&self) -> &'a str {
@@ -54,7 +54,7 @@ impl<'a> Reader<'a> {
         self.blank();
         let line = self.line;
         if depth > DEPTH {
-            return self.fault("values stand too deep in each other");
+            return self.fault("values are nested too deeply");
         }
         let value = match self.rest().bytes().next() {
             Some(b'{') => self.map(depth)?,
@@ -134,11 +134,11 @@ impl<'a> Reader<'a> {
                         .map(Cow::Owned)
                         .or_else(|e| self.fault(&e.to_string()));
                 }
-                0..=0x1f => return self.fault("a control character stands in a text"),
+                0..=0x1f => return self.fault("a string contains a control character"),
                 _ => {}
             }
         }
-        self.fault("a text does not end")
+        self.fault("a string is not closed")
     }
 
     fn number(&mut self) -> Result<Value<'a>, Fault> {

@@ -24,7 +24,7 @@ const CLUSTER_WIDE: [&str; 9] = [
 /// Checks one object.
 pub fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let (Some(version), Some(kind)) = (node.text_at(&["apiVersion"]), node.text_at(&["kind"])) else {
-        faults.push(Fault::at(node.line, "this is no Kubernetes object: `apiVersion` or `kind` is missing"));
+        faults.push(Fault::at(node.line, "this is not a Kubernetes object: `apiVersion` or `kind` is missing"));
         return;
     };
     let name = format!("{version}/{kind}");
@@ -41,11 +41,13 @@ pub fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let namespaced = !CLUSTER_WIDE.contains(&kind);
     match metadata.and_then(|m| m.get("namespace")) {
         None if namespaced => {
-            faults.push(Fault::at(node.line, "metadata.namespace is missing: it would go wherever kubectl points"));
+            faults.push(Fault::at(
+                node.line,
+                "metadata.namespace is missing, so kubectl would use its current namespace",
+            ));
         }
         Some(namespace) if !namespaced => {
-            faults
-                .push(Fault::at(namespace.line, format!("a {kind} belongs to the whole cluster and has no namespace")));
+            faults.push(Fault::at(namespace.line, format!("a {kind} is cluster-scoped and cannot have a namespace")));
         }
         _ => {}
     }
@@ -53,7 +55,7 @@ pub fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
     match kind {
         "PrometheusRule" => node.get("spec").into_iter().for_each(|spec| prometheus::rules(spec, faults)),
         "ConfigMap" => embedded(node, faults),
-        "Secret" => faults.push(Fault::at(node.line, "a Secret is never written: secrets are named, not stored")),
+        "Secret" => faults.push(Fault::at(node.line, "hagen never writes a Secret; refer to it by name")),
         _ => {}
     }
 }
@@ -71,14 +73,11 @@ fn labels(node: &Node<'_>, faults: &mut Vec<Fault>) {
             };
             let plain = |text: &str| text.len() <= 63 && text.chars().all(inner) && ends(text);
             if !(text.is_empty() || plain(text)) {
-                faults.push(Fault::at(
-                    value.line,
-                    format!("the label {} has a value that no label can have: {text:?}", key.text),
-                ));
+                faults.push(Fault::at(value.line, format!("the label {} has an invalid value: {text:?}", key.text)));
             }
             let name = key.text.rsplit_once('/').map_or(key.text.as_ref(), |(_, name)| name);
             if !plain(name) {
-                faults.push(Fault::at(key.line, format!("no label can be called {:?}", key.text)));
+                faults.push(Fault::at(key.line, format!("{:?} is not a valid label name", key.text)));
             }
         }
     }

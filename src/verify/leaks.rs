@@ -16,7 +16,7 @@ const FOR_PEOPLE: [&str; 8] = ["annotations", "description", "summary", "title",
 pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
     let text = artifact.text.as_str();
     for (line, what) in credential::lines_with_key_material(text) {
-        read.faults.push(Fault::at(line, format!("{what} stands here: secrets are named, never written")));
+        read.faults.push(Fault::at(line, format!("this line contains {what}; refer to secrets by name")));
     }
     match artifact.kind {
         ArtifactKind::Markdown | ArtifactKind::Text | ArtifactKind::Shell => {}
@@ -27,7 +27,7 @@ pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
                 if credential::names_one(entry.key) && credential::is_literal(entry.value) {
                     read.faults.push(Fault::at(
                         entry.line,
-                        format!("`{}` holds a credential: it is named, never written", entry.key),
+                        format!("`{}` contains a credential; refer to secrets by name", entry.key),
                     ));
                 }
             }
@@ -64,7 +64,7 @@ fn scalar(text: &str, last: &str, line: u32, faults: &mut Vec<Fault>) {
     // An ExternalSecret's `secretKey` is the name of a key, not a key.
     let named = credential::names_one(last) || ALERTMANAGER.contains(&last);
     if named && last != "secretKey" && credential::is_literal(text) {
-        faults.push(Fault::at(line, format!("`{last}` holds a literal: secrets are named, never written")));
+        faults.push(Fault::at(line, format!("`{last}` has a literal value; refer to secrets by name")));
     }
 }
 
@@ -76,7 +76,7 @@ fn environment(node: &Node<'_>, faults: &mut Vec<Fault>) {
     {
         faults.push(Fault::at(
             value.line,
-            format!("the variable `{name}` holds a literal: secrets are named, never written"),
+            format!("the variable `{name}` has a literal value; refer to secrets by name"),
         ));
     }
     node.items().iter().for_each(|item| environment(item, faults));
@@ -103,7 +103,7 @@ fn lines(artifact: &Artifact, faults: &mut Vec<Fault>) {
             && (words.iter().any(|w| w == "insecure-password")
                 || words.windows(2).any(|pair| pair == ["stats", "auth"]))
         {
-            faults.push(Fault::at(number, "a password stands here: secrets are named, never written"));
+            faults.push(Fault::at(number, "this line contains a password; refer to secrets by name"));
         }
     }
 }

@@ -162,7 +162,7 @@ fn read(artifact: &Artifact) -> Read<'_> {
     let text = artifact.text.as_str();
     if let Some(at) = text.find('\0') {
         let line = text[..at].matches('\n').count() as u32 + 1;
-        return Read { faults: vec![Fault::at(line, "a NUL character stands in the file")], documents: Vec::new() };
+        return Read { faults: vec![Fault::at(line, "the file contains a NUL character")], documents: Vec::new() };
     }
     let mut read = match artifact.kind {
         ArtifactKind::Kubernetes => trees(text, kubernetes::verify_object),
@@ -230,7 +230,7 @@ fn tree<'a>(text: &'a str, schema: &str, check: fn(&Node<'_>, &mut Vec<Fault>)) 
     match yaml::read(text) {
         Err(fault) => lines(vec![fault]),
         Ok(documents) if documents.len() != 1 => {
-            lines(vec![Fault::at(1, format!("one document belongs into this file, and it has {}", documents.len()))])
+            lines(vec![Fault::at(1, format!("the file must have one document, but has {}", documents.len()))])
         }
         Ok(documents) => {
             let mut faults = Vec::new();

@@ -1,10 +1,10 @@
-//! Patroni and etcd: what their own validators pass in silence (facts.md §1.7) is refused here: keys that they do not
-//! know, timings that contradict each other, settings where Patroni ignores them.
+//! Patroni and etcd: rejects mistakes that their own validators accept:
+//! unknown keys, timings that contradict each other, settings where Patroni ignores them.
 
 use super::tree::Node;
 use super::{FILE_SCHEMAS, Fault, yaml};
 
-/// Parameters that count only in the dynamic configuration (§1.4, R-PG-03).
+/// Parameters that count only in the dynamic configuration (R-PG-03).
 const CONTROLLED: [&str; 11] = [
     "max_connections",
     "max_locks_per_transaction",
@@ -42,7 +42,7 @@ pub fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if CONTROLLED.contains(&key.text.as_ref()) || OWN.contains(&key.text.as_ref()) {
             faults.push(Fault::at(
                 value.line,
-                format!("`{}` has no effect here: it belongs into bootstrap.dcs (R-PG-03)", key.text),
+                format!("`{}` has no effect here; move it to bootstrap.dcs (R-PG-03)", key.text),
             ));
         }
     }
@@ -51,7 +51,7 @@ pub fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
             .iter()
             .any(|path| node.at(path).is_some_and(|rules| !rules.items().is_empty()));
     if !has_hba {
-        faults.push(Fault::at(node.line, "no pg_hba: replication would be refused (R-PG-17)"));
+        faults.push(Fault::at(node.line, "there is no pg_hba, so replication would be refused (R-PG-17)"));
     }
     for path in [&["bootstrap", "dcs", "postgresql", "pg_hba"][..], &["postgresql", "pg_hba"]] {
         node.at(path).map_or(&[][..], Node::items).iter().for_each(|rule| hba(rule, faults));
@@ -63,7 +63,7 @@ pub fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
             if matches!(host, "localhost" | "127.0.0.1" | "0.0.0.0" | "::1" | "[::1]") {
                 faults.push(Fault::at(
                     address.line,
-                    format!("{section}.connect_address {host} cannot be reached by the others"),
+                    format!("{section}.connect_address {host} cannot be reached by the other members"),
                 ));
             }
         }
@@ -80,10 +80,10 @@ fn hba(rule: &Node<'_>, faults: &mut Vec<Fault>) {
     if !include
         && (!words.first().is_some_and(|word| known.contains(word)) || words.len() < least || text.contains('\n'))
     {
-        faults.push(Fault::at(rule.line, format!("no line of pg_hba.conf: {text:?}")));
+        faults.push(Fault::at(rule.line, format!("invalid pg_hba.conf line: {text:?}")));
     }
     if words.contains(&"trust") && words.first() != Some(&"local") {
-        faults.push(Fault::at(rule.line, "`trust` lets anybody in without a password"));
+        faults.push(Fault::at(rule.line, "`trust` lets anyone log in without a password"));
     }
 }
 
@@ -126,7 +126,7 @@ pub fn etcd(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if !members.iter().any(|member| member.strip_prefix(&own) == Some(advertised)) {
             faults.push(Fault::at(
                 node.line,
-                format!("initial-cluster gives this member another address than {advertised}"),
+                format!("initial-cluster gives this member an address other than {advertised}"),
             ));
         }
     }

@@ -39,7 +39,7 @@ pub fn tests(node: &Node<'_>, faults: &mut Vec<Fault>) {
             }
         }
         if test.list("alert_rule_test").is_empty() && test.list("promql_expr_test").is_empty() {
-            faults.push(Fault::at(test.line, "a test that tests nothing"));
+            faults.push(Fault::at(test.line, "the test has no assertions"));
         }
     }
 }
@@ -63,7 +63,7 @@ fn expression(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let text = node.text().unwrap_or_default();
     if let Err(why) = promql::accept(text) {
         let shown: String = text.chars().take(120).collect();
-        faults.push(Fault::at(node.line, format!("no PromQL: {why}, in `{shown}`")));
+        faults.push(Fault::at(node.line, format!("invalid PromQL: {why}, in `{shown}`")));
     }
 }
 

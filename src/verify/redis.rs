@@ -40,7 +40,7 @@ pub fn verify_config(text: &str, sentinel: bool) -> Vec<Fault> {
         if let Some((first, _)) = seen.get(&name)
             && !REPEATED.contains(&name.as_str())
         {
-            faults.push(Fault::at(number, format!("`{name}` stands twice, first on line {first}")));
+            faults.push(Fault::at(number, format!("`{name}` appears twice, first on line {first}")));
         }
         seen.insert(name, (number, values.to_vec()));
     }
@@ -58,23 +58,19 @@ fn directive(name: &str, values: &[String], sentinel: bool) -> Option<String> {
     let count = values.len();
     if let Some(at) = values.iter().position(|value| value == "#" || (value.starts_with('#') && at_most_one(name))) {
         return Some(format!(
-            "a comment stands behind the value of `{name}`: Redis takes `{}` for a value (R-RD-02)",
+            "a comment follows the value of `{name}`, and Redis reads `{}` as a value (R-RD-02)",
             values[at]
         ));
     }
     if matches!(name, "requirepass" | "masterauth" | "tls-key-file-pass" | "tls-client-key-file-pass") {
-        return Some(format!(
-            "`{name}` holds a secret: it belongs into a file that is included or loaded, never written here"
-        ));
+        return Some(format!("`{name}` contains a secret; move it to a file that Redis includes or loads"));
     }
     if sentinel && name == "sentinel" {
         let command = values.first().map(String::as_str).unwrap_or_default();
         return match SENTINEL.iter().find(|(known, _, _)| *known == command) {
-            None => Some(format!("sentinel knows no `{command}`")),
+            None => Some(format!("sentinel has no directive `{command}`")),
             Some((_, least, most)) if (*least..=*most).contains(&(count - 1)) => None,
-            Some((_, least, _)) => {
-                Some(format!("`sentinel {command}` takes {least} values, and {} stand here", count - 1))
-            }
+            Some((_, least, _)) => Some(format!("`sentinel {command}` takes {least} values, but has {}", count - 1)),
         };
     }
     if let Some((_, least, most)) = REDIS_MANY.iter().find(|(known, _, _)| *known == name) {
@@ -82,12 +78,12 @@ fn directive(name: &str, values: &[String], sentinel: bool) -> Option<String> {
             return Some("`save` takes pairs of seconds and changes".to_owned());
         }
         return (!(*least..=*most).contains(&count))
-            .then(|| format!("`{name}` takes {least} to {most} values, and {count} stand here"));
+            .then(|| format!("`{name}` takes {least} to {most} values, but has {count}"));
     }
     if !known::has(REDIS_ONE, name) {
-        return Some(format!("Redis knows no directive `{name}`{}", known::hint(&[REDIS_ONE], name)));
+        return Some(format!("Redis has no directive `{name}`{}", known::hint(&[REDIS_ONE], name)));
     }
-    (count != 1).then(|| format!("`{name}` takes one value, and {count} stand here"))
+    (count != 1).then(|| format!("`{name}` takes one value, but has {count}"))
 }
 
 fn at_most_one(name: &str) -> bool {
@@ -144,12 +140,12 @@ mod tests {
         let good = "port 6379\nsave 900 1\nsave \"\"\nlogfile \"\"\nclient-output-buffer-limit replica 1 2 3\n";
         assert_eq!(verify_config(good, false), []);
         for (line, expected) in [
-            ("cluster-require-full-coverage no # partial", "a comment stands behind"),
+            ("cluster-require-full-coverage no # partial", "a comment follows"),
             ("cluster-node-timout 5", "did you mean `cluster-node-timeout`?"),
-            ("maxmemory 2 gb", "takes one value, and 2 stand here"),
+            ("maxmemory 2 gb", "takes one value, but has 2"),
             ("save 900", "pairs"),
-            ("port 1", "stands twice"),
-            ("requirepass x", "holds a secret"),
+            ("port 1", "appears twice"),
+            ("requirepass x", "contains a secret"),
             ("logfile \"x", "not closed"),
         ] {
             let faults = verify_config(&format!("{good}{line}\n"), false);

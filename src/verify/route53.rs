@@ -30,14 +30,17 @@ pub fn changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if policies.len() > 1 {
             faults.push(Fault::at(
                 record.line,
-                format!("{name} {kind}: one routing policy only, not {} (R-DN-06)", policies.join(" and ")),
+                format!(
+                    "{name} {kind}: a record may have only one routing policy, but this one has {} (R-DN-06)",
+                    policies.join(" and ")
+                ),
             ));
         }
         let set = record.get("SetIdentifier").is_some();
         if set == policies.is_empty() {
             faults.push(Fault::at(
                 record.line,
-                format!("{name} {kind}: a SetIdentifier belongs to a routing policy, and to nothing else"),
+                format!("{name} {kind}: a SetIdentifier and a routing policy must be set together"),
             ));
         }
         let alias = record.get("AliasTarget").is_some();
@@ -53,7 +56,7 @@ pub fn changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if judged && alias && !evaluates && !checked && !last_resort {
             faults.push(Fault::at(
                 record.line,
-                format!("{name} {kind}: an alias that looks at no health never fails over (R-DN-08)"),
+                format!("{name} {kind}: an alias that does not evaluate health never fails over (R-DN-08)"),
             ));
         }
         if judged && !alias && !checked && !last_resort {
@@ -67,12 +70,12 @@ pub fn changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
         if !seen.1.is_empty() && seen.0 != policy {
             faults.push(Fault::at(
                 record.line,
-                format!("{name} {kind}: all records of a name have the same routing policy (R-DN-06)"),
+                format!("{name} {kind}: all records of a name must have the same routing policy (R-DN-06)"),
             ));
         }
         let identifier = text("SetIdentifier");
         if seen.1.contains(&identifier) {
-            faults.push(Fault::at(record.line, format!("{name} {kind}: the same record stands twice in the batch")));
+            faults.push(Fault::at(record.line, format!("{name} {kind}: the same record appears twice in the batch")));
         }
         seen.0 = policy;
         seen.1.push(identifier);
@@ -80,7 +83,7 @@ pub fn changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
     if characters > 32_000 {
         faults.push(Fault::at(
             node.line,
-            "more than 32,000 characters of values in one batch, an UPSERT counting twice (F-DN-12)",
+            "the values in this batch exceed 32,000 characters; an UPSERT counts twice (F-DN-12)",
         ));
     }
 }
@@ -97,24 +100,24 @@ pub fn health_check(node: &Node<'_>, faults: &mut Vec<Fault>) {
                 wrong("a calculated check needs its children and a threshold".to_owned());
             }
             if has("FullyQualifiedDomainName") || has("RequestInterval") || has("Port") {
-                wrong("a calculated check asks nobody itself".to_owned());
+                wrong("a calculated check cannot have an endpoint of its own".to_owned());
             }
         }
         "CLOUDWATCH_METRIC" | "RECOVERY_CONTROL" => {}
         _ => {
             if !has("FullyQualifiedDomainName") && !has("IPAddress") {
-                wrong("a check needs a name or an address to ask".to_owned());
+                wrong("a check needs a domain name or an IP address to probe".to_owned());
             }
             if kind.ends_with("STR_MATCH") != has("SearchString") {
-                wrong("a SearchString belongs to a STR_MATCH check, and to nothing else".to_owned());
+                wrong("a STR_MATCH check requires a SearchString, and other checks cannot have one".to_owned());
             }
             if kind == "TCP" && has("ResourcePath") {
-                wrong("a TCP check has no path".to_owned());
+                wrong("a TCP check cannot have a path".to_owned());
             }
             if kind.starts_with("HTTPS")
                 && config.get("EnableSNI").map(|n| &n.value) == Some(&super::Value::Bool(false))
             {
-                wrong("an HTTPS check without SNI gets the certificate of somebody else".to_owned());
+                wrong("an HTTPS check without SNI gets the certificate of another host".to_owned());
             }
         }
     }

@@ -235,7 +235,7 @@ impl Walk<'_, '_> {
         if let Some(name) = &schema.reference {
             match self.schemas.definition(name) {
                 Some(target) => self.value(target, node, path),
-                None => self.fault(node, path, &format!("the schema refers to `{name}`, which is not there")),
+                None => self.fault(node, path, &format!("the schema refers to `{name}`, which does not exist")),
             }
         }
         let bits = match node.value {
@@ -248,7 +248,7 @@ impl Walk<'_, '_> {
             Value::Map(_) => types::MAP,
         };
         if schema.types != 0 && schema.types & bits == 0 {
-            let message = format!("here stands {}, where {} belongs", node.kind(), type_names(schema.types));
+            let message = format!("found {}, but expected {}", node.kind(), type_names(schema.types));
             return self.fault(node, path, &message);
         }
         match &node.value {
@@ -270,7 +270,7 @@ impl Walk<'_, '_> {
         }
         if !schema.choices.is_empty() && !schema.choices.iter().any(|choice| equals(choice, node)) {
             let known: Vec<String> = schema.choices.iter().map(ToString::to_string).collect();
-            self.fault(node, path, &format!("only these are known: {}", known.join(", ")));
+            self.fault(node, path, &format!("the value must be one of: {}", known.join(", ")));
         }
         self.conditions(schema, node, path);
     }
@@ -311,7 +311,7 @@ impl Walk<'_, '_> {
         if let Some(regex) = compiled.get_or_init(|| Regex::new(pattern).ok())
             && !regex.is_match(text)
         {
-            self.fault(node, path, &format!("{text:?} has not the form {pattern}"));
+            self.fault(node, path, &format!("{text:?} does not match the pattern {pattern}"));
         }
     }
 
@@ -352,7 +352,7 @@ impl Walk<'_, '_> {
             faults.is_empty()
         };
         if !schema.any.is_empty() && !schema.any.iter().any(|part| holds(part, path)) {
-            self.fault(node, path, "none of the forms that are allowed here fits");
+            self.fault(node, path, "the value matches none of the allowed forms");
         }
         if !schema.one.is_empty() {
             let fitting = schema.one.iter().filter(|part| holds(part, path)).count();
@@ -360,7 +360,7 @@ impl Walk<'_, '_> {
                 self.fault(
                     node,
                     path,
-                    &format!("exactly one of {} forms has to fit, and {fitting} do", schema.one.len()),
+                    &format!("the value must match exactly one of {} forms, but matches {fitting}", schema.one.len()),
                 );
             }
         }
@@ -419,17 +419,13 @@ spec:
         assert_eq!(complaints("apps/v1/Deployment", DEPLOYMENT), [""; 0]);
         for (from, to, expected) in [
             ("  replicas: 3", "  replica: 3", "6: spec.replica: there is no such field; did you mean `replicas`?"),
-            ("  replicas: 3", "  replicas: '3'", "6: spec.replicas: here stands a text, where a whole number belongs"),
+            ("  replicas: 3", "  replicas: '3'", "6: spec.replicas: found a text, but expected a whole number"),
             ("  replicas: 3", "  replicas: 3000000000", "6: spec.replicas: 3000000000 is more than 2147483647"),
-            (
-                "  replicas: 3",
-                "  replicas: null",
-                "6: spec.replicas: here stands nothing, where a whole number belongs",
-            ),
+            ("  replicas: 3", "  replicas: null", "6: spec.replicas: found nothing, but expected a whole number"),
             (
                 "512Mi",
                 "512MB",
-                "18: spec.template.spec.containers[0].resources.limits.memory: \"512MB\" has not the form",
+                "18: spec.template.spec.containers[0].resources.limits.memory: \"512MB\" does not match the pattern",
             ),
             ("          image: a/b:1\n", "", ""),
             (

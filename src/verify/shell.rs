@@ -9,7 +9,7 @@ pub fn verify_script(text: &str) -> Vec<Fault> {
     let first = text.lines().next().unwrap_or_default();
     let bash = first.starts_with("#!") && first.ends_with("bash");
     if !first.starts_with("#!/") || !(bash || first.ends_with("sh")) {
-        faults.push(Fault::at(1, "the first line names no shell"));
+        faults.push(Fault::at(1, "the first line does not name a shell"));
     }
     let mut code = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let safe = |line: &str| {
@@ -23,7 +23,7 @@ pub fn verify_script(text: &str) -> Vec<Fault> {
         let switches = if bash { "set -euo pipefail" } else { "set -eu" };
         faults.push(Fault::at(
             1,
-            format!("the first command is not `{switches}`: a failed step would not stop it (R-BK-20)"),
+            format!("the first command is not `{switches}`: a failed step would not stop the script (R-BK-20)"),
         ));
     }
     if let Err(fault) = tokens(text) {
@@ -131,7 +131,9 @@ impl Lexer<'_> {
         }
         match end {
             None => self.here_documents(),
-            Some(end) => Err(Fault::at(begun, format!("`{}` is missing for what begins here", end as char))),
+            Some(end) => {
+                Err(Fault::at(begun, format!("the expression that starts here has no closing `{}`", end as char)))
+            }
         }
     }
 
@@ -247,7 +249,7 @@ impl Lexer<'_> {
                 _ => {}
             }
         }
-        Err(Fault::at(begun, "`}` is missing for what begins here"))
+        Err(Fault::at(begun, "the expression that starts here has no closing `}`"))
     }
 
     /// The beginning of a here-document: its end word.
@@ -281,7 +283,7 @@ impl Lexer<'_> {
             }
         }
         if word.is_empty() {
-            return Err(Fault::at(self.line, "a here-document has no end word"));
+            return Err(Fault::at(self.line, "a here-document has no delimiter"));
         }
         self.token("here-document");
         self.documents.push((word, tabs));
@@ -296,7 +298,7 @@ impl Lexer<'_> {
                 let rest = &self.text[self.at..];
                 if rest.is_empty() {
                     let word = String::from_utf8_lossy(&end).into_owned();
-                    return Err(Fault::at(begun, format!("the here-document that ends with {word} does not end")));
+                    return Err(Fault::at(begun, format!("the here-document is not closed with {word}")));
                 }
                 let length = rest.iter().position(|b| *b == b'\n').unwrap_or(rest.len());
                 let mut line = &rest[..length];
@@ -343,6 +345,6 @@ esac
             assert_eq!(faults.first().map(|f| f.line), Some(line), "{to}: {faults:?}");
         }
         assert!(verify_script("#!/bin/sh\necho a\n")[0].message.contains("set -eu"));
-        assert!(verify_script("echo a\n")[0].message.contains("names no shell"));
+        assert!(verify_script("echo a\n")[0].message.contains("does not name a shell"));
     }
 }

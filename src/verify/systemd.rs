@@ -21,12 +21,12 @@ pub fn verify_unit(text: &str) -> Vec<Fault> {
         if let Some(name) = content.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
             section = name;
             if lists(section).is_empty() {
-                faults.push(Fault::at(number, format!("systemd knows no section [{section}]")));
+                faults.push(Fault::at(number, format!("systemd has no section [{section}]")));
             }
             continue;
         }
         let Some((key, value)) = content.split_once('=') else {
-            faults.push(Fault::at(number, format!("no directive: {content}")));
+            faults.push(Fault::at(number, format!("this line is not a directive: {content}")));
             continue;
         };
         let key = key.trim();
@@ -34,11 +34,11 @@ pub fn verify_unit(text: &str) -> Vec<Fault> {
             let hint = known::hint(lists(section), key);
             faults.push(Fault::at(
                 number,
-                format!("[{section}] knows no directive `{key}`, and systemd would go on without it{hint}"),
+                format!("[{section}] has no directive `{key}`, so systemd would ignore it{hint}"),
             ));
         }
         if section == "Environment" || (key == "Environment" && secret(value)) {
-            faults.push(Fault::at(number, "a secret stands in Environment: it belongs into an EnvironmentFile"));
+            faults.push(Fault::at(number, "Environment contains a secret; move it to an EnvironmentFile"));
         }
         found.push((section, key));
     }

@@ -199,10 +199,10 @@ pub fn path_text(path: &[Step<'_>]) -> String {
     if text.is_empty() { "the document".to_owned() } else { text }
 }
 
-/// The fault of a key that stands twice in a map, if one does.
+/// The fault of a key that appears twice in a map, if one does.
 pub fn twice(entries: &[(Key<'_>, Node<'_>)]) -> Option<Fault> {
     let fault = |first: &Key<'_>, second: &Key<'_>| {
-        Fault::at(second.line, format!("`{}` stands twice, first on line {}", second.text, first.line))
+        Fault::at(second.line, format!("`{}` appears twice, first on line {}", second.text, first.line))
     };
     if entries.len() <= 16 {
         let pairs = entries.iter().enumerate();

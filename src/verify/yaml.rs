@@ -44,7 +44,7 @@ pub fn full(text: &str) -> Result<Vec<Node<'static>>, Fault> {
     for document in serde_yaml::Deserializer::from_str(text) {
         let value = serde_yaml::Value::deserialize(document).map_err(|error| {
             let line = error.location().map_or(0, |place| u32::try_from(place.line()).unwrap_or(0));
-            Fault::at(line, format!("no YAML: {error}"))
+            Fault::at(line, format!("invalid YAML: {error}"))
         })?;
         if !value.is_null() {
             documents.push(convert(value, 0)?);
@@ -56,7 +56,7 @@ pub fn full(text: &str) -> Result<Vec<Node<'static>>, Fault> {
 fn convert(value: serde_yaml::Value, depth: usize) -> Result<Node<'static>, Fault> {
     use serde_yaml::Value as Yaml;
     if depth > DEPTH {
-        return Err(Fault::at(0, "values stand too deep in each other"));
+        return Err(Fault::at(0, "values are nested too deeply"));
     }
     let value = match value {
         Yaml::Null => Value::Null,
@@ -73,7 +73,7 @@ fn convert(value: serde_yaml::Value, depth: usize) -> Result<Node<'static>, Faul
             let mut entries = Vec::with_capacity(map.len());
             for (key, value) in map {
                 let Yaml::String(key) = key else {
-                    return Err(Fault::at(0, "a key is no text"));
+                    return Err(Fault::at(0, "a key is not a string"));
                 };
                 entries.push((Key { line: 0, text: Cow::Owned(key) }, convert(value, depth + 1)?));
             }
@@ -161,7 +161,7 @@ impl<'a> Reader<'a> {
             return Err(Stop::Unknown);
         };
         if depth > DEPTH {
-            return Err(Stop::Fault(Fault::at(line.number, "values stand too deep in each other")));
+            return Err(Stop::Fault(Fault::at(line.number, "values are nested too deeply")));
         }
         if line.text.starts_with('\t') {
             return Err(Stop::Unknown);
@@ -345,7 +345,7 @@ fn split_key(text: &str, line: u32) -> Result<Option<(Cow<'_, str>, &str)>, Stop
             _ => {
                 return Err(Stop::Fault(Fault::at(
                     line,
-                    format!("the key `{}` is no text: it needs quotes", &text[..at]),
+                    format!("the key `{}` is not a string; put it in quotes", &text[..at]),
                 )));
             }
         }

@@ -102,9 +102,9 @@ impl ConflictKind {
     const fn because(self) -> &'static str {
         match self {
             Self::Edited => "was changed by hand since hagen wrote it",
-            Self::Unknown => "is not from hagen, and stands in the way",
+            Self::Unknown => "already exists, and hagen did not write it",
             Self::EditedAndObsolete => "is no longer rendered, but was changed by hand since hagen wrote it",
-            Self::NoFile => "is no file: move it away",
+            Self::NoFile => "is not a regular file; move it away",
             Self::ThroughFile => "cannot be written: a part of its path is a file; move that away",
             Self::ThroughLink => {
                 "cannot be written: a part of its path is a symbolic link, which hagen does not follow"
@@ -140,9 +140,9 @@ impl fmt::Display for WriteError {
                     writeln!(f, "{conflict}")?;
                 }
                 if conflicts.iter().all(|c| c.kind.can_be_forced()) {
-                    write!(f, "next: carry the change into the blueprint or a template, or overwrite it with --force")
+                    write!(f, "next: move the change into the blueprint or a template, or overwrite it with --force")
                 } else {
-                    write!(f, "next: move what is in the way, or render into another directory")
+                    write!(f, "next: move these files away, or render into another directory")
                 }
             }
             Self::Foreign { root, theirs, ours } => write!(
@@ -156,7 +156,7 @@ impl fmt::Display for WriteError {
                 root.display()
             ),
             Self::NoDirectory { path } => {
-                write!(f, "{} is no directory\nnext: give another one with -o", path.display())
+                write!(f, "{} is not a directory\nnext: choose another path with -o", path.display())
             }
             Self::Path { path, why } => write!(
                 f,
@@ -164,12 +164,12 @@ impl fmt::Display for WriteError {
             ),
             Self::Unreadable { path, why } => write!(
                 f,
-                "{} cannot be understood: {why}\nnext: restore it from version control; or remove it and run with --force, which overwrites the files that hagen renders",
+                "{} is invalid: {why}\nnext: restore it from version control; or remove it and run with --force, which overwrites the files that hagen renders",
                 path.display()
             ),
             Self::ChangedMeanwhile { root, files } => write!(
                 f,
-                "a run into {} was interrupted, and since then these were changed: {}\nnext: save the changes elsewhere, and finish the interrupted run with --force",
+                "a run into {} was interrupted, and these files have changed since: {}\nnext: save the changes elsewhere, and finish the interrupted run with --force",
                 root.display(),
                 files.join(", ")
             ),
@@ -192,16 +192,16 @@ impl std::error::Error for WriteError {
 fn remedy(error: &Error) -> &'static str {
     match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-            "make room on that file system and run again; the files there are as they were"
+            "free some space on that file system and run again; the existing files are unchanged"
         }
-        ErrorKind::PermissionDenied => "allow this user to write there, or give another directory with -o",
-        ErrorKind::ReadOnlyFilesystem => "give a directory on a file system that can be written, with -o",
-        ErrorKind::NotADirectory => "a part of that path is a file: give another directory with -o",
+        ErrorKind::PermissionDenied => "allow this user to write there, or choose another directory with -o",
+        ErrorKind::ReadOnlyFilesystem => "choose a directory on a writable file system with -o",
+        ErrorKind::NotADirectory => "a part of that path is a file: choose another directory with -o",
         ErrorKind::CrossesDevices => {
-            "that directory is on another file system: render into one tree without mounts inside"
+            "that directory is on another file system: render into a directory that contains no mount points"
         }
-        ErrorKind::NotFound => "make the directory that it stands in, and run again",
-        _ => "mend that and run again; an unfinished run is finished or undone by the next one",
+        ErrorKind::NotFound => "create its parent directory and run again",
+        _ => "fix the cause and run again; the next run finishes or undoes an interrupted one",
     }
 }
 

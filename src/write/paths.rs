@@ -27,7 +27,7 @@ pub fn fault(path: &str) -> Option<&'static str> {
         return Some("it is empty or too long");
     }
     if path.chars().any(|c| c.is_control() || matches!(c, '\\' | ':')) {
-        return Some("it has characters that no file name should have");
+        return Some("it contains a control character, a backslash or a colon");
     }
     for part in path.split('/') {
         if part.is_empty() || part == "." || part == ".." {
@@ -37,11 +37,11 @@ pub fn fault(path: &str) -> Option<&'static str> {
             return Some("a part of it is too long");
         }
         if part.starts_with(STAGE_PREFIX) || part == PROBE {
-            return Some("hagen needs that name itself");
+            return Some("hagen reserves that name");
         }
     }
     let own = [LOCK, JOURNAL, RUNNING].contains(&path);
-    own.then_some("hagen needs that name itself")
+    own.then_some("hagen reserves that name")
 }
 
 /// The file that is moved into a directory and back to see whether files can be put there.

@@ -113,7 +113,7 @@ fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, Stri
     match env.look(&path).map_err(|e| WriteError::io("read", &path, e))? {
         None => return Ok((Vec::new(), String::new())),
         Some(Entry::File { .. }) => {}
-        Some(_) => return Err(unreadable("it is no plain file".to_owned())),
+        Some(_) => return Err(unreadable("it is not a regular file".to_owned())),
     }
     let bytes = env.read(&path).map_err(|e| WriteError::io("read", &path, e))?;
     let text = with_line_feeds(decode(bytes).unwrap_or_else(|broken| broken.text));

@@ -26,7 +26,7 @@ impl ser::Error for Error {
 }
 
 fn refuse<T>(what: &str) -> Result<T, Error> {
-    Err(Error(format!("{what} cannot stand in YAML")))
+    Err(Error(format!("{what} cannot be written as YAML")))
 }
 
 /// Where a value stands.
@@ -126,11 +126,11 @@ impl<'o> Serializer for Block<'o> {
     }
 
     fn serialize_i128(self, value: i128) -> Result<(), Error> {
-        i64::try_from(value).map_or_else(|_| refuse("so large a number"), |value| self.scalar(value))
+        i64::try_from(value).map_or_else(|_| refuse("a number of more than 64 bits"), |value| self.scalar(value))
     }
 
     fn serialize_u128(self, value: u128) -> Result<(), Error> {
-        u64::try_from(value).map_or_else(|_| refuse("so large a number"), |value| self.scalar(value))
+        u64::try_from(value).map_or_else(|_| refuse("a number of more than 64 bits"), |value| self.scalar(value))
     }
 
     fn serialize_f32(self, value: f32) -> Result<(), Error> {
@@ -158,7 +158,7 @@ impl<'o> Serializer for Block<'o> {
     }
 
     fn serialize_bytes(self, _: &[u8]) -> Result<(), Error> {
-        refuse("a run of bytes")
+        refuse("a byte string")
     }
 
     fn serialize_none(self) -> Result<(), Error> {

@@ -29,7 +29,7 @@ pub fn verify_file_lists(files: &[File<'_>]) -> Vec<Found> {
                 if !names.is_sorted() || names.windows(2).any(|pair| pair[0] == pair[1]) {
                     found.push((
                         file.read.index,
-                        Fault::at(document.span.start, "the resources are not sorted, or one stands twice"),
+                        Fault::at(document.span.start, "the resources are not sorted, or one appears twice"),
                     ));
                 }
                 for resource in resources {

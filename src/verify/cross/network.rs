@@ -59,7 +59,7 @@ fn parents(world: &World<'_, '_>, route: Object<'_>, found: &mut Vec<Found>) {
         // A Gateway in another namespace may belong to somebody else.
         let Some(gateway) = world.get(kind, namespace, name) else {
             if namespace == route.namespace() {
-                found.push(fault(route, parent, format!("there is no {kind} `{name}` to be reached through")));
+                found.push(fault(route, parent, format!("there is no {kind} `{name}` to attach to")));
             }
             continue;
         };
@@ -89,7 +89,7 @@ fn host(
         None if !host.contains(['.', '*']) => host,
         None => {
             if !host.starts_with('*') && !declared.contains(host) {
-                found.push(fault(by, at, format!("no ServiceEntry tells the mesh of `{host}`")));
+                found.push(fault(by, at, format!("no ServiceEntry declares the host `{host}`")));
             }
             return;
         }

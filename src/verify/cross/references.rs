@@ -23,7 +23,7 @@ pub fn find_missing_references(world: &World<'_, '_>, by_hand: &BTreeSet<&str>) 
         let Some(service) = at(set.node, &["spec", "serviceName"]) else { continue };
         let name = text(service);
         if world.get("Service", set.namespace(), name).is_none() {
-            found.push(fault(set, service, format!("there is no Service `{name}`: its pods would have no names")));
+            found.push(fault(set, service, format!("there is no Service `{name}`: its pods would have no DNS names")));
         }
     }
     for kind in ["RoleBinding", "ClusterRoleBinding"] {
@@ -79,7 +79,7 @@ fn spec(world: &World<'_, '_>, pods: &Pods<'_>, found: &mut Vec<Found>) {
 
 fn probes(owner: Object<'_>, container: &Node, found: &mut Vec<Found>) {
     if container.get("image").is_none() {
-        found.push(fault(owner, container, "a container without an image"));
+        found.push(fault(owner, container, "a container has no image"));
     }
     let handlers =
         ["startupProbe", "livenessProbe", "readinessProbe"].into_iter().filter_map(|probe| container.get(probe));
@@ -92,7 +92,7 @@ fn probes(owner: Object<'_>, container: &Node, found: &mut Vec<Found>) {
                 found.push(fault(
                     owner,
                     port,
-                    format!("a probe asks the port `{name}`, which its container does not have"),
+                    format!("a probe uses the port `{name}`, which its container does not have"),
                 ));
             }
         }
@@ -162,9 +162,11 @@ fn configuration(
             None if of_kind(world.estate, "ExternalSecret").next().is_none() => {}
             // Certificates come from people or from cert-manager, never from a store of passwords.
             None if by_hand.contains(name) || certificates(&keys) => {}
-            None => {
-                found.push(fault(owner, reference, format!("nothing makes the Secret `{name}`: no pod would start")))
-            }
+            None => found.push(fault(
+                owner,
+                reference,
+                format!("no object creates the Secret `{name}`: no pod would start"),
+            )),
             Some(None) => {}
             Some(Some(known)) => {
                 for key in keys.into_iter().filter(|key| !known.contains(&text(key))) {

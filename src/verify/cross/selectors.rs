@@ -36,7 +36,7 @@ fn of_service(world: &World<'_, '_>, service: Object<'_>, found: &mut Vec<Found>
     if let Some(pod) = text_at(selector, &["statefulset.kubernetes.io/pod-name"])
         && !pods.iter().any(|p| pod.strip_prefix(p.object.name()).is_some_and(|rest| rest.starts_with('-')))
     {
-        found.push(fault(service, selector, format!("no StatefulSet makes a pod `{pod}`")));
+        found.push(fault(service, selector, format!("no StatefulSet creates a pod `{pod}`")));
     }
     for target in ports(service).filter_map(|port| port.get("targetPort").or_else(|| port.get("port"))) {
         listens(service, target, &pods, found);
@@ -82,7 +82,7 @@ fn pod_monitors(world: &World<'_, '_>, found: &mut Vec<Found>) {
                     found.push(fault(
                         monitor,
                         selector,
-                        format!("watches no pod: none has the labels {}", words(selector)),
+                        format!("selects no pod: none has the labels {}", words(selector)),
                     ));
                 }
                 continue;
@@ -116,7 +116,7 @@ fn service_monitors(world: &World<'_, '_>, found: &mut Vec<Found>) {
                 found.push(fault(
                     monitor,
                     selector,
-                    format!("watches no Service: none has the labels {}", words(selector)),
+                    format!("selects no Service: none has the labels {}", words(selector)),
                 ));
                 continue;
             }
@@ -124,7 +124,7 @@ fn service_monitors(world: &World<'_, '_>, found: &mut Vec<Found>) {
                 let text = port.scalar().map(|scalar| &*scalar.text);
                 if !here.iter().any(|service| ports(*service).any(|port| text_at(port, &["name"]) == text)) {
                     let shown = text.unwrap_or_default();
-                    found.push(fault(monitor, port, format!("no Service that it watches has a port `{shown}`")));
+                    found.push(fault(monitor, port, format!("no Service that it selects has a port `{shown}`")));
                 }
             }
         }

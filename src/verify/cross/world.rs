@@ -57,7 +57,7 @@ impl<'v, 'a> World<'v, 'a> {
                 let line = first.node.span.start;
                 let place =
                     if first.node.span.file == object.node.span.file { "in this file" } else { "in another file" };
-                found.push(fault(object, object.node, format!("stands twice, first on line {line} {place}")));
+                found.push(fault(object, object.node, format!("appears twice, first on line {line} {place}")));
             }
         }
         found

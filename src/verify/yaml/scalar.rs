@@ -10,7 +10,7 @@ use crate::verify::tree::{Key, Node, Value, twice};
 /// The value at the beginning of a text, and what stands behind it. `flow` is true between brackets.
 pub fn value(text: &str, line: u32, flow: bool, depth: usize) -> Result<(Value<'_>, &str), Stop> {
     if depth > DEPTH {
-        return Err(Stop::Fault(Fault::at(line, "values stand too deep in each other")));
+        return Err(Stop::Fault(Fault::at(line, "values are nested too deeply")));
     }
     match text.as_bytes().first() {
         None => Err(Stop::Unknown),
@@ -131,10 +131,7 @@ fn exponent(text: &str) -> bool {
 }
 
 fn two_readings(text: &str, line: u32) -> Stop {
-    Stop::Fault(Fault::at(
-        line,
-        format!("`{text}` stands without quotes, and not every YAML reader takes it for the same"),
-    ))
+    Stop::Fault(Fault::at(line, format!("`{text}` is not quoted, and YAML parsers disagree on its type")))
 }
 
 fn single(text: &str) -> Result<(Value<'_>, &str), Stop> {
