@@ -15,41 +15,30 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::Fault;
-use crate::blueprint::{Blueprint, Region};
+use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Place};
-use crate::estate::{self, Estate};
-use crate::render::{Artifact, ArtifactKind};
+use crate::estate::{Estate, File};
 use crate::rules::{self, View};
 
-/// A file with what was read from it.
-pub struct File<'a> {
-    /// The file.
-    pub artifact: &'a Artifact,
-    /// Its documents; none for a file that has no tree. Its index is its place among all files.
-    pub read: &'a Arc<estate::File>,
-}
+pub use files::verify_file_lists;
 
-/// What does not agree, each with the file that it is to be mended in.
-pub fn find_disagreements<'a>(blueprint: &Blueprint, files: &[File<'a>]) -> Vec<(&'a Artifact, Fault)> {
-    let by_hand = certificates(blueprint);
-    let of_region = |region: &Region| {
-        let own = files.iter().filter(|file| {
-            file.artifact.region.as_deref() == Some(region.name.as_str())
-                && file.artifact.kind == ArtifactKind::Kubernetes
-        });
-        let estate = Estate::whole(own.map(|file| Arc::clone(file.read)).collect());
-        let view = View::new(&estate);
+/// Finds what does not agree between the objects of one region.
+pub fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>]) -> Vec<world::Found> {
+    let estate = Estate::whole(manifests.to_vec());
+    let view = View::new(&estate);
+    let of_rules = || rules::check_references(&view).into_iter().filter_map(fault).collect::<Vec<_>>();
+    let (mut found, others) = rayon::join(of_rules, || {
         let world = world::World::new(&estate, view.cluster());
-        let mut found = world.twice();
-        found.extend(rules::check_references(&view).into_iter().filter_map(fault));
-        found.extend(selectors::find_missing_targets(&world));
-        found.extend(network::find_dead_ends(&world, blueprint.spec.platform.kubernetes.domain.as_str()));
-        found.extend(references::find_missing_references(&world, &by_hand));
-        found
-    };
-    let regions: Vec<Vec<_>> = blueprint.regions.par_iter().map(of_region).collect();
-    let found = regions.into_iter().flatten().chain(files::verify_file_lists(files));
-    found.filter_map(|(file, fault)| Some((files.get(file as usize)?.artifact, fault))).collect()
+        let searches: [&(dyn Fn() -> Vec<world::Found> + Sync); 4] = [
+            &|| world.twice(),
+            &|| selectors::find_missing_targets(&world),
+            &|| network::find_dead_ends(&world, blueprint.spec.platform.kubernetes.domain.as_str()),
+            &|| references::find_missing_references(&world, &certificates(blueprint)),
+        ];
+        searches.par_iter().flat_map_iter(|search| search()).collect::<Vec<_>>()
+    });
+    found.extend(others);
+    found
 }
 
 /// What a rule found, as a fault of the file.

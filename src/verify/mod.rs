@@ -121,23 +121,36 @@ struct Read<'a> {
 /// judged only where no part of the output was left out.
 pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -> Verified {
     let artifacts: Vec<&Artifact> = set.values().collect();
-    let reads: Vec<(Vec<Fault>, Arc<File>)> =
-        artifacts.par_iter().enumerate().map(|(index, artifact)| kept(read(artifact), index as u32)).collect();
-    let mut verified = Verified::default();
-    let mut problems: Vec<(&Artifact, Fault)> = Vec::new();
-    for (artifact, (faults, read)) in artifacts.iter().zip(&reads) {
-        problems.extend(faults.iter().map(|fault| (*artifact, fault.clone())));
-        if artifact.kind == ArtifactKind::Kubernetes {
-            verified.objects.insert(artifact.path.clone(), kubernetes::objects(&read.documents));
-        }
+    let is_whole = selection.only.is_empty() && selection.skip.is_empty();
+    let mut by_region: BTreeMap<Option<&str>, Vec<u32>> = BTreeMap::new();
+    for (artifact, index) in artifacts.iter().zip(0..) {
+        by_region.entry(artifact.region.as_deref()).or_default().push(index);
     }
-    if selection.only.is_empty() && selection.skip.is_empty() {
-        let files = artifacts.iter().zip(&reads).map(|(artifact, (_, read))| cross::File { artifact, read });
-        let files: Vec<cross::File<'_>> = files.collect();
-        problems.extend(cross::find_disagreements(blueprint, &files));
+    let (mut verified, mut problems, mut lists) = (Verified::default(), Vec::new(), Vec::new());
+    // A tree takes several times the memory of its text, so only the objects of one region are held at a time.
+    for (region, indices) in by_region {
+        let reads: Vec<Kept> = indices.into_par_iter().map(|index| kept(artifacts[index as usize], index)).collect();
+        let mut manifests = Vec::new();
+        for Kept { faults, objects, file } in reads {
+            problems.extend(faults.into_iter().map(|fault| (file.index, fault)));
+            if let Some(objects) = objects {
+                verified.objects.insert(artifacts[file.index as usize].path.clone(), objects);
+                manifests.push(Arc::new(file));
+            } else {
+                lists.push(file);
+            }
+        }
+        if is_whole && region.is_some_and(|region| blueprint.region(region).is_some()) {
+            problems.extend(cross::find_disagreements(blueprint, &manifests));
+        }
+        manifests.into_par_iter().for_each(drop);
+    }
+    if is_whole {
+        problems.extend(cross::verify_file_lists(&artifacts, &lists));
     }
     verified.problems = problems
         .into_iter()
+        .filter_map(|(index, fault)| Some((artifacts.get(index as usize)?, fault)))
         .map(|(artifact, fault)| VerifyProblem {
             path: artifact.path.clone(),
             line: (fault.line > 0).then_some(fault.line),
@@ -151,10 +164,20 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     verified
 }
 
-/// What is kept of a file while others are read: its faults, and the trees that other files are held against.
-fn kept(read: Read<'_>, index: u32) -> (Vec<Fault>, Arc<File>) {
-    let documents = read.documents.into_iter().map(|document| document.into_document(index)).collect();
-    (read.faults, Arc::new(File { index, kind: Kind::Kubernetes, documents }))
+/// What is kept of a file while others are read.
+struct Kept {
+    faults: Vec<Fault>,
+    /// The names of its objects, if it is a file of Kubernetes objects.
+    objects: Option<Vec<Object>>,
+    /// The trees that other files are compared with.
+    file: File,
+}
+
+fn kept(artifact: &Artifact, index: u32) -> Kept {
+    let Read { faults, documents } = read(artifact);
+    let documents: Vec<_> = documents.iter().map(|document| document.to_document(index)).collect();
+    let objects = (artifact.kind == ArtifactKind::Kubernetes).then(|| kubernetes::objects(&documents));
+    Kept { faults, objects, file: File { index, kind: Kind::Kubernetes, documents } }
 }
 
 /// Reads one file as the system that it is for.

@@ -67,24 +67,24 @@ impl<'a> Node<'a> {
     }
 
     /// The tree as `estate` has it, whose checks look at hand-written files, too. A place in it is the number of a line.
-    pub(super) fn into_document(self, file: u32) -> document::Node {
+    pub(super) fn to_document(&self, file: u32) -> document::Node {
         let place = |line: u32| Span { file, start: line, end: line };
         let scalar = |text: &str, plain: bool| NodeKind::Scalar(Scalar { text: text.into(), plain });
-        let kind = match self.value {
+        let kind = match &self.value {
             Value::Null => scalar("", true),
-            Value::Bool(value) => scalar(if value { "true" } else { "false" }, true),
+            Value::Bool(value) => scalar(if *value { "true" } else { "false" }, true),
             Value::Int(number) => scalar(&number.to_string(), true),
             Value::Float(number) => scalar(&number.to_string(), true),
-            Value::Text(text) => scalar(&text, false),
-            Value::List(items) => NodeKind::List(items.into_iter().map(|item| item.into_document(file)).collect()),
+            Value::Text(text) => scalar(text, false),
+            Value::List(items) => NodeKind::List(items.iter().map(|item| item.to_document(file)).collect()),
             Value::Map(entries) => {
-                let entry = |(key, value): (Key<'_>, Node<'_>)| Entry {
+                let entry = |(key, value): &(Key<'_>, Node<'_>)| Entry {
                     key: key.text.as_ref().into(),
                     key_span: place(key.line),
                     key_plain: true,
-                    value: value.into_document(file),
+                    value: value.to_document(file),
                 };
-                NodeKind::Map(entries.into_iter().map(entry).collect())
+                NodeKind::Map(entries.iter().map(entry).collect())
             }
         };
         document::Node { span: place(self.line), kind }

@@ -2,33 +2,34 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::File;
 use super::world::Found;
 use crate::document::Node;
+use crate::estate::File;
 use crate::estate::objects::list_at;
-use crate::render::ArtifactKind;
+use crate::render::{Artifact, ArtifactKind};
 use crate::verify::Fault;
 
-/// What names a file that is not there, or leaves one out.
-pub fn verify_file_lists(files: &[File<'_>]) -> Vec<Found> {
+/// What names a file that is not there, or leaves one out. The index of each list is its place among the artifacts.
+pub fn verify_file_lists(artifacts: &[&Artifact], lists: &[File]) -> Vec<Found> {
     let text = |node: &Node| node.scalar().map_or_else(String::new, |scalar| scalar.text.to_string());
     let mut found = Vec::new();
-    let paths: BTreeSet<&str> = files.iter().map(|file| file.artifact.path.as_str()).collect();
-    let mut applied: BTreeMap<&str, bool> = files
+    let paths: BTreeSet<&str> = artifacts.iter().map(|artifact| artifact.path.as_str()).collect();
+    let mut applied: BTreeMap<&str, bool> = artifacts
         .iter()
-        .filter(|file| file.artifact.kind == ArtifactKind::Kubernetes)
-        .map(|file| (file.artifact.path.as_str(), false))
+        .filter(|artifact| artifact.kind == ArtifactKind::Kubernetes)
+        .map(|artifact| (artifact.path.as_str(), false))
         .collect();
-    for file in files {
-        let directory = file.artifact.path.rsplit_once('/').map_or("", |(directory, _)| directory);
-        let Some(document) = file.read.documents.first() else { continue };
-        match file.artifact.kind {
+    for file in lists {
+        let artifact = artifacts[file.index as usize];
+        let directory = artifact.path.rsplit_once('/').map_or("", |(directory, _)| directory);
+        let Some(document) = file.documents.first() else { continue };
+        match artifact.kind {
             ArtifactKind::Kustomization => {
                 let resources: Vec<&Node> = list_at(document, &["resources"]).collect();
                 let names: Vec<String> = resources.iter().map(|resource| text(resource)).collect();
                 if !names.is_sorted() || names.windows(2).any(|pair| pair[0] == pair[1]) {
                     found.push((
-                        file.read.index,
+                        file.index,
                         Fault::at(document.span.start, "the resources are not sorted, or one appears twice"),
                     ));
                 }
@@ -37,10 +38,9 @@ pub fn verify_file_lists(files: &[File<'_>]) -> Vec<Found> {
                     match applied.get_mut(path.as_str()) {
                         Some(seen) => *seen = true,
                         None if paths.contains(format!("{path}/kustomization.yaml").as_str()) => {}
-                        None => found.push((
-                            file.read.index,
-                            Fault::at(resource.span.start, format!("there is no file {path}")),
-                        )),
+                        None => {
+                            found.push((file.index, Fault::at(resource.span.start, format!("there is no file {path}"))))
+                        }
                     }
                 }
             }
@@ -48,19 +48,16 @@ pub fn verify_file_lists(files: &[File<'_>]) -> Vec<Found> {
                 for rules in list_at(document, &["rule_files"]) {
                     let path = join(directory, &text(rules));
                     if !paths.contains(path.as_str()) {
-                        found.push((
-                            file.read.index,
-                            Fault::at(rules.span.start, format!("there is no rule file {path}")),
-                        ));
+                        found.push((file.index, Fault::at(rules.span.start, format!("there is no rule file {path}"))));
                     }
                 }
             }
             _ => {}
         }
     }
-    for file in files {
-        if applied.get(file.artifact.path.as_str()) == Some(&false) {
-            found.push((file.read.index, Fault::at(0, "no kustomization lists this file: it would never be applied")));
+    for (artifact, index) in artifacts.iter().zip(0..) {
+        if applied.get(artifact.path.as_str()) == Some(&false) {
+            found.push((index, Fault::at(0, "no kustomization lists this file: it would never be applied")));
         }
     }
     found
