@@ -68,7 +68,13 @@ impl Estate {
     /// Reads texts, each with its name.
     pub fn read(texts: impl IntoIterator<Item = (String, String)>) -> Self {
         let sources: Vec<Source> = texts.into_iter().map(|(name, text)| Source::new(name, text)).collect();
-        let read: Vec<Read> = sources.par_iter().enumerate().map(|(at, source)| one(source, at as u32)).collect();
+        Self::read_part(Arc::new(sources), |_| true)
+    }
+
+    /// Reads only the sources whose index is picked. The others stay available as texts.
+    pub(crate) fn read_part(sources: Arc<Vec<Source>>, picks: impl Fn(usize) -> bool) -> Self {
+        let picked: Vec<usize> = (0..sources.len()).filter(|at| picks(*at)).collect();
+        let read: Vec<Read> = picked.into_par_iter().map(|at| one(&sources[at], at as u32)).collect();
         let (mut files, mut problems, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
         for of_source in read {
             if of_source.files.is_empty() {
@@ -77,7 +83,7 @@ impl Estate {
             files.extend(of_source.files.into_iter().map(Arc::new));
             problems.extend(of_source.problems);
         }
-        Self { problems, unknown, ..Self::of_files(Arc::new(sources), files) }
+        Self { problems, unknown, ..Self::of_files(sources, files) }
     }
 
     /// Says which files and directories were named to read these: what those are called says nothing of the files below them.
