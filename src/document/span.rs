@@ -37,8 +37,9 @@ impl Source {
     /// A file with its text.
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
         let text = text.into();
-        let breaks = text.bytes().enumerate().filter(|(_, b)| *b == b'\n');
-        let lines = std::iter::once(0).chain(breaks.map(|(at, _)| at as u32 + 1)).collect();
+        let mut lines = Vec::with_capacity(text.bytes().filter(|byte| *byte == b'\n').count() + 1);
+        lines.push(0);
+        lines.extend(text.match_indices('\n').map(|(at, _)| at as u32 + 1));
         let searched = if text.is_ascii() { 0 } else { text.len() as u32 };
         let tails = (0..searched).filter(|at| !text.is_char_boundary(*at as usize)).collect();
         Self { name: name.into(), text, lines, tails }

@@ -316,12 +316,15 @@ impl Builder {
     fn close(&mut self, end: Span) {
         let Some(frame) = self.stack.pop() else { return };
         let (node, anchor) = match frame {
-            Frame::List { mut node, items, anchor } => {
+            Frame::List { mut node, mut items, anchor } => {
+                items.shrink_to_fit();
                 node.end = items.last().map_or(end.end.max(node.end), |last| last.span.end.max(node.end));
                 (Node { span: node, kind: NodeKind::List(items) }, anchor)
             }
             Frame::Map { mut node, mut entries, anchor, .. } => {
                 merge_keys(&mut entries);
+                // Most maps are small, and spare capacity would be a third of the tree.
+                entries.shrink_to_fit();
                 node.end =
                     entries.last().map_or(end.end.max(node.end), |last| last.value.span.end.max(last.key_span.end));
                 (Node { span: node, kind: NodeKind::Map(entries) }, anchor)

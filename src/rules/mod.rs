@@ -82,7 +82,7 @@ pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
 
 /// What the rules find in files, in the order of the rules; the files of each cluster are looked at by themselves.
 pub fn check_files(estate: &Estate) -> Vec<Diagnostic> {
-    let mut findings = in_files(estate, |rule| match rule.check {
+    let mut findings = in_files([estate.clusters()], |rule| match rule.check {
         Check::Files(check) | Check::Both(_, check) => Some(check),
         Check::Blueprint(_) => None,
     });
@@ -92,8 +92,8 @@ pub fn check_files(estate: &Estate) -> Vec<Diagnostic> {
 
 /// What the rules find in files that a blueprint was rendered to: those that cannot say it of the blueprint itself, which knows
 /// more than its files show.
-fn check_rendered(estate: &Estate) -> Vec<Diagnostic> {
-    in_files(estate, |rule| match rule.check {
+fn check_rendered(batches: impl IntoIterator<Item = Vec<Estate>>) -> Vec<Diagnostic> {
+    in_files(batches, |rule| match rule.check {
         Check::Files(check) => Some(check),
         Check::Blueprint(_) | Check::Both(..) => None,
     })
@@ -107,23 +107,30 @@ pub(crate) fn check_references(view: &View<'_>) -> Vec<Diagnostic> {
     findings
 }
 
-fn in_files(estate: &Estate, of: impl Fn(&Rule) -> Option<rule::OfFiles> + Sync) -> Vec<Diagnostic> {
+/// Runs rules on clusters. A batch of clusters is freed before the next one is taken, so a caller can read them on demand.
+fn in_files(
+    batches: impl IntoIterator<Item = Vec<Estate>>,
+    of: impl Fn(&Rule) -> Option<rule::OfFiles>,
+) -> Vec<Diagnostic> {
     let checks: Vec<rule::OfFiles> = all().filter_map(of).collect();
-    let clusters = estate.clusters();
-    let views: Vec<View<'_>> = clusters.iter().map(View::new).collect();
-    let runs: Vec<(&rule::OfFiles, &View<'_>)> =
-        checks.iter().flat_map(|check| views.iter().map(move |view| (check, view))).collect();
-    let found: Vec<Vec<Diagnostic>> = runs
-        .into_par_iter()
-        .map(|(check, view)| {
-            let mut findings = Vec::new();
-            check(view, &mut findings);
-            findings
-        })
-        .collect();
-    let mut findings: Vec<Diagnostic> = found.into_iter().flatten().collect();
-    soften_conditional(estate, &mut findings);
-    if clusters.len() > 1 {
+    let (mut by_rule, mut count) = (vec![Vec::new(); checks.len()], 0);
+    for clusters in batches {
+        count += clusters.len();
+        let views: Vec<View<'_>> = clusters.iter().map(View::new).collect();
+        // A few rules take most of the time, so each rule is a task of its own.
+        by_rule.par_iter_mut().zip(&checks).with_max_len(1).for_each(|(of_rule, check)| {
+            of_rule.par_extend(views.par_iter().flat_map_iter(|view| {
+                let mut findings = Vec::new();
+                check(view, &mut findings);
+                soften_conditional(view, &mut findings);
+                findings
+            }));
+        });
+        drop(views);
+        clusters.into_par_iter().flat_map(|cluster| cluster.files).for_each(drop);
+    }
+    let mut findings: Vec<Diagnostic> = by_rule.into_iter().flatten().collect();
+    if count > 1 {
         // What lies in no cluster's directory was looked at with each of them.
         let mut seen = HashSet::new();
         findings
@@ -134,6 +141,9 @@ fn in_files(estate: &Estate, of: impl Fn(&Rule) -> Option<rule::OfFiles> + Sync)
 
 /// Of a template with conditions one outcome was read, which nobody may use: nothing in it is an error, but for a secret.
 fn soften_conditional(estate: &Estate, findings: &mut [Diagnostic]) {
+    if findings.is_empty() {
+        return;
+    }
     let conditional =
         |file: &u32| estate.sources.get(*file as usize).is_some_and(|source| has_conditions(&source.text));
     let files: HashSet<u32> = estate.of(Kind::Patroni).map(|tree| tree.span.file).filter(conditional).collect();

@@ -5,12 +5,15 @@
 //! what the shipped blueprints render to); with templates of one's own, annotations and settings that are passed on, there is.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use rayon::prelude::*;
 
 use super::{check_rendered, find};
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, Service};
 use crate::diagnostics::{Diagnostic, Label, Place};
-use crate::document::{Document, Node, NodeKind, Path, Span, Step};
+use crate::document::{Document, Node, NodeKind, Path, Source, Span, Step};
 use crate::estate::Estate;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, alerts};
 
@@ -25,12 +28,18 @@ pub fn check(
 ) -> Vec<Diagnostic> {
     let read = |artifact: &&Artifact| is_read(artifact.kind) && (foreign || !is_copied(artifact, set));
     let read: Vec<&Artifact> = set.values().filter(read).collect();
-    let estate = Estate::read(read.iter().map(|artifact| (artifact.path.clone(), artifact.text.clone())));
+    let sources = Arc::new(read.par_iter().map(|artifact| Source::new(&artifact.path, &artifact.text)).collect());
+    // Every region has all services, so each region is a cluster. Otherwise only the files can tell which belong together.
+    let in_files = if !foreign && blueprint.services.iter().any(Service::on_kubernetes) {
+        check_rendered(by_region(&sources, &read))
+    } else {
+        check_rendered([Estate::read_part(Arc::clone(&sources), |_| true).clusters()])
+    };
     let mut findings: Vec<Diagnostic> = Vec::new();
     // Each region has files of the same form: the same fault in all of them is one finding.
     let mut seen: BTreeMap<(Cow<'static, str>, String, String), (usize, usize)> = BTreeMap::new();
-    for found in check_rendered(&estate) {
-        let Some(at) = span_of(&found.primary.place).and_then(|span| Shown::new(&estate, &read, span)) else {
+    for found in in_files {
+        let Some(at) = span_of(&found.primary.place).and_then(|span| Shown::new(&sources, &read, span)) else {
             continue;
         };
         let cause = cause(blueprint, document, &found.id, &at);
@@ -42,7 +51,7 @@ pub fn check(
             Some((_, more)) => *more += 1,
             None => {
                 seen.insert(key, (findings.len(), 0));
-                findings.push(moved(&estate, &read, found, cause, &at));
+                findings.push(moved(&sources, &read, found, cause, &at));
             }
         }
     }
@@ -51,6 +60,15 @@ pub fn check(
         findings[finding].primary.text.push_str(&format!(", and {files}"));
     }
     findings
+}
+
+/// Reads the files of one region at a time, with the global ones: a tree takes several times the memory of its text.
+fn by_region(sources: &Arc<Vec<Source>>, read: &[&Artifact]) -> impl Iterator<Item = Vec<Estate>> {
+    let regions: BTreeSet<&str> = read.iter().filter_map(|artifact| artifact.region.as_deref()).collect();
+    regions.into_iter().map(move |region| {
+        let picks = |at: usize| read[at].region.as_deref().is_none_or(|own| own == region);
+        vec![Estate::read_part(Arc::clone(sources), picks)]
+    })
 }
 
 /// Whether the rules know what reads such a file. Unit tests of alerts are full of what must fire.
@@ -86,8 +104,8 @@ struct Shown<'a> {
 }
 
 impl<'a> Shown<'a> {
-    fn new(estate: &'a Estate, read: &[&'a Artifact], span: Span) -> Option<Self> {
-        let source = estate.sources.get(span.file as usize)?;
+    fn new(sources: &'a [Source], read: &[&'a Artifact], span: Span) -> Option<Self> {
+        let source = sources.get(span.file as usize)?;
         let text = source.text.get(span.start as usize..span.end as usize).unwrap_or_default();
         Some(Self { artifact: read.get(span.file as usize)?, line: source.position(span.start).line, text })
     }
@@ -174,7 +192,7 @@ fn concerns(place: &Place, part: &Path) -> bool {
 }
 
 /// A finding in a rendered file, at the part of the blueprint that causes it.
-fn moved(estate: &Estate, read: &[&Artifact], found: Diagnostic, cause: Path, at: &Shown<'_>) -> Diagnostic {
+fn moved(sources: &[Source], read: &[&Artifact], found: Diagnostic, cause: Path, at: &Shown<'_>) -> Diagnostic {
     let said = if found.primary.text.is_empty() { String::new() } else { format!("{}: ", found.primary.text) };
     let mut finding = Diagnostic {
         primary: Label {
@@ -187,7 +205,7 @@ fn moved(estate: &Estate, read: &[&Artifact], found: Diagnostic, cause: Path, at
     };
     let mut beside = Vec::new();
     for label in &found.related {
-        let Some(other) = span_of(&label.place).and_then(|span| Shown::new(estate, read, span)) else { continue };
+        let Some(other) = span_of(&label.place).and_then(|span| Shown::new(sources, read, span)) else { continue };
         let text = format!("{} ({}:{})", label.text, other.artifact.path, other.line);
         match other.artifact.origins.first() {
             Some(origin) if *origin != cause => finding = finding.also(Place::Key(origin.clone()), text),
