@@ -13,6 +13,9 @@ fn refuse<T>(syntax: &str, value: &str) -> Result<T> {
 
 /// A YAML scalar.
 pub fn yaml(text: &str, out: &mut dyn Write) -> Result<()> {
+    if yaml_plain(text) {
+        return out.write_all(text.as_bytes());
+    }
     out.write_all(yaml_string(text).as_bytes())
 }
 

@@ -70,7 +70,8 @@ fn scalar(text: &str, last: &str, line: u32, faults: &mut Vec<Fault>) {
 
 /// Looks at the variables of containers.
 fn environment(node: &Node<'_>, faults: &mut Vec<Fault>) {
-    if let (Some(name), Some(value)) = (node.text_at(&["name"]), node.get("value"))
+    if let Some(value) = node.get("value")
+        && let Some(name) = node.text_at(&["name"])
         && credential::names_one(name)
         && value.text().is_some_and(credential::is_literal)
     {

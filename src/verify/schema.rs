@@ -4,8 +4,8 @@
 //! Left out on purpose: rules in CEL, and formats beyond the range of whole numbers; the real servers judge those in
 //! `tests/conformance`.
 
-use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::{OnceLock, RwLock};
 
 use regex_lite::Regex;
 use serde_json::{Map, Value as Json};
@@ -28,7 +28,7 @@ mod types {
 /// A file of schemas.
 pub struct Schemas {
     kinds: BTreeMap<String, String>,
-    definitions: BTreeMap<String, (Json, OnceLock<Schema>)>,
+    definitions: HashMap<String, (Json, OnceLock<Schema>)>,
 }
 
 /// A schema, ready to be walked.
@@ -36,18 +36,50 @@ pub struct Schemas {
 struct Schema {
     reference: Option<String>,
     types: u8,
-    properties: Option<BTreeMap<String, Schema>>,
+    /// Sorted by name. They are few and most differ in length, so a linear search is the fastest.
+    properties: Vec<(String, Schema)>,
     additional: Additional,
     required: Vec<String>,
     items: Option<Box<Schema>>,
     choices: Vec<Json>,
-    pattern: Option<(String, OnceLock<Option<Regex>>)>,
+    pattern: Option<Box<Pattern>>,
     range: (Option<f64>, Option<f64>),
     length: (Option<u64>, Option<u64>),
     all: Vec<Schema>,
     any: Vec<Schema>,
     one: Vec<Schema>,
     not: Option<Box<Schema>>,
+}
+
+/// The pattern of a text. Every service repeats the same quantities and durations, so accepted texts are remembered.
+#[derive(Default)]
+struct Pattern {
+    source: String,
+    compiled: OnceLock<Option<Regex>>,
+    accepted: RwLock<HashSet<String>>,
+}
+
+impl Pattern {
+    const MOST_REMEMBERED: usize = 256;
+
+    fn new(source: &str) -> Self {
+        Self { source: source.to_owned(), ..Self::default() }
+    }
+
+    fn accepts(&self, text: &str) -> bool {
+        if self.accepted.read().is_ok_and(|accepted| accepted.contains(text)) {
+            return true;
+        }
+        let regex = self.compiled.get_or_init(|| Regex::new(&self.source).ok());
+        let matches = regex.as_ref().is_none_or(|regex| regex.is_match(text));
+        if matches
+            && let Ok(mut accepted) = self.accepted.write()
+            && accepted.len() < Self::MOST_REMEMBERED
+        {
+            accepted.insert(text.to_owned());
+        }
+        matches
+    }
 }
 
 /// What else may stand in a map.
@@ -156,13 +188,11 @@ fn compile(json: &Json) -> Schema {
         Some("int32") => (Some(f64::from(i32::MIN)), Some(f64::from(i32::MAX))),
         _ => (None, None),
     };
+    let properties: BTreeMap<_, _> = map.get("properties").and_then(Json::as_object).into_iter().flatten().collect();
     Schema {
         reference: map.get("$ref").and_then(Json::as_str).and_then(|r| r.strip_prefix("#/$defs/")).map(str::to_owned),
         types: map.get("type").map_or(0, type_bits),
-        properties: map
-            .get("properties")
-            .and_then(Json::as_object)
-            .map(|properties| properties.iter().map(|(name, schema)| (name.clone(), compile(schema))).collect()),
+        properties: properties.into_iter().map(|(name, schema)| (name.clone(), compile(schema))).collect(),
         additional: match map.get("additionalProperties") {
             _ if map.get("x-kubernetes-preserve-unknown-fields") == Some(&Json::Bool(true)) => Additional::Any,
             Some(Json::Bool(false)) => Additional::None,
@@ -179,7 +209,7 @@ fn compile(json: &Json) -> Schema {
             (_, Some(only)) => vec![only.clone()],
             _ => Vec::new(),
         },
-        pattern: map.get("pattern").and_then(Json::as_str).map(|pattern| (pattern.to_owned(), OnceLock::new())),
+        pattern: map.get("pattern").and_then(Json::as_str).map(|pattern| Box::new(Pattern::new(pattern))),
         range: (number("minimum").or(whole.0), number("maximum").or(whole.1)),
         length: (count(["minLength", "minItems", "minProperties"]), count(["maxLength", "maxItems", "maxProperties"])),
         all: list("allOf"),
@@ -280,13 +310,13 @@ impl Walk<'_, '_> {
         self.length(schema, node, path, entries.len() as u64);
         for (key, value) in entries {
             path.push(Step::Key(key.text.clone()));
-            match schema.properties.as_ref().and_then(|p| p.get(key.text.as_ref())) {
-                Some(of) => self.value(of, value, path),
+            match schema.properties.iter().find(|(name, _)| *name == key.text) {
+                Some((_, of)) => self.value(of, value, path),
                 None => match &schema.additional {
                     Additional::Any => {}
                     Additional::Of(of) => self.value(of, value, path),
                     Additional::None => {
-                        let known = schema.properties.iter().flat_map(BTreeMap::keys).map(String::as_str);
+                        let known = schema.properties.iter().map(|(name, _)| name.as_str());
                         let near = nearest(&key.text, known);
                         let hint = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
                         self.faults
@@ -304,14 +334,11 @@ impl Walk<'_, '_> {
     }
 
     fn text(&mut self, schema: &Schema, node: &Node<'_>, path: &[Step<'_>], text: &str) {
-        self.length(schema, node, path, text.chars().count() as u64);
-        let Some((pattern, compiled)) = &schema.pattern else {
-            return;
-        };
-        if let Some(regex) = compiled.get_or_init(|| Regex::new(pattern).ok())
-            && !regex.is_match(text)
-        {
-            self.fault(node, path, &format!("{text:?} does not match the pattern {pattern}"));
+        if schema.length != (None, None) {
+            self.length(schema, node, path, text.chars().count() as u64);
+        }
+        if let Some(pattern) = schema.pattern.as_ref().filter(|pattern| !pattern.accepts(text)) {
+            self.fault(node, path, &format!("{text:?} does not match the pattern {}", pattern.source));
         }
     }
 
@@ -439,6 +466,14 @@ spec:
                 found.iter().any(|f| f.starts_with(expected)) || (expected.is_empty() && found.is_empty()),
                 "{found:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_pattern_gives_the_same_answer_the_second_time() {
+        let pattern = Pattern::new("^[0-9]+Mi$");
+        for number in (0..2 * Pattern::MOST_REMEMBERED).flat_map(|number| [number; 2]) {
+            assert!(pattern.accepts(&format!("{number}Mi")) && !pattern.accepts(&format!("{number}MB")));
         }
     }
 

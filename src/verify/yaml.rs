@@ -97,8 +97,8 @@ struct Line<'a> {
     raw: &'a str,
 }
 
-struct Reader<'a> {
-    lines: Vec<Line<'a>>,
+struct Reader<'l, 'a> {
+    lines: &'l mut [Line<'a>],
     at: usize,
 }
 
@@ -114,7 +114,7 @@ fn strict(text: &str) -> Result<Vec<Node<'_>>, Stop> {
     let mut lines = Vec::new();
     let mut documents = Vec::new();
     for (number, raw) in text.split('\n').enumerate() {
-        let content = raw.trim_start_matches(' ');
+        let content = &raw[raw.bytes().take_while(|byte| *byte == b' ').count()..];
         let line = Line {
             number: number as u32 + 1,
             indent: raw.len() - content.len(),
@@ -122,18 +122,19 @@ fn strict(text: &str) -> Result<Vec<Node<'_>>, Stop> {
             raw,
         };
         if raw == "---" {
-            documents.extend(document(std::mem::take(&mut lines))?);
+            documents.extend(document(&mut lines)?);
+            lines.clear();
         } else if raw.starts_with("---") || raw.starts_with("...") || raw.starts_with('%') {
             return Err(Stop::Unknown);
         } else {
             lines.push(line);
         }
     }
-    documents.extend(document(lines)?);
+    documents.extend(document(&mut lines)?);
     Ok(documents)
 }
 
-fn document(lines: Vec<Line<'_>>) -> Result<Option<Node<'_>>, Stop> {
+fn document<'a>(lines: &mut [Line<'a>]) -> Result<Option<Node<'a>>, Stop> {
     let mut reader = Reader { lines, at: 0 };
     if reader.peek().is_none() {
         return Ok(None);
@@ -146,7 +147,7 @@ fn document(lines: Vec<Line<'_>>) -> Result<Option<Node<'_>>, Stop> {
     }
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Reader<'_, 'a> {
     /// The next line that holds something.
     fn peek(&mut self) -> Option<Line<'a>> {
         while self.lines.get(self.at).is_some_and(|line| line.text.is_empty()) {

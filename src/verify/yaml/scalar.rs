@@ -50,9 +50,10 @@ fn plain_end(text: &str, flow: bool) -> usize {
 /// What a plain scalar means.
 pub fn plain(text: &str, line: u32) -> Result<Value<'_>, Stop> {
     let first = text.as_bytes().first().copied().unwrap_or(b' ');
-    let special = b"&*!|>%@`\"'#,[]{}".contains(&first);
+    let special = !first.is_ascii_alphanumeric() && b"&*!|>%@`\"'#,[]{}".contains(&first);
     let dash = matches!(first, b'-' | b'?' | b':') && text.as_bytes().get(1).is_none_or(|next| *next == b' ');
-    if special || dash || (text.contains(':') && text.contains(": ")) || text.ends_with(':') || text.contains('\t') {
+    let suspect = text.bytes().any(|byte| matches!(byte, b':' | b'\t'));
+    if special || dash || suspect && (text.contains(": ") || text.ends_with(':') || text.contains('\t')) {
         return Err(Stop::Unknown);
     }
     match text {
