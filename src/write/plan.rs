@@ -51,7 +51,7 @@ pub fn plan<'a>(request: &Request<'a>, state: &State) -> Result<Plan<'a>, WriteE
     let merged = merge(request, state)?;
     let mut plan = Plan::default();
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
-    for entry in &merged.picked {
+    for entry in merged.picked() {
         let artifact = merged.artifact(request, &entry.path);
         let old = merged.old.get(entry.path.as_str()).copied();
         let found = state.at(&entry.path);
@@ -111,7 +111,7 @@ pub fn differences(request: &Request<'_>, state: &State) -> Result<Vec<Differenc
     let obsolete: BTreeSet<&str> = merged.removed.iter().map(|file| file.path.as_str()).collect();
     let mut differences = Vec::new();
     let mut differs = |path: &str, what| differences.push(Difference { path: path.to_owned(), what });
-    for entry in &merged.picked {
+    for entry in merged.picked() {
         let found = state.at(&entry.path);
         let old = merged.old.get(entry.path.as_str()).copied();
         match found {
@@ -154,8 +154,8 @@ fn is_current(state: &State, new: &Lock) -> bool {
 struct Merged<'a> {
     /// The old entries, by path.
     old: BTreeMap<&'a str, &'a LockedFile>,
-    /// The entries of what is rendered now.
-    picked: Vec<LockedFile>,
+    /// The paths of what is rendered now.
+    rendered: BTreeSet<String>,
     /// The old entries that the selection picks and that are not rendered any more.
     removed: Vec<&'a LockedFile>,
     /// The new lock.
@@ -165,6 +165,11 @@ struct Merged<'a> {
 }
 
 impl<'a> Merged<'a> {
+    /// The entries of what is rendered now.
+    fn picked(&self) -> impl Iterator<Item = &LockedFile> {
+        self.lock.files.iter().filter(|file| self.rendered.contains(&file.path))
+    }
+
     fn artifact(&'a self, request: &'a Request<'_>, path: &str) -> &'a Artifact {
         self.reduced.get(path).unwrap_or_else(|| &request.files[path])
     }
@@ -202,7 +207,7 @@ fn merge<'a>(request: &Request<'_>, state: &'a State) -> Result<Merged<'a>, Writ
         .par_iter()
         .map(|(path, artifact)| LockedFile::of(reduced.get(*path).unwrap_or(artifact), objects(path)))
         .collect();
-    let rendered: BTreeSet<&str> = picked.iter().map(|file| file.path.as_str()).collect();
+    let rendered: BTreeSet<String> = picked.iter().map(|file| file.path.clone()).collect();
     let (mut kept, mut removed) = (Vec::new(), Vec::new());
     for file in old_lock.iter().flat_map(|lock| &lock.files) {
         if rendered.contains(file.path.as_str()) {
@@ -215,7 +220,7 @@ fn merge<'a>(request: &Request<'_>, state: &'a State) -> Result<Merged<'a>, Writ
             kept.push(LockedFile { model: None, hagen: by.filter(|by| *by != VERSION).cloned(), ..file.clone() });
         }
     }
-    let mut files: Vec<LockedFile> = picked.iter().cloned().chain(kept).collect();
+    let mut files: Vec<LockedFile> = picked.into_iter().chain(kept).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
     let lock = Lock {
         format: FORMAT,
@@ -226,7 +231,7 @@ fn merge<'a>(request: &Request<'_>, state: &'a State) -> Result<Merged<'a>, Writ
         files,
     };
     let old = old_lock.iter().flat_map(|lock| &lock.files).map(|file| (file.path.as_str(), file)).collect();
-    Ok(Merged { old, picked, removed, lock, reduced })
+    Ok(Merged { old, rendered, removed, lock, reduced })
 }
 
 /// The kustomizations without what is neither written now nor there; those that would name nothing are not chosen any more.
