@@ -29,7 +29,7 @@
 
 use super::objects::at;
 use super::scalers::Scaler;
-use super::selector::Selector;
+use super::selector::{ByLabel, Selector};
 use super::workloads::{settled, shown};
 use crate::rules::prelude::*;
 
@@ -45,6 +45,8 @@ pub static RULE: Rule = Rule {
 
 fn find_overlapping_autoscaler_selectors(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all: Vec<_> = settled(estate, &["labels", "selector"]).collect();
+    let mut labelled = ByLabel::default();
+    all.iter().enumerate().for_each(|(number, workload)| labelled.add(number, &workload.labels));
     for workload in &all {
         let Some(scaler) = workload.scaler.filter(Scaler::is_horizontal).filter(|scaler| !scaler.metrics().is_empty())
         else {
@@ -57,7 +59,8 @@ fn find_overlapping_autoscaler_selectors(estate: &View<'_>, findings: &mut Vec<D
         if Selector::Labels(selector).is_empty() {
             continue;
         }
-        let foreign = all.iter().find(|other| {
+        let near = labelled.fitting(Selector::Labels(selector)).unwrap_or_else(|| (0..all.len()).collect());
+        let foreign = near.into_iter().filter_map(|number| all.get(number)).find(|other| {
             let object = other.object;
             object.namespace() == own.namespace()
                 && object.name() != own.name()

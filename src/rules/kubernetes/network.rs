@@ -192,3 +192,33 @@ pub fn lets(
             })
         })
 }
+
+/// The peers of each ingress rule that was asked about, indexed by their selectors: a shared database has one for every service.
+#[derive(Default)]
+pub struct Callers<'a>(BTreeMap<*const Node, (Vec<&'a Node>, BySelector<'a>)>);
+
+impl<'a> Callers<'a> {
+    /// Whether policies let these pods connect to a port.
+    pub fn may_enter(
+        &mut self,
+        policies: &[Object<'a>],
+        port: Port<'_>,
+        cluster: &Cluster<'_>,
+        pods: &Pods<'_>,
+    ) -> bool {
+        let selector = |peer: &'a Node| peer.get("podSelector").filter(|_| peer.get("ipBlock").is_none());
+        let mut allows = |policy: Object<'a>, rule: &'a Node| {
+            let (peers, index) = self.0.entry(std::ptr::from_ref(rule)).or_insert_with(|| {
+                let peers = peers(rule, Direction::Ingress);
+                let selectors: Vec<_> = peers.iter().map(|&peer| selector(peer).map(Selector::Labels)).collect();
+                (peers, BySelector::of(&selectors))
+            });
+            peers.is_empty()
+                || index.fitting(&pods.labels).into_iter().any(|at| admits(peers[at], policy, cluster, pods))
+        };
+        policies.is_empty()
+            || policies
+                .iter()
+                .any(|&policy| rules(policy, Direction::Ingress).any(|rule| opens(rule, port) && allows(policy, rule)))
+    }
+}

@@ -39,7 +39,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::needs::{Variables, addresses, calls, scrapes};
-use super::network::{Direction, Policies, Port, admits, blamed, lets, opens, others, peers, policies, rules};
+use super::network::{Callers, Direction, Policies, Port, admits, blamed, lets, opens, others, peers, policies, rules};
 use super::objects::{Object, at, list_at, of_kind, text_at};
 use super::services::{Cluster, Picked, Pods, Selector};
 use crate::document::Node;
@@ -219,6 +219,7 @@ fn may_scrape(cluster: &Cluster<'_>, policy: Object<'_>, peer: &Node) -> bool {
 }
 
 fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
+    let mut callers = Callers::default();
     let calls = calls(estate, cluster);
     let origin = |node: &Node| (node.span.file, node.span.start);
     let mut shared: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
@@ -238,7 +239,7 @@ fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<
         let closed_in = call.callees.iter().map(|(pods, number)| {
             let inward = policies.restricting(pods, Direction::Ingress);
             let port = Port { protocol: "TCP", number: *number, owner: Some(pods) };
-            let enters = lets(&inward, Direction::Ingress, port, |policy, peer| admits(peer, policy, cluster, caller));
+            let enters = callers.may_enter(&inward, port, cluster, caller);
             (!enters).then(|| blamed(&inward)).flatten()
         });
         let closed_in: Option<Vec<Object<'_>>> = closed_in.collect();
