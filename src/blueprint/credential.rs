@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use aho_corasick::AhoCorasick;
+use aho_corasick::{AhoCorasick, MatchKind};
 
 /// How the last word of a name that holds a credential ends: libpq knows `PGPASSWORD`.
 const LAST: [&str; 10] = [
@@ -112,8 +112,9 @@ const MARKS: [&str; 23] = [
     "-----BEGIN ",
 ];
 
-/// One pass over a text for all marks, instead of one for each.
-static MARKED: LazyLock<Option<AhoCorasick>> = LazyLock::new(|| AhoCorasick::new(MARKS).ok());
+/// One pass over a text for all marks, instead of one for each. Leftmost matching lets the search use SIMD.
+static MARKED: LazyLock<Option<AhoCorasick>> =
+    LazyLock::new(|| AhoCorasick::builder().match_kind(MatchKind::LeftmostFirst).build(MARKS).ok());
 
 /// The lines of a text that hold key material: their number, from 1, and what it is.
 pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {

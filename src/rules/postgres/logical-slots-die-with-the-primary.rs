@@ -22,6 +22,8 @@
 //! # Source
 //! facts.md F-PT-13: Patroni, docs/dynamic_configuration.rst.
 
+use std::cell::LazyCell;
+
 use super::configured::{Server, dcs, text_at};
 use crate::document::Node;
 use crate::rules::prelude::*;
@@ -41,7 +43,8 @@ const SUBSCRIBERS: [&str; 6] = ["SUBSCRIPTION", "PUBLICATION", "pgoutput", "wal2
 
 fn find_undeclared_logical_slots(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // `logical` is often written by way of precaution.
-    let subscribed = estate.sources.iter().any(|source| SUBSCRIBERS.iter().any(|word| source.text.contains(word)));
+    let subscribed =
+        LazyCell::new(|| estate.sources.iter().any(|source| SUBSCRIBERS.iter().any(|word| source.text.contains(word))));
     for tree in estate.of(Kind::Patroni) {
         let level = Server { tree, patroni: true }.setting("wal_level").filter(|level| level.text == "logical");
         let (Some(level), Some(dcs)) = (level, dcs(tree)) else { continue };
@@ -54,7 +57,7 @@ fn find_undeclared_logical_slots(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .label("for logical subscribers")
             .because("Patroni copies only the slots listed in `slots` to the next primary (F-PT-13)")
             .fix("write the slot in `bootstrap.dcs.slots`, with `type: logical`, its database and its plugin");
-        if !subscribed {
+        if !*subscribed {
             finding.level = Level::Info;
         }
         findings.push(finding);
