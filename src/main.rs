@@ -2,6 +2,10 @@
 
 use std::process::ExitCode;
 
+/// Rendering and parsing allocate millions of small values on several threads, which the system allocator does more slowly.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     hagen::cli::run(std::env::args_os()).into()
 }
