@@ -24,6 +24,7 @@
 CONFORMANCE=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 LAB=$CONFORMANCE/lab
 ROOT=$(realpath "$CONFORMANCE/../..")
+HAGEN=$(realpath -m "${HAGEN:-${CARGO_TARGET_DIR:-$ROOT/target}/debug/hagen}")
 CACHE=${HAGEN_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/hagen-conformance}
 # shellcheck source=tests/conformance/lab/versions
 . "$LAB/versions"

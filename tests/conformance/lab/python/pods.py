@@ -7,6 +7,7 @@ As root, in a network and mount namespace that holds nothing else (`inside`).
 """
 import base64
 import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -63,6 +64,7 @@ class Api:
         self.base = re.search(r'server: "([^"]+)"', text).group(1)
         self.token = re.search(r"token: (\w+)", text).group(1)
         self.trust = ssl._create_unverified_context()
+        self.kept = threading.local()
 
     def stop(self):
         run(LAB / "cluster", "stop", self.directory)
@@ -78,6 +80,15 @@ class Api:
             raise Failure(f"{method} {path}: {error.code} {error.read().decode()[:300]}") from error
 
     def get(self, path):
+        """Each thread keeps its connection, because a TLS handshake costs more than the answer. `call` handles every error."""
+        if not hasattr(self.kept, "connection"):
+            self.kept.connection = http.client.HTTPSConnection(self.base.removeprefix("https://"), context=self.trust, timeout=10)
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            self.kept.connection.request("GET", path, headers={"Authorization": f"Bearer {self.token}"})
+            answer = self.kept.connection.getresponse()
+            if answer.status == 200:
+                return json.load(answer)
+        self.kept.connection.close()
         return self.call("GET", path)
 
     def items(self, path):

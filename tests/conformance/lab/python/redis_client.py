@@ -4,6 +4,7 @@ It does what a cluster-aware client does: sends a key to the node that held its 
 that answers for the layout after an error.
 """
 import contextlib
+import functools
 import socket
 import ssl
 import threading
@@ -50,6 +51,29 @@ class Connection:
     def close(self):
         with contextlib.suppress(OSError):
             self.stream.close()
+
+
+def ask_all(cluster, commands):
+    """The replies to (node, word, ...) commands. It follows MOVED and keeps its connections: one redis-cli for each key is slow."""
+    names = {f"{node['host']}:{node['port']}": name for name, node in cluster.nodes.items()}
+    with contextlib.ExitStack() as stack:
+        connect = functools.cache(lambda name: stack.enter_context(contextlib.closing(Connection(cluster, name, timeout=30))))
+
+        def ask(name, *words):
+            try:
+                return connect(name).ask(*words)
+            except Refused as refused:
+                if not str(refused).startswith("MOVED"):
+                    raise
+                return ask(names[str(refused).split()[2]], *words)
+
+        return [ask(*command) for command in commands]
+
+
+def missing(cluster, name, expected):
+    """The keys that do not have their expected values, read through the node `name`."""
+    values = ask_all(cluster, [(name, "GET", key) for key in expected])
+    return [key for key, value in zip(expected, values) if value != expected[key]]
 
 
 class Writer:
@@ -122,4 +146,4 @@ class Writer:
 
     def lost(self):
         """How many acknowledged writes are not there."""
-        return sum(self.cluster.cli(self.owner, "get", key, cluster=True) != value for _, key, value in self.acked)
+        return len(missing(self.cluster, self.owner, {key: value for _, key, value in self.acked}))

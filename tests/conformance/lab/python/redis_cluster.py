@@ -12,6 +12,8 @@ import tempfile
 import threading
 import time
 
+from redis_client import ask_all
+
 SLOTS = 16384
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 
@@ -178,10 +180,10 @@ def keys_in_all_slots(cluster):
             missing.remove(slot)
             keys[slot] = f"k{number}"
         number += 1
-    for at, slot in enumerate(sorted(wanted)):
-        cluster.cli(names[at % len(names)], "set", keys[slot], f"slot-{slot}", cluster=True)
-    for at, slot in enumerate(sorted(wanted)):
-        value = cluster.cli(names[(at + 1) % len(names)], "get", keys[slot], cluster=True)
+    slots = sorted(wanted)
+    ask_all(cluster, [(names[at % len(names)], "SET", keys[slot], f"slot-{slot}") for at, slot in enumerate(slots)])
+    values = ask_all(cluster, [(names[(at + 1) % len(names)], "GET", keys[slot]) for at, slot in enumerate(slots)])
+    for slot, value in zip(slots, values):
         check(value == f"slot-{slot}", f"slot {slot}: {value!r}")
     return {keys[slot]: f"slot-{slot}" for slot in wanted}
 
@@ -197,7 +199,7 @@ def crc16(data):
 
 def hagen_diff(cluster, *source, environment=None):
     """What `hagen diff` says: its changes, and how much it looked at."""
-    hagen = pathlib.Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "debug" / "hagen"
+    hagen = os.environ.get("HAGEN") or pathlib.Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "debug/hagen"
     out = cluster.directory.parents[2].name
     blueprint = next(p for p in (ROOT / d / f"{out}.yaml" for d in ("blueprints", "tests/conformance/blueprints")) if p.exists())
     ran = subprocess.run([hagen, "diff", blueprint, "--format", "json", *source], capture_output=True, text=True, env=environment)
