@@ -5,8 +5,9 @@ ready:
     .ci/quick
     cargo test
 
-# The tests with the real consumers.
+# The tests, then the real programs on what hagen renders.
 test:
+    cargo test
     ./tests/run
 
 # The benchmark table of docs/benchmarks.md.

@@ -7,13 +7,16 @@ jobs:
   run:
     # The real consumers are installed for Debian 12, as root.
     runs-on: ubuntu-latest
-    container: rust:1-bookworm
+    container:
+      image: rust:1-bookworm
+      # The consumers create network and mount namespaces.
+      options: --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
     timeout-minutes: 120
     env:
       CI: "true"
     steps:
       - uses: actions/checkout@v4
-      # What the installer of the real consumers takes for granted.
+      # The installer of the real consumers needs Go and Python.
       - uses: actions/setup-go@v5
         with:
           go-version: "1.26"
