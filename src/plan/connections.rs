@@ -185,7 +185,7 @@ fn to_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, 
             None => {
                 to.peer = Peer::Anywhere;
                 to.set("PORT", port);
-                let why = format!("{}.crossRegion.endpoints names no address for {wanted}", need.reference);
+                let why = format!("{}.crossRegion.endpoints has no address for {wanted}", need.reference);
                 to.unknown("HOST", why);
             }
         }
@@ -244,7 +244,7 @@ fn to_redis(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Re
         let why = if cluster.is_rendered() {
             format!("{} has no cluster in {}", need.reference, region.name)
         } else {
-            format!("the provider gives {} its address", need.reference)
+            format!("the provider assigns the address of {}", need.reference)
         };
         to.set("PORT", spec.ports.redis);
         to.peer = Peer::Anywhere;

@@ -35,7 +35,7 @@ pub(super) fn all(blueprint: &Blueprint) -> Vec<Prerequisite> {
     if !blueprint.regions.iter().any(|region| platform::has_objects(blueprint, region)) {
         return Vec::new();
     }
-    let plugin = "A network plugin that enforces NetworkPolicies: without one everything reaches everything.";
+    let plugin = "A network plugin that enforces NetworkPolicies. Without one, no traffic is restricted.";
     let groups = [
         (Layer::Cluster, vec![plugin.to_owned()]),
         (Layer::Cluster, mesh(blueprint)),
@@ -66,7 +66,7 @@ fn mesh(blueprint: &Blueprint) -> Vec<String> {
     let of_istio = gateway && edge.gateway.is_istio();
     let mut all = Vec::new();
     if gateway || waypoint {
-        all.push("The CRDs of the Gateway API, in a version whose standard channel knows the infrastructure of a Gateway and the timeouts of an HTTPRoute.".to_owned());
+        all.push("The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and HTTPRoute timeouts.".to_owned());
     }
     if gateway && !of_istio {
         all.push(format!("A controller for the GatewayClass {}.", edge.gateway.class));
@@ -89,7 +89,7 @@ fn mesh(blueprint: &Blueprint) -> Vec<String> {
         knows.push("the retry condition reset-before-request");
     }
     let knows =
-        if knows.is_empty() { String::new() } else { format!(", in a version that knows {}", knows.join(" and ")) };
+        if knows.is_empty() { String::new() } else { format!(", in a version that supports {}", knows.join(" and ")) };
     all.push(format!("Istio: {parts}{knows}."));
     all
 }
@@ -103,7 +103,7 @@ fn google(blueprint: &Blueprint) -> String {
     };
     let names: Vec<String> = public.map(of).collect();
     format!(
-        "A HealthCheckPolicy of GKE for each of {}: without one Google's load balancer asks for / and sends nothing to a service that does not answer 200 there (F-LB-10).",
+        "A GKE HealthCheckPolicy for each of {}. Without one, Google's load balancer probes / and sends no traffic to a service that does not return 200 there (F-LB-10).",
         names.join(", ")
     )
 }
@@ -118,7 +118,7 @@ fn edge(blueprint: &Blueprint) -> Vec<String> {
     }
     if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| nginx || ingress(blueprint) == Ingress::GatewayApi) {
         all.push(format!(
-            "cert-manager with the ClusterIssuer {issuer}, which must solve DNS-01: an HTTP-01 challenge is asked for in whichever region DNS leads the asker to, and the NetworkPolicies let nobody reach its solver."
+            "cert-manager with the ClusterIssuer {issuer}, which must use DNS-01. HTTP-01 does not work: DNS may send the challenge to any region, and the NetworkPolicies block its solver."
         ));
     }
     all
@@ -140,7 +140,7 @@ fn operators(blueprint: &Blueprint) -> Vec<String> {
         let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}: {value}")).collect();
         let picks = if labels.is_empty() { String::new() } else { format!(" with {}", labels.join(", ")) };
         all.push(format!(
-            "The Prometheus operator with its CRDs, in the namespace {}: it has to pick up monitors and rules{picks} from {}.",
+            "The Prometheus operator with its CRDs, in the namespace {}. It must select monitors and rules{picks} from {}.",
             blueprint.spec.platform.monitoring.namespace, blueprint.namespace
         ));
     }
@@ -166,18 +166,18 @@ fn amazon(blueprint: &Blueprint) -> Vec<String> {
     let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
     let mut all = Vec::new();
     if alb || on_aws && (gateway || !endpoints.is_empty()) {
-        all.push("The AWS load balancer controller: it makes the balancers that annotations ask for. The name of a balancer that it makes belongs into regions.*.loadBalancer.".to_owned());
+        all.push("The AWS load balancer controller, which creates load balancers from annotations. Write the name of each one into regions.*.loadBalancer.".to_owned());
     }
     if alb || on_aws && gateway {
-        all.push("That controller newer than 2.11, or in several pods: an older one that is down lets no pod of the namespace start, databases included (F-LB-09).".to_owned());
+        all.push("That controller must be newer than 2.11 or run in several pods. While an older one is down, no pod in the namespace can start, including databases (F-LB-09).".to_owned());
     }
     let of_others = !gateway && ingress(blueprint) == Ingress::GatewayApi || ingress(blueprint) == Ingress::Nginx;
     if on_aws && of_others {
-        all.push("For the proxies of the ingress, where a network load balancer sends to their addresses: the label elbv2.k8s.aws/pod-readiness-gate-inject: enabled on their namespace, maxUnavailable: 0, and 135 s between the order to stop and the stop. Otherwise their rollout cuts public traffic for minutes (F-LB-08, F-LB-09).".to_owned());
+        all.push("If a network load balancer targets the addresses of the ingress proxies: label their namespace elbv2.k8s.aws/pod-readiness-gate-inject: enabled, set maxUnavailable: 0, and delay their shutdown by 135 s. Otherwise their rollout interrupts public traffic for minutes (F-LB-08, F-LB-09).".to_owned());
     }
     if !endpoints.is_empty() {
         let names: Vec<String> = endpoints.into_iter().collect();
-        all.push(format!("external-dns for {}; without it these names are to be made by hand.", names.join(", ")));
+        all.push(format!("external-dns for {}. Without it, create these DNS records manually.", names.join(", ")));
     }
     all
 }
@@ -209,7 +209,7 @@ fn public_names(blueprint: &Blueprint) -> Option<String> {
     let hosts: Vec<&str> = hosts.into_iter().collect();
     (!hosts.is_empty()).then(|| {
         format!(
-            "Public addresses behind {}, as pods resolve them: the NetworkPolicies close private ones, unless the external service has private: true in the blueprint.",
+            "Pods must resolve {} to public addresses. The NetworkPolicies block private ones, unless the external service has private: true in the blueprint.",
             hosts.join(", ")
         )
     })
@@ -231,7 +231,7 @@ fn certificates(blueprint: &Blueprint) -> Vec<String> {
         }
         names.extend(blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)));
         Some(format!(
-            "In the Secret {secret} a certificate for both usages, server and client authentication, of one authority in all regions, with the names {}. When it is renewed, all that runs takes it by itself; another authority wants a hand (the page of the cluster).",
+            "In the Secret {secret} a certificate for both server and client authentication, of one authority in all regions, with the names {}. Running pods load a renewed certificate automatically. Changing the certificate authority takes manual steps: see the cluster's page.",
             names.join(", "),
         ))
     };
@@ -250,16 +250,16 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
         let secret = tls.secret.as_ref().map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
         let mut wants = Vec::new();
         if tls.secret.is_some() {
-            wants.push("services find the authority in `ca.crt`".to_owned());
+            wants.push("services read the certificate authority from `ca.crt`".to_owned());
         }
         if scraped {
             wants.push(format!(
-                "Prometheus shows `tls.crt`, a client certificate, to Patroni and etcd (any common name but {}, which reads backups)",
+                "Prometheus presents the client certificate `tls.crt` to Patroni and etcd (use any common name except {}, which can read backups)",
                 cluster.object()
             ));
         }
         Some(format!(
-            "In the Secret {secret} `ca.crt`, `tls.crt` and `tls.key` of the authority of the hosts of PostgreSQL {}: {}.",
+            "The Secret {secret} with `ca.crt`, `tls.crt` and `tls.key` from the certificate authority of the hosts of PostgreSQL {}: {}.",
             cluster.name,
             wants.join("; ")
         ))
@@ -281,7 +281,7 @@ fn backup_certificates(blueprint: &Blueprint) -> Vec<String> {
         cluster.spec.backup.as_ref()?;
         let domain = format!("{}.svc.{}", blueprint.namespace, blueprint.spec.platform.kubernetes.domain);
         Some(format!(
-            "In the Secret {} a certificate for both usages, server and client authentication, with the COMMON NAME {} (without it there is no backup: the servers of pgBackRest let in no other) and the name *.{}.{domain}.",
+            "In the Secret {} a certificate for both server and client authentication, with the COMMON NAME {} (the pgBackRest servers reject any other, so backups would fail) and the name *.{}.{domain}.",
             names::postgres_backup_tls(&cluster.name),
             cluster.object(),
             names::postgres_members(&cluster.name),
@@ -313,7 +313,7 @@ fn destinations(blueprint: &Blueprint) -> Vec<String> {
         }
         if let Some(time) = &destination.immutable {
             wants.push(format!(
-                "what is written can be neither changed nor deleted for {time}, version by version: pgBackRest writes its index files anew with every backup, and a lock on whole objects would refuse the second one (R-BK-07)"
+                "no object version can be changed or deleted for {time}. Lock versions, not whole objects: pgBackRest rewrites its index files with every backup, so the second backup would fail (R-BK-07)"
             ));
         }
         (!wants.is_empty()).then(|| format!("The store {name}, set up so that {}.", wants.join("; ")))
@@ -336,7 +336,7 @@ fn volumes(blueprint: &Blueprint) -> Vec<String> {
     }
     let classes: Vec<String> = classes.into_iter().collect();
     vec![format!(
-        "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that a volume lies in the zone of its pod; and nodes in every zone.",
+        "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that each volume is created in its pod's zone. Every zone needs nodes.",
         classes.join(", ")
     )]
 }
@@ -356,7 +356,7 @@ fn identities(blueprint: &Blueprint) -> Vec<String> {
     let identities: BTreeSet<String> = used.iter().filter_map(identity).collect();
     let of = |identity: String| {
         format!(
-            "{identity}, with access to the backups: it must trust the ServiceAccounts of {} that carry it as an annotation, in the cluster of every region.",
+            "{identity}, with access to the backups. In every region's cluster, it must trust the ServiceAccounts of {} that are annotated with it.",
             blueprint.namespace
         )
     };

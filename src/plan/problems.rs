@@ -28,7 +28,9 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
                 );
                 let title = format!("no alert `{}` is rendered", name.escape_debug());
                 problems.push(
-                    Diagnostic::error("BP090", Place::Key(at), title).because("the override has no effect").fix(fix),
+                    Diagnostic::error("BP090", Place::Key(at), title)
+                        .because("this override would have no effect")
+                        .fix(fix),
                 );
             }
             Some(false) if own.above.is_some() => problems.push(
@@ -37,8 +39,8 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
                     Place::Key(at.key("above")),
                     format!("the threshold of `{name}` is not a duration"),
                 )
-                .because("`above` replaces a threshold in seconds, and this alert measures something else")
-                .fix("leave `above` out; you can change `for`, `severity` and `enabled`"),
+                .because("`above` replaces a threshold in seconds, but this alert measures something else")
+                .fix("leave `above` out; `for`, `severity` and `enabled` can be changed"),
             ),
             Some(_) => {}
         }
@@ -73,9 +75,9 @@ fn unmeasured(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic>
         ("redis", "1.88.0", &exporters.redis, redis.map(|store| format!("the nodes of redis.{}", store.name))),
     ];
     let say = |(field, version, pods): (&str, &str, String)| {
-        Diagnostic::warning("BP257", Place::Key(path!["monitoring", "exporters"]), format!("no exporter is set for {pods}"))
-            .because(format!("without {field}_exporter some alerts fire constantly and others never fire"))
-            .fix(format!("write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest IMAGE` prints the digest), or disable those alerts if another exporter provides the metrics (global/alerts/README.md lists them)"))
+        Diagnostic::warning("BP257", Place::Key(path!["monitoring", "exporters"]), format!("no {field}_exporter is set for {pods}"))
+            .because("without this exporter some alerts fire constantly and others never fire")
+            .fix(format!("write `exporters: {{{field}: \"REGISTRY/{field}-exporter:{version}@sha256:DIGEST\"}}` (`crane digest IMAGE` prints the digest), or disable those alerts if another exporter provides the same metrics (global/alerts/README.md lists them)"))
     };
     let unnamed = all.into_iter().filter(|(_, _, image, _)| image.is_none());
     unnamed.filter_map(|(field, version, _, pods)| Some(say((field, version, pods?)))).collect()
@@ -95,8 +97,8 @@ fn unheard(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
         if let Some((at, who)) = which {
             problems.push(
                 Diagnostic::warning("BP220", Place::Key(at), format!("{who} has no Alertmanager to send its alerts to"))
-                    .because("it evaluates its rules, but the alerts are not delivered; only a Prometheus that the operator manages gets its Alertmanagers from elsewhere")
-                    .fix("name them in monitoring.exporters.alertmanagers: `[alertmanager.example.com:9093]`"),
+                    .because("it evaluates its rules, but its alerts are not delivered; only a Prometheus run by the operator has its Alertmanagers configured elsewhere")
+                    .fix("list the Alertmanagers in monitoring.exporters.alertmanagers: `[alertmanager.example.com:9093]`"),
             );
         }
     }
@@ -104,8 +106,8 @@ fn unheard(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagnostic> {
         let written = !blueprint.spec.operations.escalation.is_empty();
         let at = Place::Key(if written { path!["operations", "escalation"] } else { path!["monitoring"] });
         problems.push(
-            Diagnostic::warning("BP221", at, "critical alerts are not delivered")
-                .because("operations.escalation names no contact that Alertmanager can page; that requires `pagerduty`, or `email` with operations.smtp, or a chat channel with operations.slack")
+            Diagnostic::warning("BP221", at, "critical alerts have no recipient")
+                .because("operations.escalation has no contact that Alertmanager can page; a contact needs `pagerduty`, `email` with operations.smtp, or a chat channel with operations.slack")
                 .fix("add one of these to the first contact of operations.escalation"),
         );
     }

@@ -47,7 +47,7 @@ pub fn keys(blueprint: &Blueprint, region: &Region, clients: &[Client<'_>]) -> V
     // An ALB finds its certificate in ACM.
     if matches!(edge::ingress(blueprint), raw::Ingress::GatewayApi | raw::Ingress::Nginx) {
         keys.user = path!["edge"];
-        let whose = "the public hosts and of each region's own";
+        let whose = "the public and per-region host names";
         keys.certificate(&edge::certificate(blueprint), &TLS[..2], whose, issuer(blueprint));
     }
     // A registry login has a type of its own, which the rendered ExternalSecrets do not create.
@@ -56,7 +56,7 @@ pub fn keys(blueprint: &Blueprint, region: &Region, clients: &[Client<'_>]) -> V
         keys.add(
             Kind::Secret,
             (name.as_str(), ".dockerconfigjson"),
-            "the login of the registry".to_owned(),
+            "the registry credentials".to_owned(),
             Maker::People,
         );
     }
@@ -124,12 +124,15 @@ impl Keys<'_> {
         if cluster.has_pool() {
             // PgBouncer's user file lies beside the password that it repeats.
             let users = raw::SecretRef { secret: own.application.secret.clone(), key: names::POOL_USERS.to_owned() };
-            self.value(&users, format!("{whose}: PgBouncer's file of users, the services' role and the exporter's"));
+            self.value(
+                &users,
+                format!("{whose}: PgBouncer's user list, with the roles of the services and the exporter"),
+            );
         }
         self.store_certificate(cluster.spec.tls.as_ref(), &whose);
         if let Some(backup) = &cluster.spec.backup {
             backup.to.iter().for_each(|to| self.destination(to));
-            let whose = format!("pgBackRest of {whose}, for both ends");
+            let whose = format!("pgBackRest of {whose}, for client and server");
             self.certificate(&names::postgres_backup_tls(&cluster.name), &TLS, &whose, issuer(self.blueprint));
         }
     }
@@ -140,8 +143,8 @@ impl Keys<'_> {
         if store.spec.auth.enabled {
             for (reference, role) in [
                 (&store.password, "the services"),
-                (&store.replication, "replicas towards their primary"),
-                (&store.operator, "the jobs and people"),
+                (&store.replication, "replicas that connect to their primary"),
+                (&store.operator, "jobs and administrators"),
                 (&store.monitoring, "the metrics exporter"),
             ] {
                 self.value(reference, format!("{whose}: the password of {role}"));
@@ -163,7 +166,7 @@ impl Keys<'_> {
         for (secret, what) in [
             (&destination.access_key, "the access key"),
             (&destination.secret_key, "the secret key"),
-            (&destination.passphrase, "the passphrase of the encryption"),
+            (&destination.passphrase, "the encryption passphrase"),
         ] {
             if let Some(secret) = secret {
                 self.value(secret, format!("backup destination {name}: {what}"));

@@ -48,11 +48,9 @@ impl Edge {
         match exposure {
             _ if !self.is_ambient() => Ok(()),
             super::Exposure::Public if self.in_mesh() => Ok(()),
-            super::Exposure::Public => {
-                Err("what comes through an ingress outside of the mesh passes no proxy that counts")
-            }
+            super::Exposure::Public => Err("the ingress is outside the mesh, so no proxy counts its requests"),
             super::Exposure::Internal if called => Ok(()),
-            super::Exposure::Internal => Err("no service calls it, so it has no waypoint that counts"),
+            super::Exposure::Internal => Err("no service calls it, so it has no waypoint to count its requests"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The page for people: what there is, how to apply it and go back, how long a failover takes, who is answered what.
+//! The DNS page: the files, how to apply and roll back, failover times, and the answer for each client location.
 
 use serde::Serialize;
 
@@ -21,14 +21,22 @@ fn target(blueprint: &Blueprint) -> (u64, u64, &'static str) {
     // What hagen tells the balancers of the Gateway and of the ALB controller: interval 10 s, 2 failures, timeout 5 s.
     let told = edge.ingress == Ingress::Alb || (edge.ingress == Ingress::GatewayApi && edge.gateway.is_istio());
     if aws && told {
-        return (10, 25, "X-LB-1 with the health check that the balancer is given: i = 10, u = 2, timeout = 5");
+        return (
+            10,
+            25,
+            "(u - 1) i to u i + timeout, with the rendered health check: i = 10, u = 2, timeout = 5 (X-LB-1)",
+        );
     }
     // F-LB-01: a target group's own defaults, interval 30 s and 2 failures; HTTP waits for 6 s, TCP for 10 s.
     let network = |region: &Region| {
         region.spec.load_balancer.as_ref().is_some_and(|balancer| balancer.kind == LoadBalancerKind::Network)
     };
     let high = if blueprint.regions.iter().any(network) { 70 } else { 66 };
-    (30, high, "X-LB-1 with the defaults of a target group")
+    (
+        30,
+        high,
+        "(u - 1) i to u i + timeout, with a target group's default interval i, failure count u and timeout (X-LB-1)",
+    )
 }
 
 const CONTINENTS: [(Continent, &str); 7] = [
@@ -144,11 +152,12 @@ pub fn page<'a>(
 
 fn check_line(check: &Check) -> CheckLine<'_> {
     let asks = check.endpoint.as_ref().map_or_else(
-        || format!("nothing itself: healthy while all {} below it are", check.children.len()),
+        || format!("no endpoint: it is healthy while all {} child checks are healthy", check.children.len()),
         |e| {
             let scheme = e.protocol.to_lowercase();
-            let counts = if e.inverted { ", counted the other way round" } else { "" };
-            let times = format!("every {} s, {} failures in a row count{counts}", e.interval, e.failures);
+            let counts = if e.inverted { ", with the result inverted" } else { "" };
+            let times =
+                format!("every {} s, with a threshold of {} consecutive failures{counts}", e.interval, e.failures);
             format!("{scheme}://{}:{}{} {times}", e.host, e.port, e.path)
         },
     );
@@ -164,14 +173,16 @@ fn host<'a>(blueprint: &'a Blueprint, record: &'a Record<'a>) -> Host<'a> {
         total: Duration::from_secs(decision.map_or(0, Duration::secs) + timing.clients).to_string(),
     });
     let how = match (record.spec.routing, record.failover) {
-        (Routing::Simple, _) => "the primary region, always",
+        (Routing::Simple, _) => "always the primary region",
         (Routing::Failover, DnsFailover::Gated) => "the primary region; another one once the gate is open",
         (Routing::Failover, _) => "the primary region; another one when it fails",
-        (Routing::Geolocation, DnsFailover::None) => "by where the client is; a region that fails is not taken out",
+        (Routing::Geolocation, DnsFailover::None) => "by client location; a failed region stays in the answers",
         (Routing::Geolocation, DnsFailover::Gated) => {
-            "by where the client is; past the primary region only once the gate is open"
+            "by client location; clients of the primary region fail over only after the gate opens"
         }
-        (Routing::Geolocation, DnsFailover::Automatic) => "by where the client is; another region when that one fails",
+        (Routing::Geolocation, DnsFailover::Automatic) => {
+            "by client location; clients fail over to another region when theirs fails"
+        }
     };
     let regions = record.regions(&blueprint.regions);
     let mut columns = vec!["Clients in".to_owned(), "all regions up".to_owned()];
@@ -212,7 +223,7 @@ fn rows(record: &Record, downs: &[Option<&str>]) -> Vec<Row> {
                 places.push((format!("country {code}"), answer.location.clone()));
             }
         }
-        places.push(("places that Route 53 does not know".to_owned(), Location::Default));
+        places.push(("locations unknown to Route 53".to_owned(), Location::Default));
     } else {
         places.push(("all places".to_owned(), Location::Anywhere));
     }

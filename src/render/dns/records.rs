@@ -1,4 +1,4 @@
-//! Record sets, and the batches in which they are applied: what is pointed to comes before what points.
+//! Record sets, and the batches in which they are applied: each target comes before its aliases.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! What holds the output together: the kustomization of each region, and the README of the whole.
+//! The index files of the rendered tree: the kustomization of each region, and the README of the whole.
 
 mod readme;
 mod secrets;

@@ -100,13 +100,11 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
         let what = match second {
             "kubernetes" => "everything that kubectl applies to the cluster of this region",
             "patroni" => {
-                "PostgreSQL: the page of each cluster, what to do when; on hosts also a directory for each member, etcd member and router"
+                "PostgreSQL: the runbook of each cluster; on hosts also a directory for each member, etcd member and router"
             }
-            "redis" => {
-                "Redis: who is primary and who is replica in which zone; on hosts also a directory for each node and the scripts"
-            }
+            "redis" => "Redis: the role and zone of each node; on hosts also the scripts and a directory for each node",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
-            "alerts" if first == "global" => "Alertmanager, the dead-man's switch, rules that look at all regions",
+            "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",
             _ => "",
         };

@@ -132,7 +132,7 @@ impl Tools<'_> {
             match component.id.kind {
                 Kind::Etcd => {
                     rollout(
-                        format!("etcd of PostgreSQL {name}: without a majority nobody becomes leader"),
+                        format!("etcd of PostgreSQL {name}: the leader election needs an etcd majority"),
                         "statefulset",
                     );
                 }
@@ -160,7 +160,7 @@ impl Tools<'_> {
         // The Job's name ends in a digest of its script, which only the renderer knows.
         if let Some(job) = self.file(&cluster.object()).and_then(|file| file.one_time.as_ref()) {
             waits.push(Wait {
-                what: format!("Redis {}: the cluster is formed; ready nodes alone are none", cluster.name),
+                what: format!("Redis {}: the cluster is formed (ready nodes are not enough)", cluster.name),
                 command: format!("{} wait --for=condition=complete --timeout=10m job/{job}", self.inside()),
             });
         }
@@ -179,16 +179,16 @@ impl Tools<'_> {
             let there = cluster.backup_jobs();
             let name = &cluster.name;
             for (kind, what) in
-                [("full", "the first full backup"), ("verify", "then, when it is done, the first restore")]
+                [("full", "the first full backup"), ("verify", "the first restore, after that backup finishes")]
             {
                 let job = names::postgres_backup(name, kind);
                 if there.contains(&job) {
-                    first(format!("once, at the first installation, PostgreSQL {name}: {what}"), &job);
+                    first(format!("first installation only, PostgreSQL {name}: {what}"), &job);
                 }
             }
         }
         for cluster in self.redis().filter(|cluster| cluster.spec.backup.is_some()) {
-            let what = format!("once, at the first installation, Redis {}: the first snapshots", cluster.name);
+            let what = format!("first installation only, Redis {}: the first snapshots", cluster.name);
             first(what, &names::redis_backup(&cluster.name));
         }
     }
@@ -211,7 +211,7 @@ impl Tools<'_> {
         if cluster.role(self.region) == Some(PostgresRole::Subscriber) {
             waits.push(Wait {
                 what: format!(
-                    "once, at the first installation, PostgreSQL {name}: in the pod of its Leader, when {} runs; until then the slot there keeps WAL",
+                    "first installation only, PostgreSQL {name}: run this in the Leader's pod once {} is running; until then the slot there retains WAL",
                     cluster.primary_region
                 ),
                 command: format!("{} exec {} --container patroni -- /etc/patroni/subscribe.sh", self.inside(), names::pod(&cluster.object(), 0)),

@@ -47,7 +47,7 @@ pub(super) fn settings(blueprint: &Blueprint, client: &Client<'_>) -> Settings {
         }
         let unknown = connection.unknown.iter().map(|(key, why)| (format!("{prefix}_{key}"), why));
         let left = unknown.filter(|(name, _)| !is_given(name));
-        settings.notes.extend(left.map(|(name, why)| format!("{name} is not set: {why}; give it in env")));
+        settings.notes.extend(left.map(|(name, why)| format!("{name} is not set: {why}; set it in env")));
     }
     let written: Labels = own.env.iter().map(|(name, value)| (name.to_string(), value.0.clone())).collect();
     let secrets = client.secrets();

@@ -1,4 +1,4 @@
-//! What takes requests in from the outside: Gateway and HTTPRoutes, or Ingresses; and the certificate.
+//! The entry point for external requests: Gateway and HTTPRoutes, or Ingresses; and the certificate.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,4 @@
-//! The mesh: what callers of a service wait for, how often they try again, which pods are left out, and who may
-//! speak in clear text.
+//! The mesh: timeouts, retries, outlier detection and mTLS mode of each service.
 //!
 //! Only the services' pods are in the mesh. The data stores encrypt for themselves: their clients notice a dead node by
 //! keepalives of their own connection, which a tunnel in between would hide.
@@ -169,16 +168,16 @@ fn route(service: &Service, callers: &[(&Service, Need)]) -> Option<Route> {
     let names = names.join(", ");
     Some(Route {
         object: format!("mesh.{}", service.name),
-        why: format!("For {names}: the longest that any of them waits, the fewest retries that any of them wants."),
+        why: format!("The longest timeout and the fewest retries among the callers: {names}."),
         callers: names,
         timeout: timeout.go(),
         retries: written.unwrap_or(1),
         retries_why: match written {
-            None => "Nobody says how often: once, where the mesh would try twice and also what was begun (F-IS-04).",
-            Some(0) => {
-                "Somebody wants none: written, because the mesh tries twice more where nothing is (F-IS-04, R-RT-05)."
+            None => {
+                "No caller sets retries: retry once. Istio's default retries twice, even started requests (F-IS-04)."
             }
-            Some(_) => "This is the only layer that tries again: the callers are told of no retries (R-RT-05).",
+            Some(0) => "A caller disables retries. Without this, Istio retries twice (F-IS-04, R-RT-05).",
+            Some(_) => "Only the mesh retries: callers are configured not to (R-RT-05).",
         },
         try_timeout: try_timeout.map(Duration::go),
     })
@@ -187,17 +186,16 @@ fn route(service: &Service, callers: &[(&Service, Need)]) -> Option<Route> {
 /// Who may speak in clear text: the mode of the pods, why, and the one port that is excepted.
 fn clear_text(blueprint: &Blueprint, service: &Service) -> (&'static str, String, Option<u16>) {
     if service.is_public() && !blueprint.spec.edge.in_mesh() {
-        let why = "The ingress is outside of the mesh and speaks in clear text; the NetworkPolicy says who may.";
+        let why = "The ingress is outside the mesh and sends plaintext. The NetworkPolicy limits access.";
         return ("PERMISSIVE", why.to_owned(), None);
     }
     match service.spec.metrics.port.filter(|port| *port != service.spec.port) {
         Some(port) => {
-            let why = "Only encrypted, but for the metrics: Prometheus may be outside of the mesh.";
+            let why = "mTLS only, except for metrics: Prometheus may be outside the mesh.";
             ("STRICT", why.to_owned(), Some(port))
         }
         None => {
-            let why = "Prometheus may be outside of the mesh and reads metrics from the port of the service, so clear text is let in; the \
-                 NetworkPolicy says from whom. A metrics port of its own makes this STRICT.";
+            let why = "Allows plaintext: Prometheus scrapes the service port and may be outside the mesh. The NetworkPolicy limits access. A separate metrics port makes this STRICT.";
             ("PERMISSIVE", why.to_owned(), None)
         }
     }
@@ -297,7 +295,7 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let pods = |names: &mut dyn Iterator<Item = &str>| -> Vec<Value> {
         names.map(|name| common::pods(&common::selector(blueprint, Identity::service(name)))).collect()
     };
-    let callers = Rule::new("who calls another service", pods(&mut everybody.iter().copied()), [HBONE]);
+    let callers = Rule::new("the services that call others", pods(&mut everybody.iter().copied()), [HBONE]);
     let ports = reached.iter().map(|service| service.spec.port).chain([HBONE]);
     let targets = Rule::new("the services that are called", pods(&mut reached.iter().map(|s| s.name.as_str())), ports);
     let (Some(callers), Some(targets)) = (callers, targets) else { return };

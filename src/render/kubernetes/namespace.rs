@@ -1,4 +1,4 @@
-//! The namespace, the priorities of the tiers, and the policies that close the network before services open it.
+//! The namespace, the priorities of the tiers, and the default-deny NetworkPolicies.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The NetworkPolicy of a service: in from whoever needs it, out to what it needs, nothing else.
+//! The NetworkPolicy of a service: it allows only ingress from its callers and egress to its dependencies.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -60,7 +60,7 @@ fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
             meshed = true;
         }
         let why = if peers == common::anywhere() {
-            format!("{reference}: its address is a name, which no NetworkPolicy knows; only the port limits")
+            format!("{reference}: limited by port only, as a NetworkPolicy cannot match a DNS name")
         } else if connection.need.target == NeedTarget::External && connection.peer == Peer::Internet {
             format!("{reference}: public addresses; `private: true` in the blueprint opens private ones")
         } else {

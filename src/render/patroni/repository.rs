@@ -136,7 +136,7 @@ impl Builder {
                 };
                 self.set("s3-key-type", key_type.to_owned());
                 self.secret("S3_KEY", "the id of the access key", destination.access_key.as_ref());
-                self.secret("S3_KEY_SECRET", "the secret half of the access key", destination.secret_key.as_ref());
+                self.secret("S3_KEY_SECRET", "the secret access key", destination.secret_key.as_ref());
             }
             DestinationKind::AzureBlob => {
                 self.set("type", "azure".to_owned());

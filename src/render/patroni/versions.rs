@@ -25,8 +25,8 @@ pub struct Needed {
 /// Patroni (F-PT-16).
 pub fn patroni(cluster: &Postgres) -> Needed {
     let because = match cluster.spec.replication {
-        Replication::Quorum => "an older one takes quorum for asynchronous replication, and says nothing",
-        _ => "pages and alerts use its words and metrics",
+        Replication::Quorum => "older versions silently treat quorum as asynchronous replication",
+        _ => "the runbooks and alerts use its terms and metrics",
     };
     Needed { name: "Patroni", program: "patroni", argument: "--version", least: "4.0", because }
 }
@@ -34,9 +34,9 @@ pub fn patroni(cluster: &Postgres) -> Needed {
 /// pgBackRest, where there are backups.
 pub fn pgbackrest(cluster: &Postgres, serves: bool) -> Option<Needed> {
     let (least, because) = if serves {
-        ("2.37", "an older one has no TLS server, by which backups read a standby")
+        ("2.37", "older versions lack the TLS server that backups use to read a standby")
     } else {
-        ("2.33", "an older one knows one repository only")
+        ("2.33", "older versions support only one repository")
     };
     let needed = Needed { name: "pgBackRest", program: "pgbackrest", argument: "version", least, because };
     cluster.spec.backup.is_some().then_some(needed)
@@ -44,21 +44,21 @@ pub fn pgbackrest(cluster: &Postgres, serves: bool) -> Option<Needed> {
 
 /// HAProxy.
 pub fn haproxy() -> Needed {
-    let because = "an older one cannot say when a silent connection is dead";
+    let because = "older versions cannot set when a silent connection counts as dead";
     Needed { name: "HAProxy", program: "haproxy", argument: "-v", least: "2.3", because }
 }
 
 /// etcd.
 pub fn etcd() -> Needed {
-    let because = "Patroni speaks the v3 API to it";
+    let because = "Patroni uses its v3 API";
     Needed { name: "etcd", program: "etcd", argument: "--version", least: "3.4", because }
 }
 
 /// PgBouncer, where there is one.
 pub fn pgbouncer(cluster: &Postgres) -> Option<Needed> {
     let (least, because) = match prepared_statements(cluster) {
-        Some(_) => ("1.21", "an older one does not start with the setting for prepared statements"),
-        None => ("1.13", "an older one does not start with the timeout for silent connections"),
+        Some(_) => ("1.21", "older versions do not start with the setting for prepared statements"),
+        None => ("1.13", "older versions do not start with the timeout for silent connections"),
     };
     let needed = Needed { name: "PgBouncer", program: "pgbouncer", argument: "--version", least, because };
     cluster.has_pool().then_some(needed)

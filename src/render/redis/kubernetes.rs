@@ -383,10 +383,10 @@ fn node_contexts(
 /// CPU and memory of a node: `maxmemory` is at most 0.6 of the limit (R-RD-15).
 fn resources(redis: &Redis) -> (String, String, String) {
     if let Some(own) = &redis.spec.resources {
-        return (own.cpu.to_string(), own.memory.to_string(), "as the blueprint says".to_owned());
+        return (own.cpu.to_string(), own.memory.to_string(), "set in the blueprint".to_owned());
     }
     let memory = format!("{}Mi", Redis::node_memory(&redis.spec).mebibytes());
-    let why = format!("maxmemory {} / 0.6: a fork copies what changes meanwhile (R-RD-15)", redis.spec.memory);
+    let why = format!("maxmemory {} / 0.6: headroom for copy-on-write during a fork (R-RD-15)", redis.spec.memory);
     (Cpu::from_millis(Redis::CPU).to_string(), memory, why)
 }
 

@@ -122,7 +122,10 @@ pub(super) fn layout(blueprint: &Blueprint, redis: &Redis, region: &Region) -> L
             nodes: nodes.iter().map(|node| place(blueprint, redis, node)).collect(),
             survives: bad.is_empty(),
             weakness: (!bad.is_empty()).then(|| {
-                format!("The loss of {} is NOT survived: spread nodes and sentinels over three zones.", bad.join(", "))
+                format!(
+                    "Redis does NOT survive the loss of {}: spread nodes and sentinels over three zones.",
+                    bad.join(", ")
+                )
             }),
             losses,
             zones: region.spec.zones.len(),
@@ -164,9 +167,11 @@ fn watched_loss(zone: &str, nodes: &[Node], sentinels: &[Sentinel]) -> Loss {
     let survives = copies > 0 && left >= majority;
     let verdict = match (copies, left >= majority) {
         (0, _) => "is LOST: no copy elsewhere".to_owned(),
-        (_, true) if primaries_lost == 0 => "goes on with a copy less".to_owned(),
-        (_, true) => "heals by itself".to_owned(),
-        (_, false) if primaries_lost == 0 => format!("goes on, and no failover can start: {left} of {majority} votes"),
+        (_, true) if primaries_lost == 0 => "continues with fewer copies".to_owned(),
+        (_, true) => "recovers automatically".to_owned(),
+        (_, false) if primaries_lost == 0 => {
+            format!("continues, but no failover can start: {left} of {majority} votes")
+        }
         (_, false) => format!("STOPS: {left} of {majority} votes"),
     };
     Loss {
@@ -209,7 +214,7 @@ fn place(blueprint: &Blueprint, redis: &Redis, node: &Node) -> Place {
 fn loss(loss: ZoneLoss, nodes: &[Node]) -> Loss {
     let survives = loss.survives();
     let verdict = if survives {
-        "heals by itself".to_owned()
+        "recovers automatically".to_owned()
     } else if loss.shards_lost.is_empty() {
         format!("STOPS: {} of {} votes", loss.primaries_left, loss.majority)
     } else {
@@ -237,16 +242,16 @@ fn weakness(losses: &[ZoneLoss], zones: usize, shards: u32) -> Option<String> {
     let which = join(bad.iter().map(|loss| &loss.zone));
     let why = match zones {
         1 => "there is only one zone".to_owned(),
-        2 => "of two zones one always holds half of the primaries or more, and no placement changes that: a third zone does".to_owned(),
+        2 => "with two zones, one always holds at least half of the primaries. Add a third zone".to_owned(),
         _ if bad.iter().any(|loss| !loss.shards_lost.is_empty()) => {
-            "the hosts are spread so unevenly that some shard lies in one zone alone".to_owned()
+            "the hosts are spread so unevenly that a shard has all its nodes in one zone".to_owned()
         }
         _ => format!(
-            "{shards} primaries in {zones} zones leave no majority when the fullest zone goes: {} do, or a further zone",
-            if shards == 4 { "3, 5 or 6" } else { "more primaries, evenly spread," }
+            "{shards} primaries in {zones} zones leave no majority when the fullest zone fails. Use {} or add a zone",
+            if shards == 4 { "3, 5 or 6 primaries," } else { "more primaries, evenly spread," }
         ),
     };
-    Some(format!("The loss of {which} is NOT survived: {why}."))
+    Some(format!("The cluster does NOT survive the loss of {which}: {why}."))
 }
 
 fn join<T: ToString>(items: impl Iterator<Item = T>) -> String {

@@ -55,14 +55,14 @@ pub(super) fn readme(place: &Place<'_>, layout: &Layout) -> Readme {
     let mut secrets = vec![
         secret(&redis.users, "the users (ACL) with the hashes of their passwords"),
         secret(&redis.password, "the password of app, for the services"),
-        secret(&redis.replication, "the password of replica, for replicas towards their primary"),
-        secret(&redis.operator, "the password of operator, for the jobs and people"),
+        secret(&redis.replication, "the password of replica, for replicas that connect to their primary"),
+        secret(&redis.operator, "the password of operator, for jobs and administrators"),
         secret(&redis.monitoring, "the password of monitor, for redis_exporter"),
     ];
     if redis.spec.is_sentinel() {
         secrets.extend([
             secret(&redis.sentinel_users, "the users of the sentinels, with hashes"),
-            secret(&redis.sentinel, "the password of sentinel, for sentinels towards nodes and each other"),
+            secret(&redis.sentinel, "the password of sentinel, for sentinels that connect to nodes and each other"),
         ]);
     }
     Readme {

@@ -78,12 +78,17 @@ pub(super) fn secrets(redis: &Redis) -> Secrets {
                 },
                 "the services",
             ),
-            login(REPLICATION_USER, &redis.replication, "+psync +replconf +ping", "replicas, towards their primary"),
+            login(
+                REPLICATION_USER,
+                &redis.replication,
+                "+psync +replconf +ping",
+                "replicas that connect to their primary",
+            ),
             login(
                 OPERATOR_USER,
                 &redis.operator,
                 "~* &* +@all -flushall -flushdb -debug",
-                "bootstrap.sh, failback.sh, backups, people",
+                "bootstrap.sh, failback.sh, backups, administrators",
             ),
             login(
                 MONITOR_USER,
@@ -106,7 +111,7 @@ pub(super) fn secrets(redis: &Redis) -> Secrets {
             SENTINEL_USER,
             &redis.sentinel,
             "&* +ping +info +role +publish +subscribe +multi +exec +slaveof +replicaof +config|rewrite +client|setname +client|kill +script|kill",
-            "sentinels, towards the nodes and each other",
+            "sentinels that connect to the nodes and each other",
         ));
         secrets.sentinel = Some(Sentinels {
             users: redis.sentinel_users.key.clone(),
@@ -134,7 +139,7 @@ pub(super) fn secrets(redis: &Redis) -> Secrets {
                     SENTINEL_USER,
                     &redis.sentinel,
                     "&* +ping +publish +client|setname +sentinel|is-master-down-by-addr +sentinel|master +sentinel|replicas",
-                    "sentinels, towards each other",
+                    "sentinels that connect to each other",
                 ),
             ],
         });

@@ -140,9 +140,9 @@ pub(super) fn settings(blueprint: &Blueprint, redis: &Redis, node: &Node, files:
         snapshots: spec.persistence.snapshots.iter().map(snapshot).collect(),
         keeps: !matches!(spec.usage, raw::Usage::Cache | raw::Usage::Pubsub),
         headroom: if redis.on_kubernetes() {
-            "The limit of the container is higher: a fork copies what changes meanwhile"
+            "The container limit is higher, for copy-on-write during a fork"
         } else {
-            "The machine needs two thirds more: a fork copies what changes meanwhile"
+            "The host needs two thirds more, for copy-on-write during a fork"
         },
         memory,
         usage: usage(spec.usage),
@@ -179,16 +179,21 @@ pub(super) fn role(node: &Node) -> &'static str {
 fn validity(redis: &Redis) -> (u64, String) {
     let timeout = redis.spec.node_timeout.millis().max(1);
     if matches!(redis.spec.usage, raw::Usage::Cache | raw::Usage::Pubsub) {
-        return (0, "However old its data, a replica takes over: what it lacks can be fetched again".to_owned());
+        return (
+            0,
+            "A replica takes over however old its data is, because missing data can be fetched again".to_owned(),
+        );
     }
     match redis.targets.rpo {
         Some(rpo) if rpo.millis() / timeout > 10 => (
             rpo.millis() / timeout,
-            format!("A replica takes over unless its data is older than the RPO of {rpo}: then people must decide"),
+            format!(
+                "A replica takes over unless its data is older than the RPO of {rpo}. In that case, you must decide"
+            ),
         ),
         _ => (
             10,
-            "A replica whose data is older than ten node timeouts does not take over: then people must decide"
+            "A replica takes over unless its data is older than ten node timeouts. In that case, you must decide"
                 .to_owned(),
         ),
     }

@@ -341,7 +341,11 @@ fn variables(site: &Site<'_>) -> Vec<Variable> {
     };
     let mut all = vec![
         variable("PATRONI_SUPERUSER_PASSWORD", "of postgres, the superuser", &credentials.superuser),
-        variable("PATRONI_REPLICATION_PASSWORD", "of replicator, which standbys stream as", &credentials.replication),
+        variable(
+            "PATRONI_REPLICATION_PASSWORD",
+            "of replicator, which standbys use for streaming",
+            &credentials.replication,
+        ),
         variable("PATRONI_REWIND_PASSWORD", "of rewinder, which pg_rewind uses", &credentials.rewind),
         variable("PATRONI_RESTAPI_PASSWORD", "of the REST API's user, patroni", &credentials.rest),
         variable("HAGEN_APPLICATION_PASSWORD", "of the services' role", &credentials.application),

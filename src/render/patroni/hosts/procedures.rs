@@ -1,4 +1,4 @@
-//! The scripts that people run: back to a point in time, a member anew, another region as the primary one.
+//! Scripts for manual procedures: point-in-time recovery, rebuilding a member, promoting a region.
 
 use serde::Serialize;
 
@@ -116,7 +116,7 @@ fn recover(site: &Site<'_>, member: &Member) -> Recover {
         others: readers(site),
         disable: (site.role == PostgresRole::Subscriber).then(|| {
             format!(
-                "the subscription would miss the rows between this moment and what it had read: after step 1, ALTER SUBSCRIPTION {0} DISABLE in {1}, then its copy anew: DROP SUBSCRIPTION, DROP OWNED BY {2} CASCADE (its own rows, too), subscribe.sh",
+                "the subscription would miss the rows between the target time and its last read position. After step 1, run ALTER SUBSCRIPTION {0} DISABLE in {1}. Then copy the data again: DROP SUBSCRIPTION, DROP OWNED BY {2} CASCADE (this also drops local rows), subscribe.sh",
                 dcs::PUBLICATION, site.cluster.database, site.cluster.user
             )
         }),
@@ -128,11 +128,11 @@ fn readers(site: &Site<'_>) -> Vec<String> {
     let others = site.blueprint.regions.iter().filter(|r| r.name != site.region.name);
     let step = |region: &crate::blueprint::Region| match site.cluster.role(region)? {
         PostgresRole::Standby => Some(format!(
-            "     5. in {}: start-over.sh --forget-cluster on one member, start-over.sh on the others; it holds what was given up",
+            "     5. in {}: run start-over.sh --forget-cluster on one member and start-over.sh on the others; that region still holds the discarded data",
             region.name
         )),
         PostgresRole::Subscriber => Some(format!(
-            "     5. in {}: drop the subscription and what it filled (DROP OWNED BY the services' role), then subscribe.sh: it holds rows that were given up, and would miss new ones",
+            "     5. in {}: drop the subscription and its data (DROP OWNED BY the services' role), then run subscribe.sh; that region still holds discarded rows and would miss new ones",
             region.name
         )),
         PostgresRole::Primary => None,
@@ -163,24 +163,24 @@ fn steps(site: &Site<'_>) -> Vec<String> {
     let mut all = Vec::new();
     if let (Some(from), Some(to)) = (cluster.endpoint(old), cluster.endpoint(region)) {
         all.push(format!(
-            "let the name {from} lead where {to} leads: the services that ask for it write nothing until then, or until step 2 has reached them"
+            "point the name {from} at the address of {to}: services that use it cannot write until then, or until step 2 reaches them"
         ));
     }
-    all.push(format!("in the blueprint exchange the role of {old} and {region}, and what crossRegion.to says; render, and bring it to the services"));
+    all.push(format!("in the blueprint, swap the roles of {old} and {region} and update crossRegion.to; then render, and deploy the result to the services"));
     if site.blueprint.spec.dns.as_ref().is_some_and(|dns| dns.records.values().any(|record| record.gate.is_some())) {
-        all.push("open the gate of the DNS records, as their page says: clients follow".to_owned());
+        all.push("open the DNS gate as the DNS page describes, so that clients follow".to_owned());
     }
     if cluster.spec.backup.is_some() {
         all.push(format!(
-            "on the new primary: systemctl start {}; backups are made here now",
+            "on the new primary: systemctl start {}; backups now run in this region",
             site.unit(Program::Backup(BackupType::Full))
         ));
     }
-    all.push(format!("the fence stays until {old} is a standby: this page, \"The old region comes back\""));
+    all.push(format!("keep the fence until {old} is a standby: see \"The old region comes back\" in README.md"));
     let third = |r: &&crate::blueprint::Region| r.name != *old && r.name != *region && cluster.role(r).is_some();
     for other in site.blueprint.regions.iter().filter(third) {
         let other = &other.name;
-        all.push(format!("{other} follows the old region still: what is rendered anew there, then start-over.sh --forget-cluster on one member, start-over.sh on the others"));
+        all.push(format!("{other} still follows the old region: install the newly rendered files there, then run start-over.sh --forget-cluster on one member and start-over.sh on the others"));
     }
     let numbered = all.into_iter().enumerate().map(|(at, step)| format!("  {}. {step}", at + 1));
     numbered.collect()

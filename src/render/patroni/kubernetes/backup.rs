@@ -273,8 +273,8 @@ pub(super) fn member_conf(site: &Site<'_>) -> String {
 {repositories}process-max=2
 compress-type=zst
 compress-level=3
-# Segments are pushed in batches. There is no archive-push-queue-max: it would throw WAL away, and with it the recovery to any
-# point in time; an alert tells when archiving fails.
+# Segments are pushed in batches. archive-push-queue-max is not set: it would discard WAL and break point-in-time
+# recovery. An alert fires when archiving fails.
 archive-async=y
 archive-timeout=60
 spool-path=/var/lib/postgresql/spool
@@ -282,7 +282,7 @@ lock-path=/tmp/pgbackrest
 log-level-console=info
 log-level-file=off
 log-level-stderr=warn
-# Backup jobs show a certificate whose common name is this.
+# Backup jobs present a certificate with the common name in tls-server-auth.
 tls-server-address=*
 tls-server-port={}
 tls-server-cert-file={BACKUP_TLS}/tls.crt
@@ -335,14 +335,14 @@ pg{n}-user={}
 process-max=4
 compress-type=zst
 compress-level=3
-# A checkpoint at once, instead of waiting for the next one.
+# Force a checkpoint instead of waiting for the next one.
 start-fast=y
 lock-path=/tmp/pgbackrest
 log-level-console=info
 log-level-file=off
 
-# All members: whoever is primary starts and ends a backup, and the script says whose files are read. The lock lies with the
-# members: no two jobs at once.
+# All members are listed. The current primary starts and ends a backup, and the script chooses the member to read from.
+# The members hold the lock, so only one job runs at a time.
 [{stanza}]
 {members}"
     )

@@ -238,9 +238,9 @@ fn services(site: &Site<'_>) -> Vec<Service> {
         selector
     };
     let by = if site.cluster.has_router() {
-        "the router knows who that is"
+        "the router finds it"
     } else {
-        "the label that Patroni keeps says who that is (R-PG-36: `primary` since Patroni 4)"
+        "Patroni's role label selects it, with the value `primary` since Patroni 4 (R-PG-36)"
     };
     let (primary, replicas) =
         if site.cluster.has_router() { ("primary", "replicas") } else { ("postgres", "postgres") };
@@ -248,7 +248,7 @@ fn services(site: &Site<'_>) -> Vec<Service> {
         Service {
             why: match site.role {
                 PostgresRole::Standby => {
-                    format!("The leader of the standby cluster: reads, and writes as soon as it is promoted; {by}.")
+                    format!("The leader of the standby cluster, read-only until it is promoted; {by}.")
                 }
                 _ => format!("The primary; {by}."),
             },
@@ -269,7 +269,7 @@ fn services(site: &Site<'_>) -> Vec<Service> {
     ];
     if let Some(endpoint) = site.cluster.endpoint(&site.region.name) {
         services.push(Service {
-            why: format!("What {endpoint} leads to: other regions stream from here and write here. external-dns writes the name; without it the record is to be made by hand."),
+            why: format!("The target of {endpoint}: other regions stream from it and write to it. external-dns creates the DNS record; without external-dns, create it manually."),
             name: names::postgres_endpoint(&site.cluster.name),
             kind: "LoadBalancer",
             annotations: balancer(site, &endpoint),
@@ -422,7 +422,7 @@ fn sidecars(site: &Site<'_>, image: &raw::Image) -> Vec<Sidecar> {
         ];
         mounts.extend(keys());
         sidecars.push(Sidecar {
-            why: "Backup jobs read the data through this: a job cannot mount the volume of another pod. Certificates on both sides.",
+            why: "Serves the data to backup jobs over mutual TLS, because a job cannot mount another pod's volume.",
             name: "pgbackrest",
             image: image.to_string(),
             command: ["/bin/sh", "-ec", SERVER].map(str::to_owned).to_vec(),
@@ -457,7 +457,7 @@ fn sidecars(site: &Site<'_>, image: &raw::Image) -> Vec<Sidecar> {
         let mut mounts = vec![read("config", "/etc/patroni"), mount("tmp", "/tmp"), read("backup-tls", BACKUP_TLS)];
         mounts.extend(keys());
         sidecars.push(Sidecar {
-            why: "pgbackrest_exporter: what the repositories hold, asked every ten minutes.",
+            why: "pgbackrest_exporter: reads the state of the repositories every ten minutes.",
             name: "pgbackrest-exporter",
             image: image.to_string(),
             command: Vec::new(),

@@ -138,19 +138,19 @@ fn loss(site: &Site<'_>) -> String {
     let failover = &site.cluster.spec.failover;
     match site.cluster.spec.replication {
         _ if site.role == PostgresRole::Standby => {
-            "what had not been streamed when this region was promoted; before that nothing is written here".to_owned()
+            "writes not yet streamed when this region was promoted; it accepts no writes before promotion".to_owned()
         }
         Replication::Asynchronous => format!(
-            "what was written in the last {} and up to {} that no replica had (X-PT-10)",
+            "the writes of the last {}, plus up to {} that no replica had received (X-PT-10)",
             failover.ttl, failover.maximum_lag
         ),
         Replication::Synchronous => {
-            "nothing that was acknowledged while a synchronous standby was there (X-PT-11, X-PT-14)".to_owned()
+            "no write that was acknowledged while a synchronous standby was available (X-PT-11, X-PT-14)".to_owned()
         }
         Replication::SynchronousStrict => {
-            "nothing that was acknowledged; without a standby nothing is (X-PT-12)".to_owned()
+            "no acknowledged write; without a standby, writes are not acknowledged (X-PT-12)".to_owned()
         }
-        Replication::Quorum => "nothing that was acknowledged while the quorum held (X-PT-13)".to_owned(),
+        Replication::Quorum => "no write that was acknowledged while the quorum held (X-PT-13)".to_owned(),
     }
 }
 
@@ -243,7 +243,7 @@ fn page(site: &Site<'_>) -> Page {
         sync_word,
         sync_rule: match spec.replication {
             Replication::SynchronousStrict => "replication: synchronous-strict: they wait",
-            _ => "they go on alone after a few seconds",
+            _ => "they continue without a standby after a few seconds",
         },
         candidate_word: sync_word.unwrap_or("Replica"),
         alerts: of_postgres(site.blueprint, region, &cluster.name)
@@ -346,11 +346,11 @@ fn region_losses(site: &Site<'_>, primary: &str) -> Vec<Loss> {
         match site.cluster.role(region)? {
         PostgresRole::Standby => Some(Loss {
             what: format!("the whole of {primary}, and {} is promoted", region.name),
-            gone: "what had not been streamed there: the Lag that was last seen; a standby region is always asynchronous (F-PT-17, R-PG-38)".to_owned(),
+            gone: "writes not yet streamed there (the last observed Lag); a standby region is always asynchronous (F-PT-17, R-PG-38)".to_owned(),
         }),
         PostgresRole::Subscriber => Some(Loss {
             what: format!("the whole of {primary}, and {} is taken over", region.name),
-            gone: "what had not arrived there, and all that a subscription does not carry (R-PG-28, F-PG-07)".to_owned(),
+            gone: "writes not yet received there, and everything that a subscription does not replicate (R-PG-28, F-PG-07)".to_owned(),
         }),
         PostgresRole::Primary => None,
     }

@@ -11,8 +11,8 @@ use crate::render::yaml;
 pub(super) fn config(site: &Site<'_>) -> String {
     let text = yaml::document(&Value::Object(document(site)));
     format!(
-        "# Name, addresses and passwords come from PATRONI_… in each pod's environment. Parameters of PostgreSQL stand in bootstrap.dcs:\n\
-         # Patroni ignores those that it controls anywhere else (R-PG-03).\n{text}"
+        "# Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:\n\
+         # Patroni ignores the parameters that it controls if they are set elsewhere (R-PG-03).\n{text}"
     )
 }
 

@@ -139,9 +139,7 @@ fn config(site: &Site<'_>) -> String {
     let spec = &site.cluster.spec;
     let (database, size, clients) = (&site.cluster.database, spec.pool.size(), spec.pool.clients);
     let (writer, why) = match elsewhere(site) {
-        Some(endpoint) => {
-            (endpoint, "; The writer is in the primary region; after a promotion this is rendered anew.\n")
-        }
+        Some(endpoint) => (endpoint, "; The writer is in the primary region. Render again after a promotion.\n"),
         None => (site.object.clone(), ""),
     };
     let replicas = names::postgres_replicas(&site.cluster.name);
@@ -158,7 +156,7 @@ client_tls_sslmode = require
 client_tls_cert_file = {TLS}/tls.crt
 client_tls_key_file = {TLS}/tls.key
 client_tls_ca_file = {TLS}/ca.crt
-; The server behind the Service changes, so its certificate is checked against the authority and not against a name.
+; The server behind the Service changes, so its certificate is verified against the certificate authority, not a host name.
 server_tls_sslmode = verify-ca
 server_tls_ca_file = {TLS}/ca.crt
 "
@@ -171,8 +169,8 @@ server_tls_ca_file = {TLS}/ca.crt
         .map(|count| format!("max_prepared_statements = {count}\n"))
         .unwrap_or_default();
     format!(
-        "; It does not follow a failover itself (X-PT-9): the Service of the primary does.
-; Its users and their passwords stand in a Secret that is mounted and written by nobody here: no secret is ever rendered.
+        "; PgBouncer relies on the primary's Service to follow a failover (X-PT-9).
+; Users and passwords come from a mounted Secret. hagen never renders secret values.
 [databases]
 {why}{database} = host={writer} port={port} dbname={database}
 {database}_replica = host={replicas} port={port} dbname={database}
@@ -183,29 +181,29 @@ listen_port = {own}
 unix_socket_dir = /tmp
 auth_type = scram-sha-256
 auth_file = /etc/pgbouncer-users/{users_key}
-; Reads statistics, for the exporter.
+; The exporter reads statistics as this user.
 stats_users = {monitoring}
 
 pool_mode = {mode}
-; What all pools together open at the primary must fit max_connections (X-PG-6).
+; The connections of all pools to the primary must fit within max_connections (X-PG-6).
 default_pool_size = {size}
 max_db_connections = {size}
 max_client_conn = {clients}
-; What drivers send and a pool cannot honour for a server that is shared.
+; Drivers send this parameter, but a pool cannot apply it to a shared connection.
 ignore_startup_parameters = extra_float_digits
 
 {prepared}
-; After a failover the pool tries again every second instead of every 15.
+; After a failover the pool retries every second instead of every 15.
 server_login_retry = 1
 server_connect_timeout = 5
 server_check_delay = 10
 server_check_query = select 1
 server_lifetime = 3600
 server_idle_timeout = 600
-; A query waits this long for a connection, which is longer than a planned switchover holds it. While there is no primary it is
-; refused at once: clients try again.
+; A query waits this long for a connection, longer than a planned switchover pauses it. Without a primary, queries are
+; refused immediately and clients must retry.
 query_wait_timeout = 60
-; A server that lost its power is gone after 10 s + 3 x 5 s, one that takes no more data after 15 s.
+; Drop a server that lost power after 10 s + 3 x 5 s, and one that stops accepting data after 15 s.
 tcp_keepalive = 1
 tcp_keepidle = 10
 tcp_keepintvl = 5

@@ -1,4 +1,4 @@
-//! Back to a point in time: the script that people run, and the job that it looks at a moment with.
+//! Point-in-time recovery: the script, and the job that it uses to inspect the data at a target time.
 
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -147,7 +147,7 @@ fn writers(site: &Site<'_>) -> Vec<String> {
     let others = site.blueprint.regions.iter().filter(|r| r.name != site.region.name && site.cluster.role(r).is_some());
     let said = |region: &crate::blueprint::Region| {
         format!(
-            "{}: its pool leads here and would write before you have looked: {} scale deployment/{pool} --replicas=0 now, and up again after --go-on",
+            "{}: its pool connects here and would write before you have checked the data. Run {} scale deployment/{pool} --replicas=0 now, and scale it up again after --go-on",
             region.name,
             kubectl_inside(site.blueprint, region)
         )
@@ -160,11 +160,11 @@ fn readers(site: &Site<'_>) -> Vec<String> {
     let others = site.blueprint.regions.iter().filter(|r| r.name != site.region.name);
     let step = |region: &crate::blueprint::Region| match site.cluster.role(region)? {
         PostgresRole::Standby => Some(format!(
-            "{}: it holds what was given up. There \"Start over\" of its page, then apply with --force-conflicts",
+            "{}: it still holds the discarded data. Follow \"Start over\" on its page, then apply with --force-conflicts",
             region.name
         )),
         PostgresRole::Subscriber => Some(format!(
-            "{}: it holds rows that were given up, and would miss new ones. Its copy is made anew: \"{} subscribes\" of the page here",
+            "{}: it still holds discarded rows and would miss new ones. Copy the data again: see \"{} subscribes\" on this region's page",
             region.name, region.name
         )),
         PostgresRole::Primary => None,

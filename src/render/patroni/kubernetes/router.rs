@@ -110,14 +110,14 @@ fn config(site: &Site<'_>) -> String {
     let (postgres, replica, metrics) = (spec.ports.postgres, spec.router.replica_port, spec.router.metrics_port);
     let clients = (2 * spec.pool.clients).max(1000);
     format!(
-        "# It asks Patroni and never the database's port: a primary that was cut off still answers there (R-PG-20, X-PT-4).
+        "# HAProxy probes Patroni, not the database port: an isolated primary still answers there (R-PG-20, X-PT-4).
 global
     log stdout format raw local0 info
     maxconn {clients}
-    # At its end: sessions that still run get so long.
+    # At shutdown, open sessions have this long to finish.
     hard-stop-after 15s
 
-# Members are found by name, again and again: a pod comes back with another address.
+# Resolve member names repeatedly: a replaced pod has a new address.
 resolvers cluster
     parse-resolv-conf
     resolve_retries 3
@@ -125,7 +125,7 @@ resolvers cluster
     timeout retry 1s
     hold valid 5s
     hold obsolete 30s
-    # The cluster's DNS may be away for long: the last address is then better than none, and the checks say whether it answers.
+    # Keep the last address during a long cluster DNS outage. The health checks show whether it still works.
     hold nx 1h
     hold refused 1h
     hold timeout 1h
@@ -140,10 +140,10 @@ defaults
     timeout queue 10s
     timeout connect 4s
     timeout check {timeout}ms
-    # Idle connections of pools live long; dead ones are found by the keepalives, not by these.
+    # Pools keep idle connections for a long time. Keepalives detect dead ones.
     timeout client 30m
     timeout server 30m
-    # A client or a server that lost its power sends no farewell: it is gone after 10 s + 3 x 5 s.
+    # A client or server that loses power does not close its connection. Drop it after 10 s + 3 x 5 s.
     option clitcpka
     clitcpka-idle 10s
     clitcpka-intvl 5s
@@ -152,9 +152,9 @@ defaults
     srvtcpka-idle 10s
     srvtcpka-intvl 5s
     srvtcpka-cnt 3
-    # A primary that is lost, or whose Patroni hangs, is out before the next one is there (R-PG-39): inter + fall x timeout check +
-    # (fall - 1) x fastinter <= ttl - loop_wait (X-PT-17).
-    # Sessions to it end at once instead of waiting for TCP (R-PG-40).
+    # Mark a lost primary, or one whose Patroni hangs, down before the next one is promoted (R-PG-39):
+    # inter + fall x timeout check + (fall - 1) x fastinter <= ttl - loop_wait (X-PT-17).
+    # Close its sessions immediately instead of waiting for a TCP timeout (R-PG-40).
     default-server resolvers cluster init-addr last,libc,none inter {interval}ms fastinter {fast}ms downinter {interval}ms fall {fall} rise {RISE} on-marked-down shutdown-sessions tcp-ut 15s{encrypted}
 
 listen primary
@@ -165,7 +165,7 @@ listen primary
 listen replicas
     bind :{replica} tcp-ut 30s
     balance leastconn
-    # A replica that is further behind than a failover would accept is not read from either.
+    # Do not read from a replica that lags more than a failover allows.
     option httpchk OPTIONS {follower}?lag={lag}
     http-check expect status 200
 {servers}
@@ -174,9 +174,9 @@ frontend metrics
     mode http
     timeout client 10s
     option dontlog-normal
-    # The process answers: what liveness asks.
+    # Liveness probe: the process responds.
     monitor-uri /health
-    # What readiness asks: not once it is told to stop, when only the sessions that it has go on.
+    # Readiness probe: fails during shutdown, when only open sessions continue.
     http-request return status 503 if {{ path /ready }} {{ stopping }}
     http-request return status 200 if {{ path /ready }}
     http-request use-service prometheus-exporter if {{ path /metrics }}

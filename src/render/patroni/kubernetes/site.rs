@@ -365,6 +365,8 @@ pub(super) fn secret_volume(name: &str, secret: &str) -> Value {
 
 /// What starts a program and stays beside it, to send it the signal `$1` when the files of the directory `$0` have changed: the
 /// kubelet puts renewed certificates in their place, and nobody else tells the program, which is process 1 of its container.
+///
+/// This text is part of the members' pod template. Any edit, even to its comment, makes the PostgreSQL pods outdated.
 const TOLD: &str = "\
 # Renewed certificates are taken without a hand, at this signal.
 known=$(cat \"$0\"/* | cksum)
@@ -378,7 +380,7 @@ exec \"$@\"
 
 /// The same for a program that ends only when it has no child left: there the shell is process 1, and hands signals on.
 const TOLD_BESIDE: &str = "\
-# Renewed certificates are taken without a hand, at this signal. HAProxy waits at its end for all its children, so it has none but its own.
+# Signal HAProxy to reload its certificates when they change. It waits for all its children at shutdown, so the watcher must not be one.
 files=$0 signal=$1
 shift
 \"$@\" &
@@ -389,7 +391,7 @@ while sleep 20; do
   now=$(cat \"$files\"/* | cksum)
   if [ \"$now\" != \"$known\" ]; then kill -s \"$signal\" \"$main\"; known=$now; fi
 done &
-# A signal ends the waiting, not the program.
+# A signal interrupts wait, not the program.
 while kill -0 \"$main\" 2>/dev/null; do wait \"$main\"; status=$?; done
 exit \"$status\"
 ";
