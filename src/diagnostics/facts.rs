@@ -61,19 +61,29 @@ impl Fact {
 
 /// The catalogue as a page, `docs/facts.md`.
 pub fn page() -> String {
-    let mut out =
-        "# Facts, formulas and rules\n\nThis page explains the ids in messages, comments and templates; `hagen \
-     explain F-PT-02` prints one entry. `just bless` generates the page from `src/diagnostics/facts.txt`.\n"
-            .to_owned();
+    let mut out = "# Facts and formulas\n\n\
+                   Messages and rendered comments cite facts (`F-…`), formulas (`X-…`) and rules (`R-…`). \
+                   `hagen explain ID` prints any of them.\n\
+                   [Rules](rules.md) describes the rules: `R-K8-36` is `K8036` there. \
+                   This page lists a rule only if it has a source of its own.\n\n\
+                   An \"assumption\" has not been checked against a source. Measurements ran on one machine.\n\
+                   `just bless` generates this page from `src/diagnostics/facts.txt`.\n"
+        .to_owned();
     // The only character that ends a cell, also between backticks.
     let cell = |text: &str| text.replace('|', "\\|");
-    for (kind, title) in [("F-", "Facts and constants"), ("X-", "Formulas"), ("R-", "Rules")] {
-        let _ = write!(out, "\n## {title}\n\n| id | says | source |\n|---|---|---|\n");
-        for fact in facts().filter(|fact| fact.id.starts_with(kind)) {
+    // A rule that only follows from other entries or from reasoning adds nothing to the page of rules.
+    let repeats_a_rule = |fact: &Fact| {
+        let derived =
+            |part: &str| ["F-", "X-", "R-", "arithmetic", "reasoning"].iter().any(|start| part.starts_with(start));
+        fact.id.starts_with("R-") && fact.source.split("; ").all(derived)
+    };
+    for (kind, title) in [("F-", "Facts and constants"), ("X-", "Formulas"), ("R-", "Sources of rules")] {
+        let _ = write!(out, "\n## {title}\n\n| id | statement | source |\n|---|---|---|\n");
+        for fact in facts().filter(|fact| fact.id.starts_with(kind) && !repeats_a_rule(fact)) {
             let _ = writeln!(out, "| {} | {} | {} |", fact.id, cell(fact.statement), cell(fact.source));
         }
     }
-    out.push_str("\n## Sources\n\n| key | is |\n|---|---|\n");
+    out.push_str("\n## Sources\n\n| key | source |\n|---|---|\n");
     for (key, meaning) in keys() {
         let _ = writeln!(out, "| {key} | {meaning} |");
     }
