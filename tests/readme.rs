@@ -6,7 +6,8 @@ use hagen::blueprint::load::{Input, parse};
 use hagen::render::{Engine, Selection, render};
 use hagen::report::{Format, Look, Section};
 
-use crate::support::{Shell, blueprint};
+use crate::cli::Shell;
+use crate::support::blueprint;
 
 fn path(page: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(page)
