@@ -75,7 +75,7 @@ fn refused(mut loaded: Loaded, problem: Diagnostic) -> Loaded {
     Loaded { blueprint: None, ..loaded }
 }
 
-/// One base alone and in each of its environments; in one environment only, if one is given (decision 3). A problem that the
+/// One base alone and in each of its environments; in one environment only, if one is given. A problem that the
 /// base has alone is not said again for its environments.
 pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Loaded> {
     if environment.is_some() {

@@ -99,8 +99,8 @@ fn a_sign_that_only_looks_right_is_named_as_the_cause() {
     let line = MINIMAL.lines().position(|line| line == port.trim_end()).unwrap() + 1;
     let at_port = |other: &str| MINIMAL.replace(port, other);
     for (text, place, cause) in [
-        (format!("```yaml\n{MINIMAL}```\n"), "1:1".to_owned(), "a fence of Markdown"),
-        (format!("{MINIMAL}```\n"), format!("{}:1", MINIMAL.lines().count() + 1), "a fence of Markdown"),
+        (format!("```yaml\n{MINIMAL}```\n"), "1:1".to_owned(), "a Markdown code fence"),
+        (format!("{MINIMAL}```\n"), format!("{}:1", MINIMAL.lines().count() + 1), "a Markdown code fence"),
         (at_port("\u{a0}\u{a0}\u{a0}\u{a0}port: 8080\n"), format!("{line}:1"), "a no-break space"),
         (at_port("    port:\u{a0}8080\n"), format!("{line}:10"), "a no-break space"),
         (at_port("    port: 8080\u{a0}\n"), format!("{line}:11"), "a no-break space"),

@@ -377,7 +377,7 @@ fn somebody_elses_file_in_the_way_is_not_overwritten() {
     env.create_directory(root).unwrap();
     env.write(&root.join("README.md"), b"mine\n", false).unwrap();
     let error = old().run(&env, root).unwrap_err();
-    assert!(error.to_string().contains("README.md is not from hagen"), "{error}");
+    assert!(error.to_string().contains("README.md already exists, and hagen did not write it"), "{error}");
     assert_eq!(env.files().len(), 1);
     // One that says the same already is no loss.
     env.write(&root.join("README.md"), b"one\n", false).unwrap();

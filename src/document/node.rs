@@ -163,7 +163,7 @@ impl Node {
                 ScalarType::Null => "nothing (null)",
                 ScalarType::Bool(_) => "true or false",
                 ScalarType::Integer | ScalarType::Float => "a number",
-                ScalarType::Text => "a text",
+                ScalarType::Text => "a string",
             },
         }
     }
