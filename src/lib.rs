@@ -1,35 +1,38 @@
-//! hagen: one high-availability and disaster-recovery blueprint in, everything that it promises out.
+//! hagen turns one YAML file into the configuration that your recovery targets need.
 //!
-//! The flow, one module a stage; each is a function from values to values:
+//! Each stage is one module and a function from values to values:
 //!
 //! ```text
-//! text ─document→ tree ─blueprint→ model ─render→ files ─verify→ accepted files ─write→ directory
+//! text → document → blueprint → plan ─┬─ rules → findings
+//!                                     └─ render → verify ─┬─ write
+//!                                                         └─ diff ← state
 //! ```
 //!
-//! In the order of the flow; `tests/architecture.rs` holds the last column against the imports:
+//! `tests/architecture.rs` compares the last column with the imports. It also forbids import circles between modules with the
+//! same parent, at every depth.
 //!
-//! | module | what it holds | may use |
+//! | module | job | may use |
 //! |---|---|---|
-//! | [`document`] | the text of a blueprint as a tree in which every key and value knows its place; overlays | `diagnostics` |
-//! | [`diagnostics`] | the one type of finding; what each check, fact, formula and rule means | `document` |
-//! | [`blueprint`] | what may be written (`raw`), its schema, and the resolved model that every later stage reads | `document`, `diagnostics` |
-//! | [`plan`] | what will exist, and why | `blueprint`, `document`, `diagnostics` |
-//! | [`loading`] | what every command does first: texts to a blueprint that can be rendered, with all its problems, also those that only renderers, rules and other environments know | `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | [`estate`] | files as programs read them, whoever wrote them: what each is, and what stands in it; the objects of a cluster, their selectors, PromQL | `document`, `diagnostics` |
-//! | [`rules`] | one file a rule; what they find in the blueprint and in files; levels and waivers | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
-//! | [`policies`] | the users' own rules in Rego, judged over rendered objects and the resolved blueprint | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
-//! | [`render`] | the resolved model as files: one module a family, the template engine and its escaping | `blueprint`, `document`, `plan` |
-//! | [`verify`] | the rendered bytes read back as an outsider would: one reader a format, then what lies between files, by the same checks as in hand-written ones | `render`, `blueprint`, `document`, `diagnostics`, `estate`, `rules` |
-//! | [`mod@write`] | accepted files to a directory, as a whole or not at all | `document`, `render`, `env` |
-//! | [`state`] | what is deployed, as sources show it: files that programs printed, trees that were rendered before, revisions of git; with the feature `live`, what runs, asked | `document`, `diagnostics`, `write` |
-//! | [`diff`] | what is rendered against what is deployed: which difference is one, how dangerous it is, how it is carried out | `blueprint`, `document`, `render`, `state`, `verify` |
-//! | [`report`] | findings as people and programs read them, and what there is to say of rules | `diagnostics`, `diff`, `document`, `blueprint`, `rules` |
-//! | [`mod@env`] | all contact with the output directory; the clock; work that may have to be given up | nothing |
-//! | [`cli`] | arguments in, one function called, an exit status out; it reads the files that it is given | everything |
+//! | `location` | names a place in a file | nothing |
+//! | [`diagnostics`] | defines the one type of finding, and explains every id | `location` |
+//! | [`document`] | reads YAML into a tree that keeps every position, and applies overlays | `diagnostics`, `location` |
+//! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
+//! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
+//! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `blueprint`, `document`, `plan` |
+//! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
+//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
+//! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
+//! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `estate`, `rules` |
+//! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
+//! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
+//! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify` |
+//! | [`report`] | formats findings and differences for people and programs | `diagnostics`, `diff`, `document`, `blueprint`, `rules` |
+//! | [`mod@env`] | touches the output directory and the clock, and limits long work | nothing |
+//! | [`cli`] | parses arguments, reads the named files and sets the exit status | everything |
 //!
-//! Beside the sources: `templates/` (what the files look like, embedded), `schemas/` (the strict schemas that `verify` walks),
-//! `tests/` (one integration binary; `tests/conformance/` runs the real programs), `benches/`, `examples/` (blueprints with the
-//! trees that they must render to).
+//! `templates/` holds the embedded templates and `schemas/` the schemas of `verify`. `tests/` is one integration binary, and
+//! `tests/conformance/` runs the real programs. `examples/` holds blueprints with the trees that they must render.
 
 pub mod blueprint;
 pub mod cli;
@@ -39,6 +42,7 @@ pub mod document;
 pub mod env;
 pub mod estate;
 pub mod loading;
+mod location;
 pub mod plan;
 #[cfg(feature = "rego")]
 pub mod policies;

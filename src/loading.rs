@@ -1,6 +1,6 @@
-//! From texts to blueprints that can be rendered: what every command does first, in the same way.
+//! Turns texts into blueprints that can be rendered. Every command begins here.
 //!
-//! It stands beside the stages because it joins two of them: the blueprint's own checks and what only the renderers know.
+//! It joins the blueprint's own checks with those that need the plan, the list of rules or another environment.
 
 use std::collections::HashMap;
 
@@ -10,7 +10,7 @@ use crate::path;
 use crate::plan;
 use crate::rules;
 
-/// One base with its overlays in an environment, with the problems that only the renderers know, and with what it would take
+/// One base with its overlays in an environment, with the problems that only the plan shows, and with what it would take
 /// from the base or another environment. With an error among them there is no blueprint.
 pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
     let mut loaded = alone(files, base, environment);
@@ -36,7 +36,7 @@ fn alone(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
     finished(files.load(base, environment))
 }
 
-/// What was loaded, with what the renderers know.
+/// What was loaded, with the problems that the plan shows.
 fn finished(mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
         loaded.problems.extend(plan::problems(blueprint));

@@ -9,7 +9,7 @@ const LIB: &str = include_str!("../src/lib.rs");
 
 /// The modules of the table, each with those that it may use; `None` is all.
 fn allowed() -> BTreeMap<&'static str, Option<BTreeSet<&'static str>>> {
-    let rows = LIB.lines().filter_map(|line| line.strip_prefix("//! | [`"));
+    let rows = LIB.lines().filter_map(|line| line.strip_prefix("//! | [`").or(line.strip_prefix("//! | `")));
     rows.map(|row| {
         let name = row.split('`').next().unwrap().trim_start_matches("mod@");
         let cell = row.trim_end_matches([' ', '|']).rsplit('|').next().unwrap();

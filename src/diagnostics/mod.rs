@@ -7,7 +7,7 @@ pub mod registry;
 
 use std::borrow::Cow;
 
-use crate::document::{Path, Span};
+use crate::location::{Path, Span};
 
 /// How bad a finding is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

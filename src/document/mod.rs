@@ -8,17 +8,14 @@ pub mod edit;
 mod index;
 pub mod merge;
 pub mod node;
-mod path;
 pub mod plain;
 pub mod quote;
-mod span;
 pub mod text;
 pub mod yaml;
 
+pub use crate::location::{LineColumn, Path, PathError, Source, Span, Step};
 pub use de::TypeError;
 pub use node::{Node, NodeKind, ScalarType};
-pub use path::{Path, PathError, Step};
-pub use span::{LineColumn, Source, Span};
 
 use crate::diagnostics::Place;
 
@@ -61,4 +58,14 @@ impl Document {
 
 fn start_of(span: Span) -> Span {
     Span { end: span.start, ..span }
+}
+
+/// The path of these keys.
+#[macro_export]
+macro_rules! path {
+    ($($key:expr),* $(,)?) => {{
+        let path = $crate::document::Path::root();
+        $(let path = path.key(&$key);)*
+        path
+    }};
 }

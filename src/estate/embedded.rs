@@ -1,6 +1,6 @@
 //! Files inside of files: the entries of a ConfigMap or a Secret are what a program finds in its directory.
 
-use super::{File, Kind, directives, kind};
+use super::{File, Kind, directives, recognise};
 use crate::document::node::Entry;
 use crate::document::{Node, NodeKind, Source, Span, yaml};
 
@@ -55,13 +55,13 @@ fn at_entry(index: u32, entry: &Entry, text: String) -> Option<File> {
 /// Reads a text for the program that it is for.
 fn read(name: &str, text: String, index: u32) -> Option<File> {
     let inside = Source::new(name.to_owned(), text);
-    let (kind, documents) = match kind::of(&inside) {
-        kind::Form::Lines(kind) => (kind, vec![directives::read(&inside, index, kind)]),
-        kind::Form::Yaml => {
+    let (kind, documents) = match recognise::of(&inside) {
+        recognise::Form::Lines(kind) => (kind, vec![directives::read(&inside, index, kind)]),
+        recognise::Form::Yaml => {
             let (documents, _) = yaml::parse_foreign(&inside, index);
-            (documents.first().and_then(kind::of_tree)?, documents)
+            (documents.first().and_then(recognise::of_tree)?, documents)
         }
-        kind::Form::Unknown => return None,
+        recognise::Form::Unknown => return None,
     };
     // Objects in a ConfigMap are data for some controller, and not applied as they stand.
     (kind != Kind::Kubernetes).then_some(File { index, kind, documents })

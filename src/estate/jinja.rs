@@ -1,6 +1,6 @@
 //! A patroni.yml that Ansible fills in: where only values are left open, the rest can be judged.
 
-use super::{Kind, kind};
+use super::{Kind, recognise};
 use crate::document::{Node, NodeKind, Source, yaml};
 
 /// The tree of such a template. Of each condition it has the first branch. None where that is no YAML, or not for Patroni.
@@ -13,7 +13,7 @@ pub(super) fn patroni(source: &Source, index: u32) -> Option<Node> {
     let (documents, problems) = yaml::parse_foreign(&covered, index);
     let [mut tree] = <[Node; 1]>::try_from(documents).ok()?;
     uncover(&mut tree, &covered.text, &source.text);
-    (problems.is_empty() && kind::of_tree(&tree) == Some(Kind::Patroni)).then_some(tree)
+    (problems.is_empty() && recognise::of_tree(&tree) == Some(Kind::Patroni)).then_some(tree)
 }
 
 /// The first word of a statement that has a line to itself: `if`.

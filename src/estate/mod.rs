@@ -13,14 +13,20 @@ mod kind;
 pub(crate) mod kustomize;
 pub(crate) mod mounts;
 pub(crate) mod objects;
+pub(crate) mod patches;
 pub(crate) mod places;
+pub(crate) mod prometheus;
 #[cfg_attr(not(feature = "promql"), allow(dead_code, reason = "without the parser no expression is read"))]
 pub(crate) mod promql;
 pub(crate) mod purpose;
+mod recognise;
+pub(crate) mod scalers;
+pub(crate) mod scripts;
 pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
 mod terminal;
+pub(crate) mod workloads;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,7 +38,7 @@ use crate::document::{Node, NodeKind, Source, yaml};
 
 pub(crate) use jinja::has_conditions;
 pub use kind::Kind;
-pub(crate) use kind::{is_pattern, is_sample, meant_for};
+pub(crate) use recognise::{is_pattern, is_sample, meant_for};
 
 /// A file, read; or a part of one that is a file for another program, such as an entry of a ConfigMap.
 #[derive(Debug)]
@@ -148,13 +154,14 @@ struct Read {
 
 fn one(source: &Source, index: u32) -> Read {
     let mut files: Vec<File> = Vec::new();
-    match kind::of(source) {
-        kind::Form::Yaml => {
+    match recognise::of(source) {
+        recognise::Form::Yaml => {
             let (documents, mut problems) = jinja::patroni(source, index)
                 .map_or_else(|| yaml::parse_foreign(source, index), |tree| (vec![tree], Vec::new()));
             let mut inside = Vec::new();
-            for document in documents.into_iter().map(|document| kind::named(source, document)).flat_map(unpacked) {
-                let Some(kind) = kind::of_tree(&document) else { continue };
+            for document in documents.into_iter().map(|document| recognise::named(source, document)).flat_map(unpacked)
+            {
+                let Some(kind) = recognise::of_tree(&document) else { continue };
                 inside.extend(embedded::files(source, index, &document));
                 match files.last_mut().filter(|file| file.kind == kind) {
                     Some(file) => file.documents.push(document),
@@ -162,7 +169,7 @@ fn one(source: &Source, index: u32) -> Read {
                 }
             }
             files.extend(inside);
-            if files.is_empty() && !(kind::is_meant(&source.name) && kind::may_be_known(&source.text)) {
+            if files.is_empty() && !(recognise::is_meant(&source.name) && recognise::may_be_known(&source.text)) {
                 problems.clear();
             }
             if problems.iter().any(|problem| problem.id == "BP001")
@@ -172,11 +179,11 @@ fn one(source: &Source, index: u32) -> Read {
             }
             Read { index, files, problems: unseparated(source, problems) }
         }
-        kind::Form::Lines(kind) => {
+        recognise::Form::Lines(kind) => {
             files.push(File { index, kind, documents: vec![directives::read(source, index, kind)] });
             Read { index, files, problems: Vec::new() }
         }
-        kind::Form::Unknown => Read { index, files, problems: Vec::new() },
+        recognise::Form::Unknown => Read { index, files, problems: Vec::new() },
     }
 }
 
@@ -219,7 +226,7 @@ fn unpacked(document: Node) -> Vec<Node> {
             let Some(NodeKind::List(items)) = items else { return Vec::new() };
             // What stands in a list of one kind says neither.
             let said = [("apiVersion", &*version), ("kind", of)];
-            items.into_iter().map(|item| if of.is_empty() { item } else { kind::told(item, &said) }).collect()
+            items.into_iter().map(|item| if of.is_empty() { item } else { recognise::told(item, &said) }).collect()
         }
         (kind, _) => vec![Node { span: document.span, kind }],
     }

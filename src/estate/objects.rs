@@ -107,3 +107,23 @@ pub fn command_words(container: &Node) -> impl Iterator<Item = (&Node, &str)> {
 pub fn command_option<'a>(container: &'a Node, option: &str) -> Option<(&'a Node, &'a str)> {
     command_words(container).skip_while(|(_, word)| *word != option).nth(1)
 }
+
+/// Whether two objects may be in one namespace: one that is not written may be any.
+pub(crate) fn may_share(one: Object<'_>, other: Object<'_>) -> bool {
+    let written = |object: Object<'_>| at(object.node, &["metadata", "namespace"]).is_some();
+    one.namespace() == other.namespace() || !written(one) || !written(other)
+}
+
+/// The number at the end of a path: a default where nothing is written, nothing where the API server would take it for no
+/// number of this kind.
+pub(crate) fn number(node: &Node, path: &[&str], default: i64) -> Option<i64> {
+    match at(node, path).filter(|node| !node.is_null()) {
+        None => Some(default),
+        Some(node) => whole_number(node),
+    }
+}
+
+/// A whole number from 0 on that fits into 32 bits, so that products of two fit into 64.
+pub(crate) fn whole_number(node: &Node) -> Option<i64> {
+    node.scalar()?.text.parse::<i32>().ok().map(i64::from).filter(|number| *number >= 0)
+}

@@ -150,6 +150,15 @@ impl Component {
         Self { id, origin, zones, runs: Runs::No, ports, after, needs, maker: Maker::Tree }
     }
 
+    /// How many instances of it always run.
+    pub const fn instances(&self) -> usize {
+        match self.runs {
+            Runs::No => 0,
+            Runs::Pods(count) => count,
+            Runs::Host { .. } => 1,
+        }
+    }
+
     /// The name of the service or store that it belongs to: `main` for `postgres.main.pool`.
     pub fn item(&self) -> &str {
         match self.origin.steps().get(1) {

@@ -3,12 +3,12 @@
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use super::alerts::written::{Alert, Written};
-use super::backup::scripts::{Script, scripts};
-use super::kubernetes::services::Cluster;
-use super::kubernetes::workloads::Workloads;
 use crate::estate::Estate;
 use crate::estate::places::Places;
+use crate::estate::prometheus::{Alert, Written};
+use crate::estate::scripts::{Script, scripts};
+use crate::estate::services::Cluster;
+use crate::estate::workloads::Workloads;
 
 /// The files of a cluster, and what was read from them. Whoever asks first reads; nothing that is read here uses several
 /// threads, for a rule that waits for it may hold one.

@@ -136,7 +136,7 @@ pub fn write_with(
     request: &Request<'_>,
     history: History<'_>,
 ) -> Result<(Outcome, Before), WriteError> {
-    paths::check(request.files)?;
+    paths::refuse_unsafe(request.files)?;
     let root = open(env, root)?;
     let running = root.join(RUNNING);
     let guard = env.lock(&running).map_err(|e| WriteError::io("lock", &running, e))?;
@@ -200,7 +200,7 @@ fn compare(
     request: &Request<'_>,
     history: History<'_>,
 ) -> Result<(Vec<Difference>, State), WriteError> {
-    paths::check(request.files)?;
+    paths::refuse_unsafe(request.files)?;
     let there = env.look(root).map_err(|e| WriteError::io("read", root, e))?;
     let root = match there {
         None => root.to_owned(),

@@ -4,7 +4,7 @@ use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
 /// Whether every path can stand in the directory.
-pub fn check(files: &ArtifactSet) -> Result<(), WriteError> {
+pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
     for path in files.keys() {
         let refuse = |why| Err(WriteError::Path { path: path.clone(), why });
         if let Some(why) = fault(path) {

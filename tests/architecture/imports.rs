@@ -18,8 +18,8 @@ fn expand(body: &str, group: &Regex) -> Vec<String> {
     body.split(',').map(|path| path.trim().to_owned()).collect()
 }
 
-/// The module that defines what a path names; `None` for other crates.
-fn resolve(paths: &BTreeMap<Module, Vec<String>>, from: &Module, path: &str) -> Option<Module> {
+/// The module that defines what a path names, through at most so many re-exports; `None` for other crates.
+fn resolve(paths: &BTreeMap<Module, Vec<String>>, from: &Module, path: &str, hops: u8) -> Option<Module> {
     let mut at = from.clone();
     for (index, step) in path.split(" as ").next()?.split("::").enumerate() {
         let child = [at.as_slice(), &[step.to_owned()]].concat();
@@ -31,7 +31,7 @@ fn resolve(paths: &BTreeMap<Module, Vec<String>>, from: &Module, path: &str) -> 
             _ if index == 0 => return None,
             _ => {
                 let import = paths.get(&at)?.iter().find(|import| import.rsplit([':', ' ']).next() == Some(step));
-                return import.map_or(Some(at.clone()), |import| resolve(paths, &at, import));
+                return import.map_or(Some(at.clone()), |import| resolve(paths, &at, import, hops.checked_sub(1)?));
             }
         }
     }
@@ -64,7 +64,7 @@ pub fn circles<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Vec<S
     }
     let mut edges: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
     for (from, path) in &named {
-        let Some(to) = resolve(&imports, from, path) else { continue };
+        let Some(to) = resolve(&imports, from, path, 8) else { continue };
         if let Some(fork) = from.iter().zip(&to).position(|(a, b)| a != b) {
             edges.entry(from[..=fork].to_vec()).or_default().insert(to[..=fork].to_vec());
         }

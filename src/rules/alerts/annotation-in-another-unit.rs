@@ -21,7 +21,7 @@
 //! # Source
 //! facts.md R-AL-04.
 
-use super::written::Alert;
+use crate::estate::prometheus::Alert;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

@@ -23,8 +23,8 @@
 //! # Source
 //! facts.md F-PG-12, F-PG-16.
 
-use super::written::says_nothing_of;
 use crate::document::node::Entry;
+use crate::estate::prometheus::says_nothing_of;
 use crate::rules::kubernetes::objects::{at, of_kind};
 use crate::rules::prelude::*;
 

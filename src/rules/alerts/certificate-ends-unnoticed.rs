@@ -25,9 +25,9 @@
 //! # Source
 //! facts.md F-DN-02: Route 53, how it determines whether an endpoint is healthy.
 
-use super::written::says_nothing_of;
 use crate::blueprint::raw::Ingress;
 use crate::document::Path;
+use crate::estate::prometheus::says_nothing_of;
 use crate::rules::kubernetes::objects::{at, list_at, of_kind};
 use crate::rules::prelude::*;
 

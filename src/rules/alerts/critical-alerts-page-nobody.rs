@@ -27,8 +27,8 @@
 
 use std::collections::BTreeMap;
 
-use super::written::{has_on_call, level_of_advice};
 use crate::document::Node;
+use crate::estate::prometheus::{has_on_call, level_of_advice};
 use crate::rules::kubernetes::objects::{list_at, text_at};
 use crate::rules::prelude::*;
 

@@ -26,7 +26,7 @@
 //! # Source
 //! facts.md R-AL-21 (measured).
 
-use super::written::Alert;
+use crate::estate::prometheus::Alert;
 use crate::estate::promql::Expression;
 use crate::rules::prelude::*;
 

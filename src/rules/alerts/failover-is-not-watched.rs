@@ -23,7 +23,7 @@
 //! # Source
 //! facts.md R-AL-10, R-AL-20, R-AL-23.
 
-use super::written::says_nothing_of;
+use crate::estate::prometheus::says_nothing_of;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

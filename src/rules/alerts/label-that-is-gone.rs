@@ -20,8 +20,8 @@
 //! # Source
 //! facts.md R-AL-17.
 
-use super::written::Alert;
 use crate::document::Node;
+use crate::estate::prometheus::Alert;
 use crate::estate::promql::{Expression, Kept};
 use crate::rules::prelude::*;
 

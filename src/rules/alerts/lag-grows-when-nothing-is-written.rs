@@ -25,7 +25,7 @@
 //! # Source
 //! facts.md R-AL-06; postgres_exporter, pull request 895.
 
-use super::written::Alert;
+use crate::estate::prometheus::Alert;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

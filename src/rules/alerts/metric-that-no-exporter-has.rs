@@ -26,8 +26,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::written::rules;
 use crate::diagnostics::nearest;
+use crate::estate::prometheus::rules;
 use crate::estate::promql::Expression;
 use crate::rules::kubernetes::objects::text_at;
 use crate::rules::prelude::*;

@@ -1,7 +1,5 @@
 //! Rules for alerts.
 
-pub(super) mod written;
-
 use super::rule::family;
 
 family! {

@@ -22,7 +22,7 @@
 //! # Source
 //! facts.md R-AL-12 (practice of Prometheus).
 
-use super::written::{has_on_call, level_of_advice, says_nothing_of};
+use crate::estate::prometheus::{has_on_call, level_of_advice, says_nothing_of};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

@@ -27,8 +27,8 @@
 //! # Source
 //! facts.md R-AL-02: the SRE workbook, Alerting on SLOs.
 
-use super::written::Alert;
 use crate::blueprint::raw::Severity;
+use crate::estate::prometheus::Alert;
 use crate::estate::promql::{Expression, Series};
 use crate::rules::prelude::*;
 

@@ -22,8 +22,8 @@
 //! # Source
 //! Prometheus documentation, recording rules (syntax-checking rules) and configuration (`<duration>`).
 
-use super::written::groups;
 use crate::document::Node;
+use crate::estate::prometheus::groups;
 use crate::estate::promql;
 use crate::rules::kubernetes::objects::list_at;
 use crate::rules::prelude::*;

@@ -24,8 +24,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::written::rules;
 use crate::document::Node;
+use crate::estate::prometheus::rules;
 use crate::rules::kubernetes::objects::{at, text_at};
 use crate::rules::prelude::*;
 

@@ -23,7 +23,7 @@
 //! # Source
 //! facts.md R-AL-20 (measured).
 
-use super::written::Alert;
+use crate::estate::prometheus::Alert;
 use crate::estate::promql::Expression;
 use crate::rules::prelude::*;
 

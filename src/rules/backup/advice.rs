@@ -1,7 +1,7 @@
 //! Shell-specific advice on how to make a script stop when a backup fails.
 
 use super::dumps::Dump;
-use super::scripts::{Script, Shell};
+use crate::estate::scripts::{Script, Shell};
 use crate::estate::shell::Fate;
 
 /// The line that ends a script at the first failure, for what becomes of the failure of this dump.
@@ -43,7 +43,7 @@ pub fn unnoticed(dump: &Dump<'_>) -> String {
     let last = dump.run.behind.last().and_then(|part| super::dumps::command(part).first());
     match (dump.run.fate, last) {
         (Fate::Covered, Some(last)) => {
-            let last = super::scripts::base(&last.text).escape_debug().to_string();
+            let last = crate::estate::scripts::base(&last.text).escape_debug().to_string();
             format!(
                 "a pipeline returns the status of its last command, and `{last}` also succeeds on an incomplete dump"
             )

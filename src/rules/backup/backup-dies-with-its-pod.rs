@@ -39,9 +39,9 @@
 
 use super::besides::{has_physical, has_velero};
 use super::dumps::{Dump, dumps, is_local, program};
-use super::scripts::{Home, Script, base, mounted};
 use crate::document::Node;
 use crate::estate::objects::{Object, list_at, objects, of_kind, text_at};
+use crate::estate::scripts::{Home, Script, base, mounted};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

@@ -1,7 +1,7 @@
 //! Detects other backups of the data that a script saves. The script's copy is then an extra one and need not be complete.
 
-use super::scripts::Script;
 use crate::estate::objects::{at, list_at, of_kind, text_at};
+use crate::estate::scripts::Script;
 use crate::rules::prelude::*;
 
 /// Whether a Schedule of Velero takes the namespace that a script runs in; outside of a cluster, all namespaces.

@@ -1,6 +1,6 @@
 //! Finds the commands of a script that create, store and remove backups.
 
-use super::scripts::{Script, base};
+use crate::estate::scripts::{Script, base};
 use crate::estate::shell::{Fate, Part, Redirect, Run, What, Word};
 
 /// The programs that write a copy of a database.

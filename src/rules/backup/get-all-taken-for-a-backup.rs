@@ -28,7 +28,7 @@
 
 use super::besides::has_velero;
 use super::dumps::{command, program};
-use super::scripts::Script;
+use crate::estate::scripts::Script;
 use crate::estate::shell::Run;
 use crate::rules::prelude::*;
 

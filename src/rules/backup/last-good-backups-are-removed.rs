@@ -35,7 +35,7 @@
 
 use super::advice::{stop, unnoticed};
 use super::dumps::{Dump, Removal, carries, dumps, is_local, is_verified, removals};
-use super::scripts::Script;
+use crate::estate::scripts::Script;
 use crate::estate::shell::Run;
 use crate::rules::prelude::*;
 

@@ -6,7 +6,6 @@ mod advice;
 mod besides;
 mod configured;
 mod dumps;
-pub(super) mod scripts;
 
 family! {
     "snapshots-rarer-than-the-rpo.rs" => snapshots_rarer_than_the_rpo,

@@ -32,7 +32,7 @@
 //! # Source
 //! Measured with dash 0.5.12, the version in Debian 12 and 13.
 
-use super::scripts::Shell;
+use crate::estate::scripts::Shell;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

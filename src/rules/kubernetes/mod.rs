@@ -3,20 +3,18 @@
 mod ingress_nginx;
 mod needs;
 mod network;
-mod patches;
 mod probes;
-mod scalers;
 mod times;
 mod traffic;
 mod versions;
 mod volumes;
-pub(super) mod workloads;
+mod workloads;
 
 use super::rule::{Check, family};
 use super::view::View;
 use crate::diagnostics::Diagnostic;
-use crate::estate::selector;
 pub(super) use crate::estate::{objects, services};
+use crate::estate::{scalers, selector};
 
 family! {
     "selector-misses-its-template.rs" => selector_misses_its_template,

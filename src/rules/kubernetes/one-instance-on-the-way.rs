@@ -46,9 +46,10 @@ use super::objects::text_at;
 use super::traffic::Traffic;
 use super::volumes::{is_console, keeps_data};
 use super::workloads::{Workload, containers, shown, workloads};
-use crate::blueprint::raw::{Manager, PoolKind, SpreadMode, Usage};
+use crate::blueprint::raw::{Manager, SpreadMode, Usage};
 use crate::blueprint::{NeedTarget, Postgres, Redis, Region, Service};
 use crate::document::Path;
+use crate::plan::{Component, Kind as Part, Plan, RegionPlan};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -90,9 +91,10 @@ fn find_single_points_of_failure(blueprint: &Blueprint, findings: &mut Vec<Diagn
     for service in services {
         of_service(service, region, findings);
     }
+    let plan = Plan::new(blueprint);
     for store in stores {
         match store {
-            Store::Postgres(cluster) => of_postgres(cluster, region, findings),
+            Store::Postgres(cluster) => of_postgres(cluster, &plan.regions[0], findings),
             Store::Redis(redis) => of_redis(redis, region, findings),
         }
     }
@@ -163,20 +165,21 @@ fn of_service(service: &Service, region: &Region, findings: &mut Vec<Diagnostic>
     }
 }
 
-fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnostic>) {
+fn of_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<Diagnostic>) {
     let (at, name, spec) = (path!["postgres", cluster.name], &cluster.name, &cluster.spec);
     if spec.manager != Manager::Patroni {
         return;
     }
     let three = "run three members in three zones";
-    let members = cluster.member_count(region);
+    let parts = |kind| plan.components_of(&at).filter(move |part| part.id.kind == kind);
+    let instances = |kind| parts(kind).map(Component::instances).sum::<usize>();
+    let members = instances(Part::Member);
     if members == 1 {
         let place = if cluster.on_kubernetes() { at.key("members") } else { at.key("hosts") };
         findings.push(single(place, format!("PostgreSQL `{name}` has one member"), "no standby can take over", three));
     }
-    let pooled = spec.pool.kind != PoolKind::None;
     if cluster.on_kubernetes() {
-        if pooled && spec.pool.image.is_some() && spec.pool.replicas == 1 {
+        if instances(Part::Pool) == 1 {
             let place = at.key("pool").key("replicas");
             let why = "if the pool's node fails, clients cannot reach the healthy primary";
             findings.push(
@@ -186,8 +189,8 @@ fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnosti
         }
         return;
     }
-    let zones: BTreeSet<String> = cluster.members(region).into_iter().map(|member| member.zone).collect();
-    if members > 1 && zones.len() == 1 && region.spec.zones.len() > 1 {
+    let zones: BTreeSet<&String> = parts(Part::Member).flat_map(|member| &member.zones).collect();
+    if members > 1 && zones.len() == 1 && plan.region.spec.zones.len() > 1 {
         let why = "losing that zone takes down the cluster";
         findings.push(single(
             at.key("hosts"),
@@ -196,7 +199,7 @@ fn of_postgres(cluster: &Postgres, region: &Region, findings: &mut Vec<Diagnosti
             three,
         ));
     }
-    if members > 1 && cluster.routers(region).len() == 1 {
+    if members > 1 && instances(Part::Router) == 1 {
         findings.push(single(
             at.key("router").key("hosts"),
             format!("one host routes all clients to PostgreSQL `{name}`"),

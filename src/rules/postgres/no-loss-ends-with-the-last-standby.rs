@@ -34,7 +34,7 @@
 use super::configured::{at, dcs, is_synchronous, truth};
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
-use crate::rules::alerts::written::says_nothing_of;
+use crate::estate::prometheus::says_nothing_of;
 use crate::rules::prelude::*;
 use crate::rules::promised::{FAILOVER, Objective, name, strictest};
 

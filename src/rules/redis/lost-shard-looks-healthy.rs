@@ -29,7 +29,7 @@
 
 use super::configured::{is_on, word};
 use crate::blueprint::raw::Topology;
-use crate::rules::alerts::written::says_nothing_of;
+use crate::estate::prometheus::says_nothing_of;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {

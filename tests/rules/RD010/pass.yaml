@@ -1,4 +1,4 @@
-# Its own RPO wins over the global ones, in every scenario (decision 4).
+# Its own RPO wins over the global ones, in every scenario.
 apiVersion: hagen.dev/v1
 kind: Overlay
 objectives:

@@ -239,7 +239,7 @@ impl<'a> Script<'a> {
     }
 
     /// Its commands.
-    pub(in crate::rules) fn runs(&self) -> Vec<Run<'_>> {
+    pub(crate) fn runs(&self) -> Vec<Run<'_>> {
         shell::runs(&self.text, &self.list, self.options)
     }
 

@@ -7,8 +7,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::objects::{Object, at, list, list_at, objects, of_kind, text_at};
-use super::workloads::may_share;
+use super::objects::{Object, at, list, list_at, may_share, objects, of_kind, text_at};
 use crate::document::{Node, NodeKind, Source, yaml};
 use crate::estate::Estate;
 use crate::estate::kustomize::Kustomize;
@@ -37,7 +36,7 @@ struct Target {
 type Own = Option<(Option<String>, String)>;
 
 /// All patches that are among the files.
-pub(super) struct Patches<'a> {
+pub(crate) struct Patches<'a> {
     /// Those that are written like what they change: kind and name.
     alike: BTreeMap<(&'a str, &'a str), Vec<(Object<'a>, Written)>>,
     /// Those that a Kustomization holds or names, by the exact name of their target.
@@ -227,7 +226,7 @@ fn is_plain(name: &str) -> bool {
 }
 
 /// The kinds and names of the autoscalers of which a patch, which says only what it changes, is among the files.
-pub(super) fn patched_scalers(estate: &Estate) -> BTreeSet<(&str, &str)> {
+pub(crate) fn patched_scalers(estate: &Estate) -> BTreeSet<(&str, &str)> {
     let scaling = objects(estate).filter(|o| matches!(o.kind(), "HorizontalPodAutoscaler" | "ScaledObject"));
     let parts = scaling.filter(|object| at(object.node, &["spec", "scaleTargetRef"]).is_none());
     parts.map(|object| (object.kind(), object.name())).collect()

@@ -1,7 +1,6 @@
 //! Reads autoscalers: their targets, replica ranges and resource metrics.
 
-use super::objects::{Object, at, list_at, objects, text_at};
-use super::workloads::{number, whole_number};
+use super::objects::{Object, at, list_at, number, objects, text_at, whole_number};
 use crate::diagnostics::Place;
 use crate::document::Node;
 use crate::estate::Estate;
@@ -11,7 +10,7 @@ const DEFAULT: i64 = 80;
 
 /// A HorizontalPodAutoscaler, or a ScaledObject of KEDA, which makes one.
 #[derive(Clone, Copy)]
-pub(super) struct Scaler<'a> {
+pub(crate) struct Scaler<'a> {
     /// All of it.
     pub object: Object<'a>,
     /// The kind of what it scales.
@@ -31,7 +30,7 @@ static HPA: Keys = Keys { least: ("minReplicas", 1), most: ("maxReplicas", None)
 static KEDA: Keys = Keys { least: ("minReplicaCount", 0), most: ("maxReplicaCount", Some(100)) };
 
 /// A resource whose use, as a share of the request, decides on the number of pods.
-pub(super) struct Metric<'a> {
+pub(crate) struct Metric<'a> {
     /// `cpu` or `memory`.
     pub resource: &'a str,
     /// The percentage that is aimed at; none where it cannot be read.

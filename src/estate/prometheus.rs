@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::objects::{at, list_at, of_kind, text_at};
 use crate::diagnostics::{Level, Place};
 use crate::document::Node;
 use crate::estate::promql::{self, Expression, Series};
 use crate::estate::{Estate, Kind};
-use crate::rules::kubernetes::objects::{at, list_at, of_kind, text_at};
 
 /// An alerting rule.
 pub struct Alert<'a> {

@@ -54,16 +54,6 @@ impl Path {
     }
 }
 
-/// The path of these keys.
-#[macro_export]
-macro_rules! path {
-    ($($key:expr),* $(,)?) => {{
-        let path = $crate::document::Path::root();
-        $(let path = path.key(&$key);)*
-        path
-    }};
-}
-
 /// A key that holds a dot or a blank stands in quotes, so that a path can be read in one way only.
 fn write_key(f: &mut fmt::Formatter<'_>, key: &str) -> fmt::Result {
     let plain = !key.is_empty() && key.chars().all(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | '@'));

@@ -1,0 +1,361 @@
+//! Tells the kind of a file from its content and name.
+
+use super::kind::Kind;
+use super::shell;
+use crate::document::node::{Entry, Scalar};
+use crate::document::{Node, NodeKind, Source, Span};
+
+/// How a file is read.
+pub(super) enum Form {
+    /// As YAML or JSON; what it is stands in its trees.
+    Yaml,
+    /// Line by line.
+    Lines(Kind),
+    /// Nothing here knows it.
+    Unknown,
+}
+
+/// The name without its directories, in small letters.
+fn base(name: &str) -> String {
+    name.rsplit('/').next().unwrap_or(name).to_ascii_lowercase()
+}
+
+/// What names end with where a file is one that others are made of.
+const PATTERNS: [&str; 12] = [
+    ".dist",
+    ".erb",
+    ".example",
+    ".j2",
+    ".jinja",
+    ".jinja2",
+    ".sample",
+    ".skel",
+    ".template",
+    ".tmpl",
+    ".tpl",
+    ".tftpl",
+];
+
+/// The name of the file that somebody or something makes of a pattern: `patroni.yml` of `patroni.yml.j2`.
+fn made(name: &str) -> Option<&str> {
+    PATTERNS.iter().find_map(|end| name.strip_suffix(end))
+}
+
+/// Whether a name says that the file is not used as it is: what is to be filled in is still there.
+pub(crate) fn is_pattern(name: &str) -> bool {
+    let name = base(name);
+    let word = |part: &str| matches!(part, "example" | "sample" | "template" | "tmpl" | "tpl");
+    made(&name).is_some() || name.split(['.', '-', '_']).any(word)
+}
+
+/// Whether a name says that the file shows how one is written; what others are made of (`.j2`) is none of those.
+pub(crate) fn is_sample(name: &str) -> bool {
+    base(name).split(['.', '-', '_']).any(|part| matches!(part, "dist" | "example" | "sample" | "skel"))
+}
+
+/// The program that looks for a file of this name, where it reads YAML. Lists are none of theirs: tasks of Ansible, say.
+pub(crate) fn meant_for(source: &Source) -> Option<&'static str> {
+    let name = base(&source.name);
+    let name = made(&name).unwrap_or(&name);
+    let (stem, _) = name.rsplit_once('.').filter(|(_, end)| matches!(*end, "yml" | "yaml"))?;
+    let is_list = source.text.lines().find(|line| line.starts_with(|c: char| !c.is_whitespace() && c != '#'));
+    let known = [("patroni", "Patroni"), ("alertmanager", "Alertmanager"), ("etcd", "etcd")];
+    let (_, program) = known.into_iter().find(|(start, _)| stem == *start)?;
+    is_list.is_some_and(|line| !line.starts_with('-')).then_some(program)
+}
+
+/// Whether a name says YAML or JSON, so that a file that is none is a finding.
+pub(super) fn is_meant(name: &str) -> bool {
+    let name = base(name);
+    let name = made(&name).unwrap_or(&name);
+    [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
+}
+
+/// How a file is read: by its name where that is one that programs look for, otherwise by what stands in it.
+pub(super) fn of(source: &Source) -> Form {
+    let name = base(&source.name);
+    if is_meant(&source.name) {
+        return Form::Yaml;
+    }
+    if let Some(kind) = shell::kind(made(&name).unwrap_or(&name), &source.text) {
+        return Form::Lines(kind);
+    }
+    if is_program(made(&name).unwrap_or(&name), &source.text) {
+        return Form::Unknown;
+    }
+    // A name may speak of what a file is about: `pgbouncer-service` is an object, `postgresql` a file of Patroni.
+    if is_tree(&source.text) {
+        return Form::Yaml;
+    }
+    let has = |part: &str| name.contains(part);
+    let named = match () {
+        () if has("pg_hba") => Some(Kind::PgHba),
+        () if has("pgbackrest") => Some(Kind::Pgbackrest),
+        () if has("pgbouncer") => Some(Kind::Pgbouncer),
+        () if has("haproxy") => Some(Kind::Haproxy),
+        () if has("sentinel") => Some(Kind::Sentinel),
+        () if has("postgresql") && (has(".conf") || has("auto")) => Some(Kind::Postgres),
+        () if (has("redis") || has("valkey")) && has(".conf") => Some(Kind::Redis),
+        () => None,
+    };
+    match named.or_else(|| by_lines(&source.text)) {
+        Some(kind) => Form::Lines(kind),
+        None if looks_like_tree(&source.text) => Form::Yaml,
+        None => Form::Unknown,
+    }
+}
+
+/// Whether a file is a program or a text for people, in which words of any configuration may stand.
+fn is_program(name: &str, text: &str) -> bool {
+    const ENDS: [&str; 34] = [
+        "adoc", "bash", "c", "cs", "css", "cue", "go", "h", "hcl", "html", "java", "js", "jsonnet", "jsx", "kt", "log",
+        "lua", "md", "nix", "php", "pl", "ps1", "py", "rb", "rs", "rst", "service", "sh", "sql", "tf", "tfvars", "ts",
+        "tsx", "xml",
+    ];
+    // Escapes are those of a recorded terminal.
+    text.starts_with("#!")
+        || text.contains('\u{1b}')
+        || name.rsplit_once('.').is_some_and(|(_, end)| ENDS.contains(&end))
+}
+
+/// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what this reader
+/// does not, such as JSON with comments.
+pub(super) fn may_be_known(text: &str) -> bool {
+    let has = |key: &str| {
+        text.lines().map(|line| line.trim_start_matches([' ', '\t', '-', '"', '{', ','])).any(|line| {
+            line.strip_prefix(key).is_some_and(|rest| rest.trim_start_matches('"').trim_start().starts_with(':'))
+        })
+    };
+    // Of templates somebody is told that they are left out.
+    ["#cloud-config", "{{", "{%"].iter().any(|mark| text.contains(mark))
+        || [
+            ("apiVersion", "kind"),
+            ("groups", "rules"),
+            ("route", "receivers"),
+            ("bootstrap", "postgresql"),
+            ("scope", "postgresql"),
+        ]
+        .iter()
+        .any(|(one, other)| has(one) && has(other))
+        || ["ResourceRecordSet", "HealthCheckConfig", "initial-cluster"].iter().any(|key| has(key))
+}
+
+/// Whether a line of pg_hba.conf ends as one does: with how a client is asked who it is.
+fn is_rule(line: &str) -> bool {
+    const METHODS: [&str; 13] = [
+        "bsd",
+        "cert",
+        "gss",
+        "ident",
+        "ldap",
+        "md5",
+        "pam",
+        "password",
+        "peer",
+        "radius",
+        "reject",
+        "scram-sha-256",
+        "trust",
+    ];
+    let mut words = line.split_whitespace().skip(3);
+    words.any(|word| METHODS.contains(&word) || word.contains("{{"))
+}
+
+/// The kind whose words most of the lines begin with; two of them must be there.
+fn by_lines(text: &str) -> Option<Kind> {
+    const WORDS: [(Kind, &[&str]); 7] = [
+        (
+            Kind::Redis,
+            &[
+                "port ",
+                "appendonly ",
+                "appendfsync ",
+                "cluster-enabled ",
+                "cluster-node-timeout ",
+                "maxmemory ",
+                "maxmemory-policy ",
+                "save ",
+                "replicaof ",
+                "dir ",
+                "requirepass ",
+            ],
+        ),
+        (Kind::Sentinel, &["sentinel monitor ", "sentinel down-after-milliseconds ", "sentinel failover-timeout "]),
+        (
+            Kind::Postgres,
+            &[
+                "wal_level",
+                "max_wal_senders",
+                "hot_standby",
+                "shared_buffers",
+                "max_connections",
+                "synchronous_commit",
+                "archive_mode",
+                "archive_command",
+                "primary_conninfo",
+                "max_replication_slots",
+                "synchronous_standby_names",
+            ],
+        ),
+        (Kind::PgHba, &["host ", "hostssl ", "local ", "host\t", "hostssl\t", "local\t", "hostnossl "]),
+        (Kind::Pgbackrest, &["[global]", "[global:"]),
+        (Kind::Pgbouncer, &["[pgbouncer]", "[databases]", "pool_mode", "max_client_conn", "auth_type", "listen_port"]),
+        (Kind::Haproxy, &["backend ", "frontend ", "listen ", "defaults", "global"]),
+    ];
+    let lines = || text.lines().map(str::trim_start);
+    let count = |kind: Kind, words: &[&str]| {
+        let begins = |line: &&str| words.iter().any(|word| line.starts_with(word));
+        let is_one = |line: &&str| match kind {
+            Kind::Pgbackrest => begins(line) || is_numbered(line),
+            Kind::PgHba => begins(line) && is_rule(line),
+            // `port = 80` is of another language.
+            Kind::Redis | Kind::Haproxy => begins(line) && line.split_whitespace().nth(1) != Some("="),
+            _ => begins(line),
+        };
+        lines().filter(is_one).count()
+    };
+    let counted = WORDS.iter().map(|(kind, words)| (count(*kind, words), *kind));
+    counted
+        .filter(|(count, _)| *count >= 2)
+        .max_by_key(|(count, kind)| (*count, std::cmp::Reverse(*kind)))
+        .map(|(_, kind)| kind)
+}
+
+/// Whether a line is an option of one repository or server of pgBackRest: `repo3-path=…`.
+fn is_numbered(line: &str) -> bool {
+    let behind = line.strip_prefix("repo").or_else(|| line.strip_prefix("pg"));
+    behind.and_then(|rest| rest.split_once('-')).is_some_and(|(number, option)| {
+        !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit()) && option.contains('=')
+    })
+}
+
+/// Whether a text is YAML whatever its name is: most lines that are not indented are keys, and there are two of them.
+fn is_tree(text: &str) -> bool {
+    let (mut keys, mut others) = (0usize, 0usize);
+    for line in text.lines().filter(|line| !line.starts_with([' ', '\t', '#', '-', '{', '}', ']'])) {
+        let key = line.split_once(':').filter(|(key, rest)| {
+            let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '"');
+            !key.is_empty() && key.chars().all(plain) && (rest.trim().is_empty() || rest.starts_with(' '))
+        });
+        match key {
+            Some(_) => keys += 1,
+            None => others += usize::from(!line.trim().is_empty()),
+        }
+    }
+    keys >= 2 && keys > others
+}
+
+/// Whether a text of no telling name is worth reading as YAML: its first line with content is a key or a brace.
+fn looks_like_tree(text: &str) -> bool {
+    let first = text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with('#'));
+    first.is_some_and(|line| {
+        line.starts_with('{')
+            || line == "---"
+            || line.split_once(':').is_some_and(|(key, rest)| {
+                (rest.is_empty() || rest.starts_with(' ')) && !key.contains(char::is_whitespace)
+            })
+    })
+}
+
+/// A document with what its file's name says of it: kustomize takes its own file without `apiVersion` and `kind`.
+pub(super) fn named(source: &Source, document: Node) -> Node {
+    let is_own =
+        matches!(source.name.rsplit('/').next(), Some("kustomization.yaml" | "kustomization.yml" | "Kustomization"));
+    if !is_own || document.get("kind").is_some() {
+        return document;
+    }
+    told(document, &[("apiVersion", "kustomize.config.k8s.io/v1beta1"), ("kind", "Kustomization")])
+}
+
+/// A map with texts at the keys that it lacks.
+pub(super) fn told(mut document: Node, said: &[(&str, &str)]) -> Node {
+    let place = Span { end: document.span.start, ..document.span };
+    let NodeKind::Map(entries) = &mut document.kind else { return document };
+    for (key, text) in said {
+        if entries.iter().all(|entry| &*entry.key != *key) {
+            let value = Node { span: place, kind: NodeKind::Scalar(Scalar { text: (*text).into(), plain: true }) };
+            entries.push(Entry { key: (*key).into(), key_span: place, key_plain: true, value });
+        }
+    }
+    document
+}
+
+/// What a tree is for.
+pub(super) fn of_tree(tree: &Node) -> Option<Kind> {
+    let has = |key: &str| tree.get(key).is_some();
+    // The values of a chart for such a program speak of it in the same words.
+    let of_chart = || {
+        let switched = tree.get("postgresql").is_some_and(|part| part.get("enabled").is_some());
+        switched || ["image", "replicaCount", "fullnameOverride", "nameOverride"].iter().any(|key| has(key))
+    };
+    let of_patroni = || {
+        ["bootstrap", "consul", "etcd", "etcd3", "kubernetes", "postgresql", "raft", "restapi", "zookeeper"]
+            .iter()
+            .any(|key| has(key))
+    };
+    let is_rules = |groups: &Node| match &groups.kind {
+        NodeKind::List(items) => items.iter().all(|group| group.get("rules").is_some() || group.get("name").is_some()),
+        _ => false,
+    };
+    match () {
+        () if has("apiVersion") && has("kind") => Some(Kind::Kubernetes),
+        () if has("Changes") || has("ChangeBatch") => Some(Kind::Route53Changes),
+        () if has("HealthCheckConfig") => Some(Kind::Route53HealthCheck),
+        () if tree.get("groups").is_some_and(is_rules) => Some(Kind::PrometheusRules),
+        () if has("route") && has("receivers") => Some(Kind::Alertmanager),
+        () if of_chart() => None,
+        () if tree.get("bootstrap").is_some_and(|bootstrap| bootstrap.get("dcs").is_some()) => Some(Kind::Patroni),
+        () if has("scope") && of_patroni() || has("postgresql") && (has("bootstrap") || has("restapi")) => {
+            Some(Kind::Patroni)
+        }
+        () if has("initial-cluster") || has("data-dir") && has("listen-client-urls") => Some(Kind::Etcd),
+        () => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::estate::Estate;
+
+    /// What is read of a file.
+    fn kinds(name: &str, text: &str) -> Vec<Kind> {
+        Estate::read([(name.to_owned(), text.to_owned())]).files.iter().map(|file| file.kind).collect()
+    }
+
+    #[test]
+    fn a_file_is_what_stands_in_it_whatever_its_name_is() {
+        let patroni = "scope: main\nrestapi:\n  listen: 0.0.0.0:8008\npostgresql:\n  parameters:\n    max_connections: 100\n    \
+                       wal_level: replica\n";
+        for name in
+            ["patroni.yml", "patroni.yml.j2", "patroni.tpl", "postgresql.conf.example", "postgresql", "a/patroni"]
+        {
+            assert_eq!(kinds(name, patroni), [Kind::Patroni], "{name}");
+        }
+        assert_eq!(kinds("conf.tmpl", "[global]\nrepo3-path=/backup\n"), [Kind::Pgbackrest]);
+        assert_eq!(kinds("conf", "repo3-path=/backup\nrepo3-type=s3\n"), [Kind::Pgbackrest]);
+        assert_eq!(kinds("server.conf.j2", "wal_level = replica\nmax_connections = {{ most }}\n"), [Kind::Postgres]);
+        assert_eq!(kinds("rules", "local all all peer\nhost all all 10.0.0.0/8 scram-sha-256\n"), [Kind::PgHba]);
+        assert_eq!(kinds("backup", "#!/usr/bin/lua\nlocal name = 1\nlocal path = 2\n"), []);
+        assert_eq!(kinds("functions", "local name=$1\nlocal path=$2\n"), []);
+        assert_eq!(kinds("notes.txt", "Note: this is a text.\nIt goes on.\nAnd on.\n"), []);
+    }
+
+    #[test]
+    fn the_values_of_a_chart_are_none_of_the_program_that_it_installs() {
+        assert_eq!(kinds("values.yaml", "image: spilo\nscope: main\npostgresql: {}\n"), []);
+        assert_eq!(kinds("values.yaml", "groups: {admins: [a]}\n"), []);
+    }
+
+    #[test]
+    fn objects_are_found_in_every_kind_of_list() {
+        let names = |text: &str| {
+            let estate = Estate::read([("a.yaml".to_owned(), text.to_owned())]);
+            estate.objects("Deployment").count()
+        };
+        let one = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}";
+        assert_eq!(names(&format!("apiVersion: v1\nkind: List\nitems: [{one}]\n")), 1);
+        assert_eq!(names(&format!("apiVersion: template.openshift.io/v1\nkind: Template\nobjects: [{one}]\n")), 1);
+        assert_eq!(names("apiVersion: apps/v1\nkind: DeploymentList\nitems: [{metadata: {name: a}}]\n"), 1);
+    }
+}
