@@ -27,7 +27,7 @@ pub fn explain(path: &str) -> Result<String, Unknown> {
     if facts::is_id(path) {
         return facts::find(path).map(|fact| fact.describe()).ok_or_else(|| Unknown {
             message: format!("there is no fact, formula or rule `{path}`"),
-            fix: "see docs/facts.md for the list".to_owned(),
+            fix: "see docs/facts.md and docs/rules.md for the lists".to_owned(),
         });
     }
     let looks_like_id =

@@ -1,6 +1,6 @@
 //! The rendered dynamic configuration of Patroni against that of a living cluster.
 //!
-//! `bootstrap.dcs` makes a cluster and is never read again (facts.md R-PG-34): what differs is changed with `patronictl edit-config`.
+//! `bootstrap.dcs` makes a cluster and is never read again (R-PG-34): what differs is changed with `patronictl edit-config`.
 
 use serde_json::Value;
 

@@ -51,7 +51,7 @@ pub fn explain(rule: &Rule) -> String {
     out
 }
 
-/// What facts.md asks for and no rule finds, for `hagen explain`: what it says, and what sees to it instead.
+/// What facts.txt asks for and no rule finds, for `hagen explain`: what it says, and what sees to it instead.
 pub fn explain_elsewhere(group: Group, entry: &Elsewhere) -> String {
     let mut out = format!("{}\n    no rule finds this\n\ngroup:    {}\n", entry.id, group.name());
     let _ = writeln!(out, "why:      {}: {}", entry.why.name(), entry.why.meaning());

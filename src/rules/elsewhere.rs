@@ -42,7 +42,7 @@ impl Why {
     }
 }
 
-/// An id of facts.md without a rule.
+/// An id of facts.txt without a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Elsewhere {
     /// The id: `K8001`.
@@ -86,7 +86,7 @@ pub fn find(id: &str) -> Option<(Group, Elsewhere)> {
 }
 
 impl Elsewhere {
-    /// The id of facts.md that it stands for: `R-RT-07`.
+    /// The id of facts.txt that it stands for: `R-RT-07`.
     pub fn fact(&self) -> Option<String> {
         let (prefix, number) = self.id.split_at_checked(2)?;
         Some(format!("R-{prefix}-{:02}", number.parse::<u32>().ok()?))
@@ -101,7 +101,7 @@ mod tests {
     use crate::diagnostics::facts;
     use crate::rules::{Group, all};
 
-    /// How many rules facts.md has in each family.
+    /// How many rules facts.txt has in each family.
     const NUMBERS: [usize; 10] = [40, 42, 27, 25, 19, 11, 18, 23, 15, 21];
 
     #[test]

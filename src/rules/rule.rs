@@ -30,7 +30,7 @@ pub enum Group {
 }
 
 impl Group {
-    /// All groups, in the order of facts.md.
+    /// All groups, in the order of facts.txt.
     pub const ALL: [Self; 10] = [
         Self::Kubernetes,
         Self::Postgres,
@@ -94,7 +94,7 @@ pub enum Check {
 
 /// A rule.
 pub struct Rule {
-    /// Its id, for ever: the number of facts.md (R-PG-32 is `PG032`), from 101 on what goes beyond it.
+    /// Its id, for ever: the number of facts.txt (R-PG-32 is `PG032`), from 101 on what goes beyond it.
     pub id: &'static str,
     /// Its name: that of its file.
     pub name: &'static str,
@@ -121,7 +121,7 @@ impl Rule {
         Diagnostic::new(self.id, level, place, title)
     }
 
-    /// The id of facts.md that it stands for: `R-PG-32`; none for one that goes beyond it.
+    /// The id of facts.txt that it stands for: `R-PG-32`; none for one that goes beyond it.
     pub fn fact(&self) -> Option<String> {
         let (prefix, number) = self.id.split_at(2);
         let number: u32 = number.parse().ok()?;

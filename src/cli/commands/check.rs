@@ -218,7 +218,7 @@ impl Judges<'_> {
         let shown = rendered::check(blueprint, document, &set, &found, self.foreign);
         found.extend(shown);
         if let Some(own) = &self.own {
-            found.extend(own.check(blueprint, document, &set, output)?);
+            found.extend(own.evaluate(blueprint, document, &set, output)?);
         }
         Ok(found)
     }

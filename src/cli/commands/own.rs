@@ -54,7 +54,7 @@ impl Rules {
     }
 
     /// What the rules find in a blueprint and in what it renders.
-    pub fn check(
+    pub fn evaluate(
         &self,
         blueprint: &Blueprint,
         document: &Document,

@@ -29,7 +29,7 @@ impl Rules {
     }
 
     /// Nobody can ask.
-    pub fn check(
+    pub fn evaluate(
         &self,
         _: &Blueprint,
         _: &Document,

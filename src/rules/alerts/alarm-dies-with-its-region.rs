@@ -19,7 +19,7 @@
 //! List every region in `endpoints`, and use Alertmanagers in two regions.
 //!
 //! # Source
-//! facts.md R-AL-13.
+//! R-AL-13.
 
 use crate::blueprint::raw::Monitoring;
 use crate::rules::prelude::*;

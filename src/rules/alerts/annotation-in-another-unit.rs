@@ -19,7 +19,7 @@
 //! Make the expression a ratio (AL003), or print `{{ $value | humanize }}` with its unit: `errors/s`.
 //!
 //! # Source
-//! facts.md R-AL-04.
+//! R-AL-04.
 
 use crate::estate::prometheus::Alert;
 use crate::rules::prelude::*;

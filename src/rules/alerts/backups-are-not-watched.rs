@@ -21,7 +21,7 @@
 //! Remove the override. If the alert is noisy, adjust its threshold with `above`. Set `monitoring.exporters.pushgateway`.
 //!
 //! # Source
-//! facts.md F-PG-12, F-PG-16.
+//! F-PG-12, F-PG-16.
 
 use crate::document::node::Entry;
 use crate::estate::prometheus::says_nothing_of;

@@ -23,7 +23,7 @@
 //! `edge: {tls: {issuer: NAME}}` at least reveals certificates that were not renewed.
 //!
 //! # Source
-//! facts.md F-DN-02: Route 53, how it determines whether an endpoint is healthy.
+//! F-DN-02: Route 53, how it determines whether an endpoint is healthy.
 
 use crate::blueprint::raw::Ingress;
 use crate::document::Path;

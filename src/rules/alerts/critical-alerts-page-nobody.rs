@@ -23,7 +23,7 @@
 //! waiver with that reason.
 //!
 //! # Source
-//! facts.md X-HU-1.
+//! X-HU-1.
 
 use std::collections::BTreeMap;
 

@@ -21,7 +21,7 @@
 //! the burn rate of an objective (AL008).
 //!
 //! # Source
-//! facts.md R-AL-03 (tried with promtool).
+//! R-AL-03 (tried with promtool).
 
 use crate::estate::promql::{Expression, Series};
 use crate::rules::prelude::*;

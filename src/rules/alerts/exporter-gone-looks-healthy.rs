@@ -24,7 +24,7 @@
 //! Add an alert on `absent(pg_up)`, or `up{job="postgres"} == 0 or absent(up{job="postgres"})`.
 //!
 //! # Source
-//! facts.md R-AL-21 (measured).
+//! R-AL-21 (measured).
 
 use crate::estate::prometheus::Alert;
 use crate::estate::promql::Expression;

@@ -21,7 +21,7 @@
 //! Remove the override. Use `for` and `severity` to make an alert less noisy without disabling it.
 //!
 //! # Source
-//! facts.md R-AL-10, R-AL-20, R-AL-23.
+//! R-AL-10, R-AL-20, R-AL-23.
 
 use crate::estate::prometheus::says_nothing_of;
 use crate::rules::prelude::*;

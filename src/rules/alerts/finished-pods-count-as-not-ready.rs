@@ -17,7 +17,7 @@
 //! Write `… and on (namespace, pod) kube_pod_status_phase{phase="Running"} == 1`.
 //!
 //! # Source
-//! facts.md R-AL-07 (tried with promtool).
+//! R-AL-07 (tried with promtool).
 
 use crate::rules::prelude::*;
 

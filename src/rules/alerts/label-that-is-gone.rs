@@ -18,7 +18,7 @@
 //! Keep the label (`sum by (job, service)`), or leave it out of the text.
 //!
 //! # Source
-//! facts.md R-AL-17.
+//! R-AL-17.
 
 use crate::document::Node;
 use crate::estate::prometheus::Alert;

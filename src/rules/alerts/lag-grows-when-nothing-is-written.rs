@@ -23,7 +23,7 @@
 //! measure its age on the standby.
 //!
 //! # Source
-//! facts.md R-AL-06; postgres_exporter, pull request 895.
+//! R-AL-06; postgres_exporter, pull request 895.
 
 use crate::estate::prometheus::Alert;
 use crate::rules::prelude::*;

@@ -17,7 +17,7 @@
 //! Write `kube_node_status_condition{condition="Ready",status="true"} == 0`.
 //!
 //! # Source
-//! facts.md R-AL-22 (measured).
+//! R-AL-22 (measured).
 
 use crate::estate::promql::Series;
 use crate::rules::prelude::*;

@@ -18,7 +18,7 @@
 //! Add an alert on `min(redis_cluster_slots_ok) < 16384 or absent(redis_cluster_slots_ok)`.
 //!
 //! # Source
-//! facts.md R-AL-23 (measured).
+//! R-AL-23 (measured).
 
 use crate::rules::prelude::*;
 

@@ -22,7 +22,7 @@
 //! Use the current name of the metric, as the exporter's `/metrics` shows it.
 //!
 //! # Source
-//! facts.md R-AL-19 (measured).
+//! R-AL-19 (measured).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -20,7 +20,7 @@
 //! Write `operations: {deadMan: {urlFile: FILE}}`. The file holds the address of a heartbeat service that runs elsewhere.
 //!
 //! # Source
-//! facts.md R-AL-12 (practice of Prometheus).
+//! R-AL-12 (practice of Prometheus).
 
 use crate::estate::prometheus::{has_on_call, level_of_advice, says_nothing_of};
 use crate::rules::prelude::*;

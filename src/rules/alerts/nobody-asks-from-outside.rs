@@ -20,7 +20,7 @@
 //! and at each region's load balancer.
 //!
 //! # Source
-//! facts.md R-AL-15.
+//! R-AL-15.
 
 use crate::rules::prelude::*;
 

@@ -20,7 +20,7 @@
 //! Write `metrics: {requests: http_requests_total, code: status}`, with the counter that the service exposes.
 //!
 //! # Source
-//! facts.md F-PR-06: the SRE workbook, Alerting on SLOs.
+//! F-PR-06: the SRE workbook, Alerting on SLOs.
 
 use crate::rules::prelude::*;
 

@@ -24,7 +24,7 @@
 //! Leave the override out, or shorten `above`, `for` or `monitoring.interval`.
 //!
 //! # Source
-//! facts.md X-PR-1, F-PR-01, F-PR-05, R-PG-33.
+//! X-PR-1, F-PR-01, F-PR-05, R-PG-33.
 
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{AlertOverride, CrossRegionMode, Monitoring, Scenario, Severity};

@@ -25,7 +25,7 @@
 //! Remove `severity`, so that these alerts are warnings. Page on alerts about the whole service or cluster.
 //!
 //! # Source
-//! facts.md R-AL-02: the SRE workbook, Alerting on SLOs.
+//! R-AL-02: the SRE workbook, Alerting on SLOs.
 
 use crate::blueprint::raw::Severity;
 use crate::estate::prometheus::Alert;

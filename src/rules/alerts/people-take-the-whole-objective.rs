@@ -22,7 +22,7 @@
 //! Declare a longer RTO for that scenario (`objectives.scenarios`), shorten the response time, or automate the recovery.
 //!
 //! # Source
-//! facts.md X-HU-1, X-HU-3, X-PR-1.
+//! X-HU-1, X-HU-3, X-PR-1.
 
 use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;

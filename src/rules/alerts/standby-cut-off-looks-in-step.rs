@@ -21,7 +21,7 @@
 //! `count(pg_stat_replication_pg_wal_lsn_diff) < N or absent(…)`.
 //!
 //! # Source
-//! facts.md R-AL-20 (measured).
+//! R-AL-20 (measured).
 
 use crate::estate::prometheus::Alert;
 use crate::estate::promql::Expression;

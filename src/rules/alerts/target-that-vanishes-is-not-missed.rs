@@ -21,7 +21,7 @@
 //! required number of instances.
 //!
 //! # Source
-//! facts.md F-PR-03, F-PR-04 (tried with promtool).
+//! F-PR-03, F-PR-04 (tried with promtool).
 
 use crate::estate::promql::{Expression, Series};
 use crate::rules::prelude::*;

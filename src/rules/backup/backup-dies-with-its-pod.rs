@@ -35,7 +35,7 @@
 //! Mount a dedicated volume at that path. Copy the dump to an object store in another account or region.
 //!
 //! # Source
-//! facts.md R-BK-04, F-MS-13; Kubernetes documentation, volumes.
+//! R-BK-04, F-MS-13; Kubernetes documentation, volumes.
 
 use super::besides::{has_physical, has_velero};
 use super::dumps::{Dump, dumps, is_local, program};

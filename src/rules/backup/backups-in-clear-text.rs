@@ -22,7 +22,7 @@
 //! object store.
 //!
 //! # Source
-//! facts.md R-BK-17; pgBackRest user guide, `repo-cipher-type`.
+//! R-BK-17; pgBackRest user guide, `repo-cipher-type`.
 
 use super::configured::{repositories, text};
 use crate::blueprint::raw::{DestinationKind, Encryption};

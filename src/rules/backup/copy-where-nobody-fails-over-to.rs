@@ -22,7 +22,7 @@
 //! Set `replicateTo` to the region that takes over.
 //!
 //! # Source
-//! facts.md R-BK-24.
+//! R-BK-24.
 
 use std::collections::BTreeSet;
 

@@ -19,7 +19,7 @@
 //! Schedule the drill `quarterly` or more often. The alert DrillOverdue then reports a missed drill.
 //!
 //! # Source
-//! facts.md R-BK-14 (good practice).
+//! R-BK-14 (good practice).
 
 use crate::rules::prelude::*;
 

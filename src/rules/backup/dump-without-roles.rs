@@ -26,7 +26,7 @@
 //! Also run `pg_dumpall --globals-only`.
 //!
 //! # Source
-//! facts.md R-BK-11, F-PG-11: PostgreSQL documentation, pg_dump.
+//! R-BK-11, F-PG-11: PostgreSQL documentation, pg_dump.
 
 use super::besides::has_physical;
 use super::dumps::{Dump, dumps};

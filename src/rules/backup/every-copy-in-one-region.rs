@@ -24,7 +24,7 @@
 //! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere.
 //!
 //! # Source
-//! facts.md R-BK-04, F-MS-13.
+//! R-BK-04, F-MS-13.
 
 use crate::blueprint::Region;
 use crate::blueprint::raw::{DestinationKind, Reference, Scenario, Usage};

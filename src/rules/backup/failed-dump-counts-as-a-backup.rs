@@ -38,7 +38,7 @@
 //! `pipefail` and exits. There, run the script with `bash`, or avoid the pipe (`pg_dump -Fc -f FILE` compresses by itself).
 //!
 //! # Source
-//! facts.md R-BK-20; measured with dash 0.5.12 and busybox 1.35.
+//! R-BK-20; measured with dash 0.5.12 and busybox 1.35.
 
 use super::advice::{stop, unnoticed};
 use super::dumps::{dumps, is_verified};

@@ -24,7 +24,7 @@
 //! Keep the manifests in git. Use Velero for objects that exist only in the cluster.
 //!
 //! # Source
-//! facts.md R-BK-10, F-K8-13: kubernetes/kubectl issue 151.
+//! R-BK-10, F-K8-13: kubernetes/kubectl issue 151.
 
 use super::besides::has_velero;
 use super::dumps::{command, program};

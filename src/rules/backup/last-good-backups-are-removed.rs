@@ -31,7 +31,7 @@
 //! regardless of their age.
 //!
 //! # Source
-//! facts.md R-BK-05, F-PG-16.
+//! R-BK-05, F-PG-16.
 
 use super::advice::{stop, unnoticed};
 use super::dumps::{Dump, Removal, carries, dumps, is_local, is_verified, removals};

@@ -21,7 +21,7 @@
 //! `retention`, so that the tool can still remove expired backups.
 //!
 //! # Source
-//! facts.md R-BK-07, F-MS-13.
+//! R-BK-07, F-MS-13.
 
 use crate::blueprint::raw::{Reference, Usage};
 use crate::document::Path;

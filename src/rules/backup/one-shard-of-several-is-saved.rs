@@ -27,7 +27,7 @@
 //! Take a snapshot of every primary at the same time. `redis-cli CLUSTER NODES` lists them.
 //!
 //! # Source
-//! facts.md R-BK-09, F-RD-10: Redis Cluster specification, key distribution.
+//! R-BK-09, F-RD-10: Redis Cluster specification, key distribution.
 
 use super::dumps::dumps;
 use crate::estate::objects::{Object, command_option, list_at, objects};

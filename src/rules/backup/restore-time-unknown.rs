@@ -21,7 +21,7 @@
 //! (`verify` prints both times).
 //!
 //! # Source
-//! facts.md X-PG-3, F-PG-17 (replay is single-threaded).
+//! X-PG-3, F-PG-17 (replay is single-threaded).
 
 use crate::blueprint::raw::Scenario;
 use crate::rules::prelude::*;

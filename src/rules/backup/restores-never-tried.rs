@@ -20,7 +20,7 @@
 //! it took.
 //!
 //! # Source
-//! facts.md R-BK-13, X-PG-3.
+//! R-BK-13, X-PG-3.
 
 use crate::rules::prelude::*;
 

@@ -20,7 +20,7 @@
 //! Increase `retention`. Include a few extra days to decide and to restore.
 //!
 //! # Source
-//! facts.md X-PG-4 (arithmetic).
+//! X-PG-4 (arithmetic).
 
 use crate::blueprint::units::Duration;
 use crate::document::Path;

@@ -23,7 +23,7 @@
 //! Write `backup: {full: "0 2 * * *", to: [backup.store]}`, with a destination under `backup`.
 //!
 //! # Source
-//! facts.md R-BK-25, F-PG-13.
+//! R-BK-25, F-PG-13.
 
 use crate::blueprint::raw::{Scenario, Tier, Usage};
 use crate::document::Path;

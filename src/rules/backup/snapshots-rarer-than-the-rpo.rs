@@ -24,7 +24,7 @@
 //! Set the snapshot interval to half of the objective. Or give this Redis its own objective with the acceptable loss.
 //!
 //! # Source
-//! facts.md X-PG-2 (arithmetic), F-RD-13.
+//! X-PG-2 (arithmetic), F-RD-13.
 
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::{Scenario, Usage};

@@ -22,7 +22,7 @@
 //! backups that need it.
 //!
 //! # Source
-//! facts.md R-BK-18: pgBackRest user guide, retention.
+//! R-BK-18: pgBackRest user guide, retention.
 
 use super::configured::{Repository, repositories, text};
 use crate::document::node::Entry;

@@ -21,7 +21,7 @@
 //! Set `"EvaluateTargetHealth": true`. CloudFront does not support this, so set a `HealthCheckId` there.
 //!
 //! # Source
-//! facts.md F-DN-04, F-DN-07, F-DN-15: Route 53 documentation, values of alias records; API reference, AliasTarget (no
+//! F-DN-04, F-DN-07, F-DN-15: Route 53 documentation, values of alias records; API reference, AliasTarget (no
 //! `EvaluateTargetHealth` for CloudFront).
 
 use super::records::{plain, sets};

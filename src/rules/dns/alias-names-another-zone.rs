@@ -17,7 +17,7 @@
 //! Use the `CanonicalHostedZoneId` from `aws elbv2 describe-load-balancers`, not the id of your own hosted zone.
 //!
 //! # Source
-//! facts.md R-DN-03: the ids of load balancers by region.
+//! R-DN-03: the ids of load balancers by region.
 
 use super::records::{Balancer, balancer, sets};
 use crate::blueprint::dns::zones::{load_balancer, owner};

@@ -21,7 +21,7 @@
 //! Set `monitoring: {exporters: {blackbox: HOST:PORT}}`. The exporter then probes the public name as a client would.
 //!
 //! # Source
-//! facts.md F-DN-04: Route 53 documentation, when all records are unhealthy.
+//! F-DN-04: Route 53 documentation, when all records are unhealthy.
 
 use crate::blueprint::dns::records;
 use crate::blueprint::raw::DnsFailover;

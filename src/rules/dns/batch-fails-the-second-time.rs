@@ -17,7 +17,7 @@
 //! Use `"Action": "UPSERT"`.
 //!
 //! # Source
-//! facts.md F-DN-11: Route 53, ChangeResourceRecordSets.
+//! F-DN-11: Route 53, ChangeResourceRecordSets.
 
 use std::collections::BTreeSet;
 

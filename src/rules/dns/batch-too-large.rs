@@ -17,7 +17,7 @@
 //! Split the batch. Apply the alias targets first, then the aliases.
 //!
 //! # Source
-//! facts.md F-DN-12: Route 53 documentation, quotas.
+//! F-DN-12: Route 53 documentation, quotas.
 
 use super::records::{changes, values};
 use crate::document::Node;

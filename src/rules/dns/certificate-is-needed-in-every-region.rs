@@ -21,7 +21,7 @@
 //! Set `edge: {tls: {issuer: …}}` with a DNS-01 solver. Or request the certificate in every region and check it in each drill.
 //!
 //! # Source
-//! facts.md R-DN-18 (inference), F-DN-02.
+//! R-DN-18 (inference), F-DN-02.
 
 use crate::blueprint::dns::records;
 use crate::blueprint::raw::Ingress;

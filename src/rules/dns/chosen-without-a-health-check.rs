@@ -19,7 +19,7 @@
 //! Create a health check for the endpoint, and set `HealthCheckId` to its id.
 //!
 //! # Source
-//! facts.md F-DN-04: Route 53 documentation, DNS failover.
+//! F-DN-04: Route 53 documentation, DNS failover.
 
 use super::records::sets;
 use crate::rules::kubernetes::objects::text_at;

@@ -17,7 +17,7 @@
 //! Use alias records of type A and AAAA, which are allowed at the apex.
 //!
 //! # Source
-//! facts.md F-DN-09: Route 53 documentation, alias records and others.
+//! F-DN-09: Route 53 documentation, alias records and others.
 
 use std::collections::BTreeMap;
 

@@ -21,7 +21,7 @@
 //! Set `interval: 10s` and `failures: 3`, which gives 96 seconds. Route 53 cannot fail over in less than 76 seconds.
 //!
 //! # Source
-//! facts.md X-DN-1, X-DN-2, F-DN-02, F-DN-08: Route 53 documentation, how health checks decide, alias records.
+//! X-DN-1, X-DN-2, F-DN-02, F-DN-08: Route 53 documentation, how health checks decide, alias records.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@
 //! object to admit traffic.
 //!
 //! # Source
-//! facts.md R-DN-15. Promotion across regions is manual, so DNS must wait for it.
+//! R-DN-15. Promotion across regions is manual, so DNS must wait for it.
 
 use crate::blueprint::dns::{failover, records};
 use crate::blueprint::raw::DnsFailover;

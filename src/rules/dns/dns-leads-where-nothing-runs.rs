@@ -25,7 +25,7 @@
 //! Keep part of the region warm (at least two pods per service), use `failover: gated`, or declare the strategy that you intend.
 //!
 //! # Source
-//! facts.md F-DN-07, F-DN-04: Route 53 documentation, alias records and target groups, all-unhealthy answers.
+//! F-DN-07, F-DN-04: Route 53 documentation, alias records and target groups, all-unhealthy answers.
 
 use std::collections::BTreeSet;
 

@@ -19,7 +19,7 @@
 //! Add a copy of the record with `"Type": "AAAA"`.
 //!
 //! # Source
-//! facts.md R-DN-11.
+//! R-DN-11.
 
 use std::collections::BTreeSet;
 

@@ -23,7 +23,7 @@
 //! `edge: {tls: {issuer: …}}`.
 //!
 //! # Source
-//! facts.md F-DN-02: Route 53 documentation, how health checks decide.
+//! F-DN-02: Route 53 documentation, how health checks decide.
 
 use crate::blueprint::dns::records;
 use crate::blueprint::raw::{DnsFailover, HealthProtocol, Ingress};

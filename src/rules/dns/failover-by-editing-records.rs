@@ -21,7 +21,7 @@
 //! record.
 //!
 //! # Source
-//! facts.md F-DN-13, X-DN-3: AWS Fault Isolation Boundaries, global services.
+//! F-DN-13, X-DN-3: AWS Fault Isolation Boundaries, global services.
 
 use crate::blueprint::raw::{Routing, Strategy};
 use crate::rules::prelude::*;

@@ -19,7 +19,7 @@
 //! Set `"Disabled": false` and `"Inverted": false`.
 //!
 //! # Source
-//! facts.md F-DN-03: Route 53, health checks.
+//! F-DN-03: Route 53, health checks.
 
 use std::collections::BTreeSet;
 

@@ -24,7 +24,7 @@
 //! region, waive the finding with that reason.
 //!
 //! # Source
-//! facts.md F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
+//! F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
 
 use super::records::{Balancer, Set, balancer, groups};
 use crate::blueprint::raw::{DnsFailover, Routing, Strategy};

@@ -17,7 +17,7 @@
 //! Add a record of the same name and type with `"GeoLocation": {"CountryCode": "*"}`.
 //!
 //! # Source
-//! facts.md F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
+//! F-DN-05, X-DN-4: Route 53 documentation, geolocation routing.
 
 use std::collections::BTreeSet;
 

@@ -17,7 +17,7 @@
 //! Use the `DNSName` from `aws elbv2 describe-load-balancers`.
 //!
 //! # Source
-//! facts.md R-DN-04: the names of load balancers.
+//! R-DN-04: the names of load balancers.
 
 use super::records::{Balancer, balancer, sets};
 use crate::rules::kubernetes::objects::{at, text_at};

@@ -19,7 +19,7 @@
 //! type.
 //!
 //! # Source
-//! facts.md F-DN-06: Route 53 documentation, values of record sets.
+//! F-DN-06: Route 53 documentation, values of record sets.
 
 use super::records::{Set, groups};
 use crate::rules::prelude::*;

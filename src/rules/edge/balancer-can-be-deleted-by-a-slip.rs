@@ -20,7 +20,7 @@
 //! Add `deletion_protection.enabled=true` to the load balancer's attributes.
 //!
 //! # Source
-//! facts.md R-LB-04, F-LB-05.
+//! R-LB-04, F-LB-05.
 
 use super::balancers::balancers;
 use crate::rules::prelude::*;

@@ -27,7 +27,7 @@
 //! Shorten the route's timeout and let the client poll for the result, or send data at shorter intervals.
 //!
 //! # Source
-//! facts.md R-LB-07, F-LB-05; Elastic Load Balancing documentation, "Update the TCP idle timeout for your Network Load
+//! R-LB-07, F-LB-05; Elastic Load Balancing documentation, "Update the TCP idle timeout for your Network Load
 //! Balancer listener" (350 s, 60 to 6000 s).
 
 use super::balancers::{is_nlb, names};

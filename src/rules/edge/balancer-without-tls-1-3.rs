@@ -18,7 +18,7 @@
 //! Use `ELBSecurityPolicy-TLS13-1-2-2021-06`, which supports TLS 1.2 and 1.3.
 //!
 //! # Source
-//! facts.md R-LB-06: Elastic Load Balancing documentation, security policies.
+//! R-LB-06: Elastic Load Balancing documentation, security policies.
 
 use super::balancers::tls_policies;
 use crate::rules::kubernetes::objects::objects;

@@ -22,7 +22,7 @@
 //! if the cost of cross-zone traffic outweighs the risk.
 //!
 //! # Source
-//! facts.md R-LB-08, F-LB-03, X-LB-4.
+//! R-LB-08, F-LB-03, X-LB-4.
 
 use super::balancers::{NLB, balancers, own, part};
 use crate::document::Node;

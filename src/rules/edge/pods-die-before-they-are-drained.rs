@@ -23,7 +23,7 @@
 //! Set `deregistration_delay.timeout_seconds` slightly below the grace period, and keep both above the longest request.
 //!
 //! # Source
-//! facts.md R-LB-03, F-LB-02, X-K8-9.
+//! R-LB-03, F-LB-02, X-K8-9.
 
 use std::collections::BTreeSet;
 

@@ -21,7 +21,7 @@
 //! Add `zonal_shift.config.enabled=true` to the load balancer's attributes.
 //!
 //! # Source
-//! facts.md R-LB-05, F-LB-05, F-DN-16.
+//! R-LB-05, F-LB-05, F-DN-16.
 
 use super::balancers::balancers;
 use crate::rules::prelude::*;

@@ -31,7 +31,7 @@
 //! Use the template's labels in the term's selector.
 //!
 //! # Source
-//! facts.md R-K8-06, F-K8-10; Kubernetes, Assigning Pods to Nodes, inter-pod affinity.
+//! R-K8-06, F-K8-10; Kubernetes, Assigning Pods to Nodes, inter-pod affinity.
 
 use super::objects::{Object, at, list_at, of_kind, text_at, texts};
 use super::selector::{Selector, Test};

@@ -23,7 +23,7 @@
 //! Or set `use-proxy-protocol: "true"` and enable the protocol on the load balancer too.
 //!
 //! # Source
-//! facts.md R-K8-33: ingress-nginx, annotations.md, "Rate limiting", and configmap.md.
+//! R-K8-33: ingress-nginx, annotations.md, "Rate limiting", and configmap.md.
 
 use super::ingress_nginx::{configs, controllers, own, served};
 use super::objects::{Object, at, of_kind, text_at};

@@ -20,7 +20,7 @@
 //! Remove the annotation, or correct its name.
 //!
 //! # Source
-//! facts.md R-K8-30, F-LB-06: ingress-nginx, annotations.md and annotations-risk.md.
+//! R-K8-30, F-LB-06: ingress-nginx, annotations.md and annotations-risk.md.
 
 use super::ingress_nginx::own;
 use super::objects::of_kind;

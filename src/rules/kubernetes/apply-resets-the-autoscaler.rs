@@ -25,7 +25,7 @@
 //! scales the workload to one pod.
 //!
 //! # Source
-//! facts.md F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
+//! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
 
 use super::objects::{at, text_at};
 use super::volumes::single;

@@ -25,7 +25,7 @@
 //! Set the target to at most 66 % with three zones, or 50 % with two. Or raise `replicas.min` and keep idle pods.
 //!
 //! # Source
-//! facts.md X-K8-6 (arithmetic); the controller's formula: Kubernetes, Horizontal Pod Autoscaling, algorithm details (F-K8-16).
+//! X-K8-6 (arithmetic); the controller's formula: Kubernetes, Horizontal Pod Autoscaling, algorithm details (F-K8-16).
 
 use super::objects::{at, text_at};
 use super::scalers::{Metric, Scaler};

@@ -23,7 +23,7 @@
 //! Set `resources.requests` in every container of the pod.
 //!
 //! # Source
-//! facts.md F-K8-06: Kubernetes, Horizontal Pod Autoscaling, algorithm details.
+//! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, algorithm details.
 
 use super::objects::{Object, at, list_at, of_kind, text_at};
 use super::scalers::{Metric, Scaler};

@@ -28,7 +28,7 @@
 //! Use the Service's name and the number or name of one of its ports, not the `targetPort`.
 //!
 //! # Source
-//! facts.md R-K8-40: Kubernetes, Ingress; Gateway API, HTTPRoute; Istio, virtual_service.proto.
+//! R-K8-40: Kubernetes, Ingress; Gateway API, HTTPRoute; Istio, virtual_service.proto.
 
 use std::collections::{BTreeMap, BTreeSet};
 

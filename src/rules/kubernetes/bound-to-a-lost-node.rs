@@ -23,7 +23,7 @@
 //! Remove `toleration`, or shorten it to fit the RTO.
 //!
 //! # Source
-//! facts.md X-K8-5, F-K8-01, F-K8-02: Kubernetes, Nodes; Taints and Tolerations.
+//! X-K8-5, F-K8-01, F-K8-02: Kubernetes, Nodes; Taints and Tolerations.
 
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::service::{START, seen};

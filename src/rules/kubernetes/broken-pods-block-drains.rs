@@ -19,7 +19,7 @@
 //! Set `unhealthyPodEvictionPolicy: AlwaysAllow`.
 //!
 //! # Source
-//! facts.md F-K8-08: Kubernetes, Specifying a Disruption Budget, unhealthy pod eviction policy.
+//! F-K8-08: Kubernetes, Specifying a Disruption Budget, unhealthy pod eviction policy.
 
 use super::objects::{at, of_kind, text_at};
 use super::workloads::shown;

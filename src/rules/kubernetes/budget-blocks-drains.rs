@@ -24,7 +24,7 @@
 //! Set `maxUnavailable: 1`, and run one pod more than must stay available. Cover each pod with only one budget.
 //!
 //! # Source
-//! facts.md F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget; API-initiated Eviction, stuck evictions.
+//! F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget; API-initiated Eviction, stuck evictions.
 
 use std::collections::{BTreeMap, BTreeSet};
 

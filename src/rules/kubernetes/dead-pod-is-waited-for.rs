@@ -16,7 +16,7 @@
 //! Set 2 to 5 s, or remove the setting to get the default of 5 s. Use `proxy-read-timeout` for slow responses.
 //!
 //! # Source
-//! facts.md R-K8-32, F-LB-06: ingress-nginx, annotations.md, "Custom timeouts".
+//! R-K8-32, F-LB-06: ingress-nginx, annotations.md, "Custom timeouts".
 
 use super::ingress_nginx::{configs, seconds, setting};
 use super::objects::{Object, at, int_at, of_kind};

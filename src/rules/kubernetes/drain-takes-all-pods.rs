@@ -32,7 +32,7 @@
 //! Set `disruption: 1`, or remove the field. A service with many pods may allow more if the remaining pods can carry the load.
 //!
 //! # Source
-//! facts.md F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget.
+//! F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget.
 
 use std::collections::BTreeSet;
 

@@ -28,7 +28,7 @@
 //! Use a release tag and its digest: `registry.example.com/shop/api:1.8.2@sha256:…`.
 //!
 //! # Source
-//! facts.md R-K8-02: kube-linter has the same check, `latest-tag`.
+//! R-K8-02: kube-linter has the same check, `latest-tag`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

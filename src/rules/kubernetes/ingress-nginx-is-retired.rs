@@ -21,7 +21,7 @@
 //! Move to a maintained controller. Prefer a Gateway API controller, because its routes survive the next change of controller.
 //!
 //! # Source
-//! facts.md R-K8-31, F-LB-07: ingress-nginx, README.md.
+//! R-K8-31, F-LB-07: ingress-nginx, README.md.
 
 use super::ingress_nginx::{controllers, served};
 use super::objects::{Object, of_kind};

@@ -20,7 +20,7 @@
 //! Set `spec.ingressClassName` to an IngressClass of the cluster.
 //!
 //! # Source
-//! facts.md R-K8-29: Kubernetes, Ingress, "Default IngressClass".
+//! R-K8-29: Kubernetes, Ingress, "Default IngressClass".
 
 use super::objects::{of_kind, text_at};
 use super::services::{annotation, annotations, class};

@@ -28,7 +28,7 @@
 //! Remove `grace`. hagen then renders `drain` + the longest request + 5 s.
 //!
 //! # Source
-//! facts.md X-K8-9, F-K8-11.
+//! X-K8-9, F-K8-11.
 
 use super::objects::at;
 use super::probes::pre_stops;

@@ -28,7 +28,7 @@
 //! Raise `failures`. A startup probe that succeeds early costs nothing.
 //!
 //! # Source
-//! facts.md F-K8-04, X-K8-1: Kubernetes, Configure Liveness, Readiness and Startup Probes.
+//! F-K8-04, X-K8-1: Kubernetes, Configure Liveness, Readiness and Startup Probes.
 
 use super::probes::Probe;
 use super::volumes::{Store, keeps_own_data, runs_slowly, starts_at_once};

@@ -27,7 +27,7 @@
 //! Give liveness its own path that checks only the process. Or remove `http` to probe only the port.
 //!
 //! # Source
-//! facts.md X-K8-11: Kubernetes, Liveness, Readiness and Startup Probes.
+//! X-K8-11: Kubernetes, Liveness, Readiness and Startup Probes.
 
 use super::probes::Probe;
 use super::workloads::{containers, running, shown_container};

@@ -28,7 +28,7 @@
 //! `nodeTaintsPolicy: Honor`. If two pods must not share a node, use anti-affinity on `kubernetes.io/hostname`.
 //!
 //! # Source
-//! facts.md X-K8-7, F-K8-10; Kubernetes, Assigning Pods to Nodes.
+//! X-K8-7, F-K8-10; Kubernetes, Assigning Pods to Nodes.
 
 use super::objects::at;
 use super::workloads::{ZONES, settled, shown};

@@ -25,7 +25,7 @@
 //! Set `minDomains` to the number of zones that remain when one is lost, or remove it.
 //!
 //! # Source
-//! facts.md F-K8-09: Kubernetes, Pod Topology Spread Constraints.
+//! F-K8-09: Kubernetes, Pod Topology Spread Constraints.
 
 use super::objects::{at, text_at};
 use super::workloads::{Workload, ZONES, is_zone, number, settled, shown, whole_number};

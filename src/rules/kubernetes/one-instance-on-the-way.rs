@@ -38,7 +38,7 @@
 //! Run at least two instances in two zones. Use three zones if a quorum must survive.
 //!
 //! # Source
-//! facts.md R-K8-24 (walk over the single points of failure).
+//! R-K8-24 (walk over the single points of failure).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -23,7 +23,7 @@
 //! Add nodes or use larger ones, lower `replicas.max`, or lower requests that exceed the real usage.
 //!
 //! # Source
-//! facts.md R-K8-14 (arithmetic).
+//! R-K8-14 (arithmetic).
 
 use crate::blueprint::units::{Bytes, Cpu};
 use crate::blueprint::{Redis, Region};

@@ -24,7 +24,7 @@
 //! Set `node: soft`. It costs nothing and does not block scheduling when there are fewer nodes than pods.
 //!
 //! # Source
-//! facts.md F-K8-09: Kubernetes, Pod Topology Spread Constraints, with its built-in default constraints (stable since 1.24).
+//! F-K8-09: Kubernetes, Pod Topology Spread Constraints, with its built-in default constraints (stable since 1.24).
 
 use super::objects::{at, text_at};
 use super::workloads::{Workload, is_zone, settled, shown};

@@ -34,7 +34,7 @@
 //! the node (F-K8-17). Open the metrics port to the namespace of Prometheus. Allow each call as both egress and ingress.
 //!
 //! # Source
-//! facts.md R-K8-39: Kubernetes, Network Policies.
+//! R-K8-39: Kubernetes, Network Policies.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -28,7 +28,7 @@
 //! Raise `period`, or set a `timeout` of 1 s to 3 s that is shorter than the period.
 //!
 //! # Source
-//! facts.md F-K8-04: Kubernetes, Configure Liveness, Readiness and Startup Probes.
+//! F-K8-04: Kubernetes, Configure Liveness, Readiness and Startup Probes.
 
 use super::probes::Probe;
 use super::traffic::Traffic;

@@ -22,7 +22,7 @@
 //! metric. If nothing works without it and you intend to fail closed, waive the finding with that reason.
 //!
 //! # Source
-//! facts.md X-K8-11, F-LB-04, F-DN-07.
+//! X-K8-11, F-LB-04, F-DN-07.
 
 use crate::blueprint::service::READINESS;
 use crate::rules::prelude::*;

@@ -29,7 +29,7 @@
 //! `nodeTaintsPolicy: Honor`. If two pods must not share a node, use anti-affinity on `kubernetes.io/hostname`.
 //!
 //! # Source
-//! facts.md F-K8-10, X-K8-7; Kubernetes, Assigning Pods to Nodes.
+//! F-K8-10, X-K8-7; Kubernetes, Assigning Pods to Nodes.
 
 use super::objects::at;
 use super::workloads::{ZONES, settled, shown};

@@ -27,7 +27,7 @@
 //! Raise `failures` for liveness, or probe readiness more often: `period: 5s`.
 //!
 //! # Source
-//! facts.md X-K8-2, X-K8-3 (arithmetic on F-K8-04).
+//! X-K8-2, X-K8-3 (arithmetic on F-K8-04).
 
 use super::probes::Probe;
 use super::times::Times;

@@ -28,7 +28,7 @@
 //! Set `maxSurge: 0` and `maxUnavailable: 1`, or replace the anti-affinity with a zone spread.
 //!
 //! # Source
-//! facts.md X-K8-8, F-K8-07: Kubernetes, Deployments, rolling update.
+//! X-K8-8, F-K8-07: Kubernetes, Deployments, rolling update.
 
 use super::objects::{at, list_at, text_at};
 use super::workloads::{Share, Workload, ZONES, settled, shown};

@@ -27,7 +27,7 @@
 //! Use the workload's name and labels.
 //!
 //! # Source
-//! facts.md R-K8-38: Kubernetes, Horizontal Pod Autoscaling; Specifying a Disruption Budget.
+//! R-K8-38: Kubernetes, Horizontal Pod Autoscaling; Specifying a Disruption Budget.
 
 use std::collections::BTreeSet;
 

@@ -25,7 +25,7 @@
 //! template's labels, but not the selector.
 //!
 //! # Source
-//! facts.md F-K8-07: Kubernetes, Deployments, selector.
+//! F-K8-07: Kubernetes, Deployments, selector.
 
 use std::collections::BTreeMap;
 

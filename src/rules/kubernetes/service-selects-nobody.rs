@@ -25,7 +25,7 @@
 //! Use the template's labels in the selector.
 //!
 //! # Source
-//! facts.md R-K8-37: Kubernetes, Service, "Services with selectors".
+//! R-K8-37: Kubernetes, Service, "Services with selectors".
 
 use super::objects::{at, of_kind, text_at};
 use super::services::{Picked, Selector, selector};

@@ -24,7 +24,7 @@
 //! Set `nodeTaintsPolicy: Honor`. Unreachable nodes have a taint, so their zone no longer counts.
 //!
 //! # Source
-//! facts.md F-K8-15: measured, 4 of 6 pods without and 6 of 6 with it, Kubernetes 1.36.
+//! F-K8-15: measured, 4 of 6 pods without and 6 of 6 with it, Kubernetes 1.36.
 
 use super::objects::{at, text_at};
 use super::workloads::{ZONES, is_zone, number, settled, shown};

@@ -29,7 +29,7 @@
 //! Set `drain` to between 5 s and 15 s, or remove it to get the default of 10 s.
 //!
 //! # Source
-//! facts.md F-K8-11, X-K8-9: Kubernetes, Pod Lifecycle, termination.
+//! F-K8-11, X-K8-9: Kubernetes, Pod Lifecycle, termination.
 
 use super::objects::at;
 use super::probes::pre_stops;

@@ -21,7 +21,7 @@
 //! Set `replicas.min` to at least `⌈n × Z / (Z − 1)⌉`, where n is the number of pods that the load needs.
 //!
 //! # Source
-//! facts.md X-K8-6 (arithmetic).
+//! X-K8-6 (arithmetic).
 
 use crate::rules::prelude::*;
 

@@ -24,7 +24,7 @@
 //! Place one host in each zone before you add a second to any zone.
 //!
 //! # Source
-//! facts.md R-K8-35 (arithmetic), X-PT-1.
+//! R-K8-35 (arithmetic), X-PT-1.
 
 use std::collections::BTreeMap;
 

@@ -23,7 +23,7 @@
 //! Declare `backup`, so that hagen sets the pgBackRest command. Or use another archiver (WAL-G, Barman).
 //!
 //! # Source
-//! facts.md F-PG-14, F-PG-15; PostgreSQL, continuous archiving: a command should refuse to overwrite.
+//! F-PG-14, F-PG-15; PostgreSQL, continuous archiving: a command should refuse to overwrite.
 
 use super::configured::servers;
 use crate::rules::prelude::*;

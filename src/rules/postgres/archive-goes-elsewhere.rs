@@ -23,7 +23,7 @@
 //! Leave `archive_command` out: hagen writes it with the stanza and configuration of the backups.
 //!
 //! # Source
-//! facts.md R-PG-42: pgBackRest user guide, `archive-push` and stanzas.
+//! R-PG-42: pgBackRest user guide, `archive-push` and stanzas.
 
 use std::collections::BTreeMap;
 

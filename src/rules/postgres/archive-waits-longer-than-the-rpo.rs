@@ -26,7 +26,7 @@
 //! `objectives.scenarios`, for `data-corruption` and `region-loss`.
 //!
 //! # Source
-//! facts.md X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
+//! X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
 
 use super::configured::{Server, servers};
 use crate::blueprint::raw::Scenario;

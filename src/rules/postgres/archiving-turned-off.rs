@@ -28,7 +28,7 @@
 //! Leave `archive_mode` and `archive_command` out: hagen sets both from `backup`.
 //!
 //! # Source
-//! facts.md F-PG-01: PostgreSQL, runtime-config-wal; pgBackRest user guide.
+//! F-PG-01: PostgreSQL, runtime-config-wal; pgBackRest user guide.
 
 use super::configured::{SHARED, Server, Setting, at, backups_of, key, option, servers};
 use crate::document::Node;

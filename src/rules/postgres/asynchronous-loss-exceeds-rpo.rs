@@ -24,7 +24,7 @@
 //! achievable objective.
 //!
 //! # Source
-//! facts.md X-PT-10: Patroni, docs/replication_modes.rst.
+//! X-PT-10: Patroni, docs/replication_modes.rst.
 
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::{Bytes, Duration};

@@ -26,7 +26,7 @@
 //! Remove `remote_apply`. Or set `max_standby_streaming_delay` below the shortest timeout, which cancels such queries sooner.
 //!
 //! # Source
-//! facts.md F-PG-04 (what `remote_apply` waits for) and PostgreSQL, runtime-config-replication; the combined effect is inferred.
+//! F-PG-04 (what `remote_apply` waits for) and PostgreSQL, runtime-config-replication; the combined effect is inferred.
 
 use super::configured::{is_synchronous, servers};
 use crate::blueprint::units::Duration;

@@ -23,7 +23,7 @@
 //! Remove these settings. The defaults are `/var/lib/postgresql`, `/etc/patroni` and `/run/postgresql`.
 //!
 //! # Source
-//! facts.md R-PG-23 (good practice); systemd, tmpfiles.d(5).
+//! R-PG-23 (good practice); systemd, tmpfiles.d(5).
 
 use super::configured::at;
 use crate::blueprint::Postgres;

@@ -25,7 +25,7 @@
 //! Give each region its own DNS name or virtual address that points to all routers of that region.
 //!
 //! # Source
-//! facts.md R-PG-30 (good practice); PostgreSQL, libpq connection strings; Patroni, docs/standby_cluster.rst.
+//! R-PG-30 (good practice); PostgreSQL, libpq connection strings; Patroni, docs/standby_cluster.rst.
 
 use std::collections::BTreeMap;
 

@@ -19,7 +19,7 @@
 //! Rename the section to `etcd3`. Its keys stay the same.
 //!
 //! # Source
-//! facts.md F-PT-12: Patroni, docs/faq.rst.
+//! F-PT-12: Patroni, docs/faq.rst.
 
 use super::configured::truth;
 use crate::rules::prelude::*;

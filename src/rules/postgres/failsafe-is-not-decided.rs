@@ -17,7 +17,7 @@
 //! Write `failsafe_mode: true` (Patroni 3.0.0 and later), or write `false` with a comment that gives the reason.
 //!
 //! # Source
-//! facts.md F-PT-08, X-PT-5: Patroni, docs/dcs_failsafe_mode.rst.
+//! F-PT-08, X-PT-5: Patroni, docs/dcs_failsafe_mode.rst.
 
 use super::configured::{dcs, key, text_at};
 use crate::rules::prelude::*;

@@ -24,7 +24,7 @@
 //! Allow a few seconds of WAL, usually 16 to 128 MiB. Or use a synchronous mode.
 //!
 //! # Source
-//! facts.md X-PT-16, F-PT-05: Patroni, `is_lagging` in patroni/ha.py; zalando/postgres-operator issue 1476.
+//! X-PT-16, F-PT-05: Patroni, `is_lagging` in patroni/ha.py; zalando/postgres-operator issue 1476.
 
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;

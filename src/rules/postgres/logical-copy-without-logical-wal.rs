@@ -23,7 +23,7 @@
 //! Leave `wal_level` out.
 //!
 //! # Source
-//! facts.md F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, configuration.
+//! F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, configuration.
 
 use super::configured::{SHARED, Server, dcs, key, text_at};
 use crate::blueprint::raw::CrossRegionMode;

@@ -20,7 +20,7 @@
 //! no subscribers, write `wal_level: replica`.
 //!
 //! # Source
-//! facts.md F-PT-13: Patroni, docs/dynamic_configuration.rst.
+//! F-PT-13: Patroni, docs/dynamic_configuration.rst.
 
 use std::cell::LazyCell;
 

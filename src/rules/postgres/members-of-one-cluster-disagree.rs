@@ -22,7 +22,7 @@
 //! Generate all three settings from one source.
 //!
 //! # Source
-//! Patroni, docs/yaml_configuration.rst (facts.md R-PG-41).
+//! Patroni, docs/yaml_configuration.rst (R-PG-41).
 
 use std::collections::{BTreeMap, BTreeSet};
 

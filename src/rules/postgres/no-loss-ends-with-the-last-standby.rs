@@ -28,7 +28,7 @@
 //! risk with a waiver.
 //!
 //! # Source
-//! facts.md X-PT-11, measured: both standbys killed, then the primary: no leader until it was back; Patroni,
+//! X-PT-11, measured: both standbys killed, then the primary: no leader until it was back; Patroni,
 //! docs/replication_modes.rst.
 
 use super::configured::{at, dcs, is_synchronous, truth};

@@ -20,7 +20,7 @@
 //! three zones that fail independently.
 //!
 //! # Source
-//! facts.md F-PT-17: Patroni, docs/releases.rst 3.2.0 and docs/ha_multi_dc.rst.
+//! F-PT-17: Patroni, docs/releases.rst 3.2.0 and docs/ha_multi_dc.rst.
 
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;

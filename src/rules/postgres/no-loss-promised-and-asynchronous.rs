@@ -19,7 +19,7 @@
 //! Write `replication: synchronous` (the default), `quorum` or `synchronous-strict`. Or declare the acceptable loss.
 //!
 //! # Source
-//! facts.md X-PT-10: Patroni, docs/replication_modes.rst.
+//! X-PT-10: Patroni, docs/replication_modes.rst.
 
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::Duration;

@@ -21,7 +21,7 @@
 //! Use a larger volume (most storage classes grow without a restart), or a smaller `max_slot_wal_keep_size`.
 //!
 //! # Source
-//! facts.md X-PG-5, F-PG-03 (arithmetic).
+//! X-PG-5, F-PG-03 (arithmetic).
 
 use crate::blueprint::units::Bytes;
 use crate::rules::prelude::*;

@@ -27,7 +27,7 @@
 //! with `target_session_attrs=read-write`. Pass that file to `hagen check`, too.
 //!
 //! # Source
-//! facts.md X-PT-7, X-PT-8, X-PT-9.
+//! X-PT-7, X-PT-8, X-PT-9.
 
 use std::collections::BTreeSet;
 

@@ -18,7 +18,7 @@
 //! Write `use_pg_rewind: true`, with data checksums (`initdb: [data-checksums]`) or `wal_log_hints: on`.
 //!
 //! # Source
-//! facts.md F-PT-15: Patroni, docs/dynamic_configuration.rst; PostgreSQL, pg_rewind.
+//! F-PT-15: Patroni, docs/dynamic_configuration.rst; PostgreSQL, pg_rewind.
 
 use super::configured::{dcs, key, option, text_at, truth};
 use crate::rules::prelude::*;

@@ -21,7 +21,7 @@
 //! Write `option httpchk OPTIONS /primary` and `check port 8008`. Or use a watchdog with `mode: required`.
 //!
 //! # Source
-//! facts.md F-PT-07, X-PT-4: Patroni, docs/watchdog.rst.
+//! F-PT-07, X-PT-4: Patroni, docs/watchdog.rst.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@
 //! zones always ensure.
 //!
 //! # Source
-//! facts.md F-PT-14: Patroni, docs/ha_multi_dc.rst.
+//! F-PT-14: Patroni, docs/ha_multi_dc.rst.
 
 use crate::rules::prelude::*;
 

@@ -28,7 +28,7 @@
 //! Spread three etcd members over three zones, or five as 2-2-1. The third zone needs only an etcd member.
 //!
 //! # Source
-//! facts.md F-PT-14: Patroni, docs/ha_multi_dc.rst; etcd documentation, FAQ.
+//! F-PT-14: Patroni, docs/ha_multi_dc.rst; etcd documentation, FAQ.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -17,7 +17,7 @@
 //! Raise the value. The shortest sensible settings are `ttl: 20`, `loop_wait: 5` and `retry_timeout: 5`.
 //!
 //! # Source
-//! facts.md F-PT-01: Patroni, patroni/validator.py.
+//! F-PT-01: Patroni, patroni/validator.py.
 
 use super::configured::dcs;
 use crate::rules::prelude::*;

@@ -19,7 +19,7 @@
 //! Set `ttl` to at least the sum, or shorten `loop_wait` or `retry_timeout`.
 //!
 //! # Source
-//! facts.md F-PT-02: Patroni, docs/dynamic_configuration.rst and releases 3.2.0.
+//! F-PT-02: Patroni, docs/dynamic_configuration.rst and releases 3.2.0.
 
 use super::configured::{dcs, key, text_at};
 use crate::document::Node;

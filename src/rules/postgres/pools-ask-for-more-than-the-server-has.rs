@@ -23,7 +23,7 @@
 //! Reduce the pool sizes, set `max_db_connections`, or raise `max_connections`.
 //!
 //! # Source
-//! facts.md R-PG-32, X-PG-6; PgBouncer, config (`default_pool_size`, `max_db_connections`); PostgreSQL, runtime-config-connection.
+//! R-PG-32, X-PG-6; PgBouncer, config (`default_pool_size`, `max_db_connections`); PostgreSQL, runtime-config-connection.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@
 //! slow, scrape more often.
 //!
 //! # Source
-//! facts.md F-PT-17, X-PR-1, R-AL-05.
+//! F-PT-17, X-PR-1, R-AL-05.
 
 use crate::blueprint::raw::{Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;

@@ -22,7 +22,7 @@
 //! Remove it. If clients read their own writes from a synchronous standby, set it only in those sessions.
 //!
 //! # Source
-//! facts.md F-PG-06: PostgreSQL, runtime-config-wal.
+//! F-PG-06: PostgreSQL, runtime-config-wal.
 
 use super::configured::{is_synchronous, servers};
 use crate::rules::prelude::*;

@@ -25,7 +25,7 @@
 //! Write `tls: {certificates: /etc/hagen/tls}`. REST, replication and clients then use the certificates in that directory.
 //!
 //! # Source
-//! Patroni, docs/security.rst (facts.md R-PG-21).
+//! Patroni, docs/security.rst (R-PG-21).
 
 use super::configured::{at, text_at};
 use crate::document::Node;

@@ -31,7 +31,7 @@
 //! `fastinter 1s`.
 //!
 //! # Source
-//! facts.md X-PT-17, F-PT-09: HAProxy configuration manual, `inter`, `fall` and `timeout check`.
+//! X-PT-17, F-PT-09: HAProxy configuration manual, `inter`, `fall` and `timeout check`.
 
 use super::configured::{Section, dcs, sections, text, text_at, word_after};
 use crate::blueprint::units::Duration;

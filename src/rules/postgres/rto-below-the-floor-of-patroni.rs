@@ -19,7 +19,7 @@
 //! Declare an objective of 30 s or more. With the shortest settings (`ttl` 20 s, router every 2 s) a failover takes 17 to 29 s.
 //!
 //! # Source
-//! facts.md F-PT-01, X-PT-1, X-PT-7 (measured 15.9 to 20.0 s with `ttl` 20 s).
+//! F-PT-01, X-PT-1, X-PT-7 (measured 15.9 to 20.0 s with `ttl` 20 s).
 
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;

@@ -28,7 +28,7 @@
 //! (`routing_key_file`, `api_url_file`, `password_file`). Then rotate the secret, because it has been exposed.
 //!
 //! # Source
-//! facts.md R-PG-22 (good practice); Patroni, docs/ENVIRONMENT.rst; pgBackRest, configuration; Redis, ACL; Alertmanager,
+//! R-PG-22 (good practice); Patroni, docs/ENVIRONMENT.rst; pgBackRest, configuration; Redis, ACL; Alertmanager,
 //! configuration (`<secret>`).
 
 use crate::document::node::Entry;

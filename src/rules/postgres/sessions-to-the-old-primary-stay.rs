@@ -19,7 +19,7 @@
 //! Add `default-server on-marked-down shutdown-sessions`.
 //!
 //! # Source
-//! facts.md F-PT-09; HAProxy configuration manual, `on-marked-down`.
+//! F-PT-09; HAProxy configuration manual, `on-marked-down`.
 
 use super::configured::{Section, sections, text};
 use crate::document::node::Entry;

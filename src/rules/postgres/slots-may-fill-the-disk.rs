@@ -26,7 +26,7 @@
 //! Remove the parameter. Or set it to the amount of WAL written while you repair a standby, well below the volume size.
 //!
 //! # Source
-//! facts.md F-PG-03, X-PG-5: PostgreSQL, runtime-config-replication.
+//! F-PG-03, X-PG-5: PostgreSQL, runtime-config-replication.
 
 use super::configured::{Server, Setting, dcs, servers};
 use crate::blueprint::units::Bytes;

@@ -17,7 +17,7 @@
 //! Use three members, so that one standby can be down.
 //!
 //! # Source
-//! facts.md X-PT-12: Patroni, docs/replication_modes.rst.
+//! X-PT-12: Patroni, docs/replication_modes.rst.
 
 use crate::blueprint::raw::Replication;
 use crate::rules::prelude::*;

@@ -21,7 +21,7 @@
 //! tables, add a subscription outside hagen.
 //!
 //! # Source
-//! facts.md F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, restrictions.
+//! F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, restrictions.
 
 use crate::blueprint::raw::{CrossRegionMode, Scenario, Strategy};
 use crate::rules::prelude::*;

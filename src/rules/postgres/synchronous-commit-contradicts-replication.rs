@@ -29,7 +29,7 @@
 //! afford to lose.
 //!
 //! # Source
-//! facts.md F-PG-04, F-PG-05, X-PT-14: PostgreSQL, runtime-config-wal; Patroni, docs/replication_modes.rst.
+//! F-PG-04, F-PG-05, X-PT-14: PostgreSQL, runtime-config-wal; Patroni, docs/replication_modes.rst.
 
 use super::configured::{is_synchronous, key, servers};
 use crate::blueprint::units::Duration;

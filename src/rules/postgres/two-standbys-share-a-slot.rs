@@ -19,7 +19,7 @@
 //! `primary_slot_name` out there.
 //!
 //! # Source
-//! facts.md F-PG-03; PostgreSQL, replication slots.
+//! F-PG-03; PostgreSQL, replication slots.
 
 use std::collections::BTreeMap;
 

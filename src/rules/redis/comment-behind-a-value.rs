@@ -17,7 +17,7 @@
 //! Put the comment on a line of its own above.
 //!
 //! # Source
-//! facts.md F-RD-12 (measured with 7.0.15).
+//! F-RD-12 (measured with 7.0.15).
 
 use crate::document::Node;
 use crate::rules::prelude::*;

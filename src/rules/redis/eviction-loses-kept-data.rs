@@ -24,7 +24,7 @@
 //! oldest may be evicted. Size `memory` for the peak either way.
 //!
 //! # Source
-//! facts.md F-RD-16: Redis documentation, key eviction.
+//! F-RD-16: Redis documentation, key eviction.
 
 use super::configured::{is_on, word};
 use crate::blueprint::raw::{Eviction, Usage};

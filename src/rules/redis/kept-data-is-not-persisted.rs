@@ -20,7 +20,7 @@
 //! Write `appendFsync: everysec`. About one second of writes is then lost when all copies restart.
 //!
 //! # Source
-//! facts.md R-RD-23 (measured), F-RD-13: redis.conf, `appendfsync`.
+//! R-RD-23 (measured), F-RD-13: redis.conf, `appendfsync`.
 
 use super::contents::kept;
 use crate::blueprint::raw::AppendFsync;

@@ -25,7 +25,7 @@
 //! Leave the alert on, or write `requireFullCoverage: true`: then the whole cluster stops, visibly.
 //!
 //! # Source
-//! facts.md F-RD-11: redis.conf, `cluster-require-full-coverage`; R-AL-23 (measured: `cluster_state` stays ok).
+//! F-RD-11: redis.conf, `cluster-require-full-coverage`; R-AL-23 (measured: `cluster_state` stays ok).
 
 use super::configured::{is_on, word};
 use crate::blueprint::raw::Topology;

@@ -20,7 +20,7 @@
 //! Schedule an export (`gcloud redis instances export`) to a bucket outside of the project, and leave `backup` out here.
 //!
 //! # Source
-//! facts.md F-MS-08: Memorystore documentation, high availability and general best practices.
+//! F-MS-08: Memorystore documentation, high availability and general best practices.
 
 use crate::blueprint::raw::StorePlatform;
 use crate::rules::prelude::*;

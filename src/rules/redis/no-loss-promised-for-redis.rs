@@ -21,7 +21,7 @@
 //! Give the cluster an RPO of its own, and keep what must not be lost in PostgreSQL.
 //!
 //! # Source
-//! facts.md F-RD-14: Redis Cluster specification, write safety; F-MS-08 for Memorystore.
+//! F-RD-14: Redis Cluster specification, write safety; F-MS-08 for Memorystore.
 
 use super::contents::{item, kept};
 use crate::blueprint::raw::{Scenario, StorePlatform};

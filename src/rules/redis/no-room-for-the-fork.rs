@@ -24,7 +24,7 @@
 //! Set `resources.memory` to `memory / 0.6`, or remove it.
 //!
 //! # Source
-//! facts.md R-RD-15: Redis administration, memory.
+//! R-RD-15: Redis administration, memory.
 
 use super::configured::word;
 use crate::blueprint::Redis;

@@ -24,7 +24,7 @@
 //! Use a timeout of 2 to 5 seconds.
 //!
 //! # Source
-//! facts.md X-RD-2, X-RD-7; measured: 6.8 to 9.5 s with 5 s, 2.9 to 4.6 s with 2 s.
+//! X-RD-2, X-RD-7; measured: 6.8 to 9.5 s with 5 s, 2.9 to 4.6 s with 2 s.
 
 use super::configured::{is_on, word};
 use super::contents::item;

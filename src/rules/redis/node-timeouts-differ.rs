@@ -21,7 +21,7 @@
 //! Use the same value on all nodes, and generate it from one source.
 //!
 //! # Source
-//! facts.md X-RD-2, F-RD-04.
+//! X-RD-2, F-RD-04.
 
 use std::collections::BTreeMap;
 

@@ -23,7 +23,7 @@
 //! Write the real value. For a secret, write a reference to its source.
 //!
 //! # Source
-//! facts.md R-RD-03 (good practice).
+//! R-RD-03 (good practice).
 
 use crate::document::{Node, NodeKind};
 use crate::estate::{File, is_pattern};

@@ -23,7 +23,7 @@
 //! Keep the alert, and run the rendered `failback.sh` when it fires. It runs `CLUSTER FAILOVER` on each declared primary.
 //!
 //! # Source
-//! facts.md X-RD-6 (no automatic failback, `CLUSTER FAILOVER`).
+//! X-RD-6 (no automatic failback, `CLUSTER FAILOVER`).
 
 use crate::blueprint::placement::zone_losses;
 use crate::blueprint::raw::Topology;

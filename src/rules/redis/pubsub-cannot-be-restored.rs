@@ -20,7 +20,7 @@
 //! Remove the backup and the RPO, and accept the loss. Or use a stream and write `use: queue`.
 //!
 //! # Source
-//! facts.md R-RD-19: Redis documentation, pub/sub (delivery at most once).
+//! R-RD-19: Redis documentation, pub/sub (delivery at most once).
 
 use crate::blueprint::raw::Usage;
 use crate::rules::prelude::*;

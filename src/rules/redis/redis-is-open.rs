@@ -26,7 +26,7 @@
 //! Keep the default for `auth`. On hosts, configure the certificates: `tls: {certificates: /etc/hagen/tls}`.
 //!
 //! # Source
-//! facts.md R-RD-18; Redis documentation, security.
+//! R-RD-18; Redis documentation, security.
 
 use super::configured::{directive, word};
 use crate::blueprint::Redis;

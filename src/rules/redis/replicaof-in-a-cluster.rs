@@ -17,7 +17,7 @@
 //! Remove the directive, and add the replica with `redis-cli --cluster add-node … --cluster-slave`, or `CLUSTER REPLICATE`.
 //!
 //! # Source
-//! facts.md F-RD-12 (measured with 7.0.15).
+//! F-RD-12 (measured with 7.0.15).
 
 use super::configured::{directive, is_on};
 use crate::rules::prelude::*;

@@ -23,7 +23,7 @@
 //! Write `minReplicasToWrite: 1`. A write is then refused unless one replica answered within the last 10 s.
 //!
 //! # Source
-//! facts.md X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
+//! X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
 
 use super::contents::{item, kept};
 use crate::blueprint::units::Duration;

@@ -21,7 +21,7 @@
 //! Run three sentinels in three zones, with a quorum of 2.
 //!
 //! # Source
-//! facts.md F-RD-18: Redis documentation, Sentinel.
+//! F-RD-18: Redis documentation, Sentinel.
 
 use std::collections::{BTreeMap, BTreeSet};
 

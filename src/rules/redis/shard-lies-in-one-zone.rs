@@ -28,7 +28,7 @@
 //! Put no more hosts in a zone than there are shards, and use at least one replica.
 //!
 //! # Source
-//! facts.md X-RD-5 (second half: for each shard some copy is outside of the zone).
+//! X-RD-5 (second half: for each shard some copy is outside of the zone).
 
 use super::contents::kept;
 use crate::blueprint::Redis;

@@ -24,7 +24,7 @@
 //! different data store.
 //!
 //! # Source
-//! facts.md X-PG-2: a periodic copy can lose its interval plus the time to create and upload it.
+//! X-PG-2: a periodic copy can lose its interval plus the time to create and upload it.
 
 use super::contents::{item, kept};
 use crate::blueprint::cron::Schedule;

@@ -22,7 +22,7 @@
 //! Use three zones and 3, 5 or more shards. On hosts, keep fewer than half of the primaries in each zone.
 //!
 //! # Source
-//! facts.md X-RD-5, F-RD-07: Redis Cluster specification, replica election.
+//! X-RD-5, F-RD-07: Redis Cluster specification, replica election.
 
 use crate::blueprint::Redis;
 use crate::blueprint::placement::{ZoneLoss, zone_losses};

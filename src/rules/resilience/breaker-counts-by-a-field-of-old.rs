@@ -19,7 +19,7 @@
 //! Use `consecutive5xxErrors`, or `consecutiveGatewayErrors` to count only 502, 503 and 504.
 //!
 //! # Source
-//! facts.md F-IS-02: Istio, destination_rule.proto.
+//! F-IS-02: Istio, destination_rule.proto.
 
 use super::mesh::{entries, of_istio};
 use crate::rules::prelude::*;

@@ -19,7 +19,7 @@
 //! Write a DestinationRule for the host, with `trafficPolicy.outlierDetection`.
 //!
 //! # Source
-//! facts.md F-IS-01: Istio, destination_rule.proto and virtual_service.proto.
+//! F-IS-01: Istio, destination_rule.proto and virtual_service.proto.
 
 use super::mesh::{entries, of_istio};
 use crate::rules::kubernetes::objects::at;

@@ -23,7 +23,7 @@
 //! `critical: false` if the service works without it.
 //!
 //! # Source
-//! facts.md R-RT-17; X-AV-5 (a critical dependency must be better than the service).
+//! R-RT-17; X-AV-5 (a critical dependency must be better than the service).
 
 use std::collections::BTreeSet;
 

@@ -22,7 +22,7 @@
 //! Set a `timeout` on both. Keep their sum within the caller's timeout.
 //!
 //! # Source
-//! facts.md X-IS-3: outer timeouts hold inner ones.
+//! X-IS-3: outer timeouts hold inner ones.
 
 use crate::rules::prelude::*;
 

@@ -20,7 +20,7 @@
 //! Shorten `perTry` or lower `retries`. Or raise `timeout`, if the caller waits that long.
 //!
 //! # Source
-//! facts.md R-RT-07, X-IS-2, X-IS-4.
+//! R-RT-07, X-IS-2, X-IS-4.
 
 use super::tries::cut;
 use crate::blueprint::NeedTarget;

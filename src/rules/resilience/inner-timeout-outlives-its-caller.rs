@@ -25,7 +25,7 @@
 //! Shorten the inner timeout or lengthen the outer one: client > edge > service > database.
 //!
 //! # Source
-//! facts.md X-IS-3.
+//! X-IS-3.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@
 //! Raise `timeout`, lower `attempts` or shorten `perTryTimeout`.
 //!
 //! # Source
-//! facts.md X-IS-2, F-IS-03: Istio, virtual_service.proto.
+//! X-IS-2, F-IS-03: Istio, virtual_service.proto.
 
 use super::mesh::{duration, routes};
 use super::tries::cut;

@@ -19,7 +19,7 @@
 //! Set `maxEjectionPercent` to at least 100 / pods, rounded up: 34 for three pods, 50 for two.
 //!
 //! # Source
-//! facts.md X-IS-5, F-IS-02: Istio, destination_rule.proto.
+//! X-IS-5, F-IS-02: Istio, destination_rule.proto.
 
 use super::mesh::{of_istio, policies};
 use crate::rules::kubernetes::objects::{Object, at, int_at, objects, of_kind, text_at, texts};

@@ -25,7 +25,7 @@
 //! Retry only at the layer closest to the failing dependency. Set `retries: 0` at the others.
 //!
 //! # Source
-//! facts.md X-IS-1, F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
+//! X-IS-1, F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
 
 use std::collections::BTreeMap;
 

@@ -19,7 +19,7 @@
 //! Give every entry a destination. Put a route's settings in the same entry as its destination.
 //!
 //! # Source
-//! facts.md F-IS-05: Istio, virtual_service.proto.
+//! F-IS-05: Istio, virtual_service.proto.
 
 use super::mesh::routes;
 use crate::document::{Node, NodeKind};

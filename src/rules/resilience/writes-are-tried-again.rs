@@ -21,7 +21,7 @@
 //! detects duplicates by an idempotency key, waive the finding with that reason.
 //!
 //! # Source
-//! facts.md F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
+//! F-IS-07: AWS Builders' Library, "Timeouts, retries and backoff with jitter".
 
 use super::mesh::routes;
 use crate::document::Node;

@@ -21,7 +21,7 @@
 //! `maxEjectionPercent`.
 //!
 //! # Source
-//! facts.md R-RT-16: Istio, destination_rule.proto.
+//! R-RT-16: Istio, destination_rule.proto.
 
 use super::mesh::{Policy, of_istio, policies};
 use crate::document::node::Entry;

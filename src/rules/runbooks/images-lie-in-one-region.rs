@@ -20,7 +20,7 @@
 //! Use a registry that each region can reach independently: one name in front of a replica in each region.
 //!
 //! # Source
-//! facts.md R-RB-11.
+//! R-RB-11.
 
 use std::collections::BTreeMap;
 

@@ -23,7 +23,7 @@
 //! figures from drills.
 //!
 //! # Source
-//! facts.md X-HU-1, X-HU-2.
+//! X-HU-1, X-HU-2.
 
 use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;

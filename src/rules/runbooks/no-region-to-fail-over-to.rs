@@ -18,7 +18,7 @@
 //! Declare the second region, or remove the target. In an environment with one region, set `region-loss: null`.
 //!
 //! # Source
-//! facts.md R-RB-08.
+//! R-RB-08.
 
 use std::collections::BTreeSet;
 

@@ -20,7 +20,7 @@
 //! Use a name in a private DNS zone with a TTL of 60 s or less. Point it to the region's primary.
 //!
 //! # Source
-//! facts.md R-RB-13, X-HU-2.
+//! R-RB-13, X-HU-2.
 
 use std::net::IpAddr;
 

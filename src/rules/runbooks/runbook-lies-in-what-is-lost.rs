@@ -16,7 +16,7 @@
 //! Host the pages on an independent system at another provider. Keep a copy of the repository on every team member's machine.
 //!
 //! # Source
-//! facts.md R-RB-02.
+//! R-RB-02.
 
 use std::collections::BTreeMap;
 

@@ -18,7 +18,7 @@
 //! Set `probes: {readiness: {http: /ready}}`, and `warm` above 0 %.
 //!
 //! # Source
-//! facts.md F-MS-06: Cloud Run, Configure service health.
+//! F-MS-06: Cloud Run, Configure service health.
 
 use crate::blueprint::raw::ServicePlatform;
 use crate::blueprint::units::Percent;

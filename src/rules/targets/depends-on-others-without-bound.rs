@@ -21,7 +21,7 @@
 //! response or a message to the user. If the RTO excludes the provider, waive the finding with that reason.
 //!
 //! # Source
-//! facts.md R-TG-11, X-GEN.
+//! R-TG-11, X-GEN.
 
 use std::collections::BTreeMap;
 

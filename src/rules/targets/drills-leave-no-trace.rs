@@ -20,7 +20,7 @@
 //! Set `monitoring: {exporters: {pushgateway: pushgateway.monitoring:9091}}`.
 //!
 //! # Source
-//! facts.md R-TG-06, R-BK-14.
+//! R-TG-06, R-BK-14.
 
 use crate::rules::prelude::*;
 

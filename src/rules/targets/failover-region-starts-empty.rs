@@ -20,7 +20,7 @@
 //! Raise `warm` until the region can carry the load, or use `pilot-light` if that is your real strategy.
 //!
 //! # Source
-//! facts.md R-TG-15, X-GEN.
+//! R-TG-15, X-GEN.
 
 use crate::blueprint::Region;
 use crate::blueprint::raw::Strategy;

@@ -19,7 +19,7 @@
 //! Put both in the same tier, or add a fallback that keeps the service working.
 //!
 //! # Source
-//! facts.md R-TG-10.
+//! R-TG-10.
 
 use crate::blueprint::raw::Usage;
 use crate::blueprint::{Need, NeedTarget};

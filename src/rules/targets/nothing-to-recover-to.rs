@@ -18,7 +18,7 @@
 //! lose.
 //!
 //! # Source
-//! facts.md R-TG-04.
+//! R-TG-04.
 
 use crate::blueprint::Targets;
 use crate::blueprint::raw::Usage;

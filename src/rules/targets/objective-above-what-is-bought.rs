@@ -20,7 +20,7 @@
 //! Add a fallback, queue the work (`critical: false`), or lower the objective below the product.
 //!
 //! # Source
-//! facts.md X-AV-2, X-AV-5: The Calculus of Service Availability.
+//! X-AV-2, X-AV-5: The Calculus of Service Availability.
 
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::blueprint::{NeedTarget, Service};

@@ -23,7 +23,7 @@
 //! in years, waive the finding.
 //!
 //! # Source
-//! facts.md X-AV-6 (arithmetic).
+//! X-AV-6 (arithmetic).
 
 use std::collections::BTreeMap;
 

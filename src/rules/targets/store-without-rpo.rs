@@ -17,7 +17,7 @@
 //! Set `objectives: {rpo: …}` on the store, or set one RPO for all stores.
 //!
 //! # Source
-//! facts.md R-TG-14, X-GEN.
+//! R-TG-14, X-GEN.
 
 use crate::blueprint::raw::Usage;
 use crate::rules::prelude::*;
