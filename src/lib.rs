@@ -19,7 +19,7 @@
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
 //! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | [`render`] | turns the plan into files, with one module for each family of files | `blueprint`, `document`, `plan` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `blueprint`, `document`, `diagnostics`, `plan` |
 //! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
 //! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |

@@ -79,7 +79,7 @@ fn a_name_that_the_policies_take_for_public_is_said() {
     let needs = MINIMAL.replace("    needs:\n", "    needs:\n      external.ledger: {timeout: 1s}\n");
     let says = |more: &str| {
         let text = format!("{needs}external: {{ledger: {{url: \"https://ledger.example.com\"{more}}}}}\n");
-        rendered(&text).read("out/README.md").contains("Public addresses behind ledger.example.com")
+        rendered(&text).read("out/README.md").contains("resolve ledger.example.com to public addresses")
     };
     assert!(says("") && !says(", private: true"));
 }

@@ -352,7 +352,7 @@ fn hostile_data_ends_soon_and_names_its_file() {
         (bomb.as_str(), "expand to more than 100,000 values"),
         (&format!("a: &a {}\nb: [{}]\n", "x".repeat(1 << 19), vec!["*a"; 100].join(", ")), "or to long texts"),
         (&"[".repeat(400_000), "invalid YAML data"),
-        ("x: 1\nx: 2\n", "a.yaml:2: invalid YAML data: `x` stands twice"),
+        ("x: 1\nx: 2\n", "a.yaml:2: invalid YAML data: `x` appears twice"),
         ("x: 1\n---\nx: 2\n", "it holds 2 documents"),
         ("- x\n", "it is not a map"),
         ("", "it is not a map"),

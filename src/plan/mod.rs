@@ -59,8 +59,8 @@ impl<'a> Plan<'a> {
         self.regions.iter().flat_map(|region| &region.components).chain(&self.global)
     }
 
-    /// One component for each alerting rule; several rules can share a name. They are derived on demand, because they cost more
-    /// than the rest of the plan and nothing starts after them.
+    /// One component for each alert and field that it comes from, so names repeat. They are derived on demand, because they cost
+    /// more than the rest of the plan and nothing starts after them.
     pub fn alerts(&self) -> Vec<Component> {
         let blueprint = self.blueprint;
         let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
@@ -70,9 +70,11 @@ impl<'a> Plan<'a> {
         });
         let mut all = Vec::new();
         for (region, topic) in of_regions.chain([(None, alerts::global_topic(blueprint, monitoring))]) {
-            all.extend(
-                topic.alerts.into_iter().map(|alert| Component::new(region, Kind::Alert, alert.name, alert.origin)),
-            );
+            for alert in topic.alerts {
+                all.extend(
+                    alert.origins().into_iter().map(|origin| Component::new(region, Kind::Alert, alert.name, origin)),
+                );
+            }
         }
         all
     }

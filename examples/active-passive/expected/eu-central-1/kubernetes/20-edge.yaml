@@ -1,6 +1,6 @@
-# The way in from the outside.
-# DNS leads to desk-5e1c7a90d4b32f68.elb.eu-central-1.amazonaws.com: it has to lead to this Gateway.
-# The Gateway API cannot be told the oldest TLS version; wanted is TLS 1.2. Set it where the class is configured
+# External entry point.
+# DNS points to desk-5e1c7a90d4b32f68.elb.eu-central-1.amazonaws.com, which must route to this Gateway.
+# The Gateway API has no field for the minimum TLS version. Set TLS 1.2 in the configuration of the class
 # (Istio: meshConfig.tlsDefaults.minProtocolVersion; its own default is TLS 1.2).
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -14,7 +14,7 @@ metadata:
 spec:
   gatewayClassName: istio
   infrastructure:
-    # Istio hands these on to the Service: a network load balancer that the Internet reaches and that sends to all zones (R-LB-08).
+    # Istio copies these to the Service, to get an internet-facing network load balancer that routes to all zones (R-LB-08).
     annotations:
       service.beta.kubernetes.io/aws-load-balancer-attributes: 'deletion_protection.enabled=true,load_balancing.cross_zone.enabled=true,zonal_shift.config.enabled=true'
       service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
@@ -32,7 +32,7 @@ spec:
       allowedRoutes:
         namespaces:
           from: Same
-    # All hosts of the certificate: a browser uses one connection for all of them (F-IS-10).
+    # One listener for all hosts of the certificate, because a browser reuses one connection for them (F-IS-10).
     - name: https
       port: 443
       protocol: HTTPS
@@ -44,7 +44,7 @@ spec:
         namespaces:
           from: Same
 ---
-# Everything that comes in clear text is sent to HTTPS.
+# Redirect all HTTP requests to HTTPS.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
@@ -65,7 +65,6 @@ spec:
             scheme: https
             statusCode: 301
 ---
-# Of all paths that match, the longest wins.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
@@ -81,7 +80,7 @@ spec:
   parentRefs:
     - name: public
       sectionName: https
-  # The region's own name beside the public one: health checks ask it.
+  # Health checks use the regional name.
   hostnames:
     - desk.example.com
     - eu-central-1.desk.example.com
@@ -96,8 +95,9 @@ spec:
         - name: desk
           port: 8080
 ---
-# What Istio makes of the Gateway `public`: by itself one pod, which pod security `restricted` refuses and
-# which cuts requests off 5 s after it is told to stop. Here it goes on for a while, then ends what it began (R-K8-20, R-K8-21).
+# Overrides for the proxy of the Gateway `public`. By default Istio creates one pod, which fails pod security `restricted` and
+# drops requests 5 s after it is told to stop. With these settings it keeps serving for a while, then finishes open
+# requests (R-K8-20, R-K8-21).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -165,7 +165,7 @@ data:
     spec:
       maxUnavailable: 1
       unhealthyPodEvictionPolicy: AlwaysAllow
-  # How the load balancer asks it: a target is out after 10 to 25 s (X-LB-1, R-LB-02).
+  # The load balancer's health check removes a failed target after 10 to 25 s (X-LB-1, R-LB-02).
   service: |
     metadata:
       annotations:

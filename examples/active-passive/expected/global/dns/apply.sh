@@ -4,21 +4,21 @@
 #   ./apply.sh --dry-run     show what would change
 #   ./apply.sh               change it
 #
-# It needs bash, awk, sed and the AWS CLI (1 or 2), and no jq: every answer is taken as lines with --query and --output text.
-# It creates and updates; it deletes nothing. What is left over is listed for people to decide.
+# It needs bash, awk, sed and the AWS CLI (1 or 2). It needs no jq, because it reads responses with --query and --output text.
+# It creates and updates, but never deletes. It lists leftover items for you to review.
 # Credentials, region and endpoint (AWS_ENDPOINT_URL) are those of the AWS CLI.
 #
-# Exit: 0 done; 1 a call to AWS failed; 2 usage, or something is missing here; 3 the hosted zone is another one;
-#       4 records of another form stand in the way; 5 Route 53 did not take a change over in time.
+# Exit status: 0 done; 1 an AWS call failed; 2 wrong usage, or a local file or program is missing; 3 wrong hosted zone; 4
+# conflicting records exist; 5 Route 53 did not propagate a change in time.
 set -euo pipefail
 export LC_ALL=C AWS_PAGER="" AWS_RETRY_MODE="${AWS_RETRY_MODE:-standard}"
-# Route 53 takes five requests a second from an account (F-DN-12); the CLI waits and tries again.
+# Route 53 allows five requests per second per account, so the CLI waits and retries (F-DN-12).
 export AWS_MAX_ATTEMPTS="${AWS_MAX_ATTEMPTS:-10}"
 
 readonly system=desk
 readonly zone_name=example.com
 readonly rendered_zone=Z0931127EXAMPLE
-# What the CallerReference of each health check of this blueprint and environment begins with.
+# The CallerReference prefix of all health checks of this blueprint and environment.
 readonly prefix=hagen-49be417a-
 
 zone_id=$rendered_zone
@@ -60,15 +60,15 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-case $zone_id in *[!A-Z0-9]* | "") die 2 "--zone-id: '$zone_id' is no id of a hosted zone" ;; esac
-case $timeout in *[!0-9]* | "") die 2 "--timeout: '$timeout' is no number of seconds" ;; esac
+case $zone_id in *[!A-Z0-9]* | "") die 2 "--zone-id: '$zone_id' is not a hosted zone id" ;; esac
+case $timeout in *[!0-9]* | "") die 2 "--timeout: '$timeout' is not a number of seconds" ;; esac
 command -v aws >/dev/null || die 2 "the AWS CLI (aws) is not installed"
 [ -r "$here/plan.tsv" ] || die 2 "plan.tsv is missing beside apply.sh: render again"
 
 work=$(mktemp -d)
 trap 'rm -rf -- "$work"' EXIT
 
-# The zone first: the id alone does not tell whether it is the right one, or the private twin of it.
+# Check the zone first: the id could belong to another zone, or to a private zone with the same name.
 check_zone() {
   local answer
   answer=$(aws route53 get-hosted-zone --id "$zone_id" --query 'HostedZone.[Name,Config.PrivateZone]' --output text) ||
@@ -80,7 +80,7 @@ check_zone() {
   esac
 }
 
-# One listing of each; the CLI follows the pages.
+# Lists health checks and record sets once. The CLI handles pagination.
 list() {
   # shellcheck disable=SC2016  # backquotes are JMESPath's
   aws route53 list-health-checks --output text --query \
@@ -93,8 +93,8 @@ list() {
   awk -F'\t' -v OFS='\t' '{ sub(/\.$/, "", $1); sub(/\.$/, "", $9); print }' "$work/listed" >"$work/live"
 }
 
-# What stands in the zone under our names. `way` is in the way of an UPSERT: Route 53 keeps one routing policy for a name
-# and type, one record for a location or rank, and no CNAME beside anything. `left` is merely no longer wanted.
+# Classifies the existing records under our names. `way` gets those that block an UPSERT: Route 53 allows one routing type per
+# name and type, one record per location or rank, and no CNAME next to other records. `left` gets those that are no longer needed.
 survey() {
   awk -F'\t' -v way="$work/way" -v left="$work/left" '
     function policy(id, rank, continent, country) {
@@ -124,13 +124,13 @@ survey() {
   fi
 }
 
-# The id of a live check: under its reference, or under the reference with a number behind it (see create).
+# Prints the id of an existing check, found by its reference with or without a numeric suffix (see create).
 live_id() {
   awk -F'\t' -v ref="$1" '
     $1 == ref || index($1, ref "-") == 1 && substr($1, length(ref) + 2) ~ /^[0-9]+$/ { print $2; exit }' "$work/checks"
 }
 
-# AWS refuses the CallerReference of a deleted check for days, so a check that somebody deleted gets a number behind it.
+# AWS refuses the CallerReference of a deleted check for days, so a recreated check gets a numeric suffix.
 create() {
   local reference=$1 body=$2 attempt=1 id
   until id=$(aws route53 create-health-check --cli-input-json "file://$body" --caller-reference "$reference" \
@@ -164,7 +164,7 @@ health_checks() {
       say "health check $file: there, $id"
       switched_on "$file" "$id"
     fi
-    case $id in *[!A-Za-z0-9-]* | "") die 1 "health check $file: '$id' is no id" ;; esac
+    case $id in *[!A-Za-z0-9-]* | "") die 1 "health check $file: '$id' is not a valid id" ;; esac
     printf 's/@%s@/%s/g\n' "$reference" "$id" >>"$work/fill.sed"
     $dry_run || tag "$file"
     [ "$children" = None ] || join_children "$file" "$id" "$children"
@@ -174,7 +174,7 @@ health_checks() {
     { base = $1; if (split(base, part, "-") == 4) base = part[1] "-" part[2] "-" part[3] }
     !(base in wanted) { print "  " $2 " (" $1 ")" }' "$here/plan.tsv" "$work/checks")
   if [ -n "$old" ]; then
-    say "health checks of $system that nothing here uses; they stay, and an older output may still need them:"
+    say "health checks of $system that nothing here uses; they are kept, because an older rendered tree may still need them:"
     say "$old"
   fi
 }
@@ -185,7 +185,7 @@ tag() {
     die 1 "health check $1 could not be tagged"
 }
 
-# A check that somebody disabled counts as healthy for ever (R-DN-19). It may be on purpose, so it is only said.
+# A disabled check always counts as healthy. That may be intended, so only report it (R-DN-19).
 switched_on() {
   local state
   state=$(awk -F'\t' -v id="$2" '$2 == id { print $4 }' "$work/checks")
@@ -194,7 +194,7 @@ switched_on() {
   say "  aws route53 update-health-check --health-check-id $2 --no-disabled"
 }
 
-# A check that adds up names its children by their ids: it follows when one of them had to be created again.
+# A calculated check refers to its children by id. Update it when a child was recreated.
 join_children() {
   local file=$1 id=$2 wanted live
   wanted=$(printf '%s\n' "$3" | sed -f "$work/fill.sed" | tr , '\n' | sort)
@@ -207,7 +207,7 @@ join_children() {
     --output text >"$work/updated" || die 1 "health check $file could not be updated"
 }
 
-# Every record of the plan with + (new), ~ (other than it should be) or = (as it should be) in front.
+# Marks every record of the plan with + (new), ~ (differs) or = (unchanged).
 compare() {
   sed -f "$work/fill.sed" "$here/plan.tsv" | awk -F'\t' '
     FNR == NR { live[$1, $2, $3] = $0; next }
@@ -219,7 +219,7 @@ compare() {
     }' "$work/live" - >"$work/compared"
 }
 
-# Each batch is a whole or nothing; the next one points to what this one wrote, so it waits until all servers have it.
+# Each batch is atomic. The next batch refers to its records, so wait until all name servers have them.
 records() {
   local kind batch change
   while IFS=$tab read -r kind batch _; do
@@ -236,7 +236,7 @@ records() {
     fill "$here/batches/$batch.json" "$work/batch.json"
     if grep -q '@hagen-' "$work/batch.json"; then die 2 "batches/$batch.json names a health check that plan.tsv does not: render again"; fi
     change=$(aws route53 change-resource-record-sets --cli-input-json "file://$work/batch.json" \
-      --query ChangeInfo.Id --output text) || die 1 "batch $batch was refused; what came before it is in place"
+      --query ChangeInfo.Id --output text) || die 1 "batch $batch was refused; the earlier changes remain applied"
     wait_for "$batch" "$change"
     say "batch $batch: applied"
   done <"$here/plan.tsv"
@@ -249,12 +249,12 @@ wait_for() {
       die 1 "batch $batch: the change $change cannot be read"
     [ "$status" != INSYNC ] || return 0
     [ $((SECONDS - started)) -lt "$timeout" ] ||
-      die 5 "batch $batch: $change is still $status after $timeout s; Route 53 goes on with it: run this again later"
+      die 5 "batch $batch: $change is still $status after $timeout s; Route 53 is still processing it: run this again later"
     sleep 5
   done
 }
 
-# A rehearsal in another zone: aliases within the zone must name that one.
+# For a rehearsal in another zone, aliases within the zone must use that zone's id.
 printf 's/"%s"/"%s"/g\ns/%s%s%s/%s%s%s/g\n' "$rendered_zone" "$zone_id" \
   "$tab" "$rendered_zone" "$tab" "$tab" "$zone_id" "$tab" >"$work/fill.sed"
 check_zone
@@ -264,6 +264,6 @@ health_checks
 compare
 records
 if [ -s "$work/left" ]; then
-  say "records under these names that nothing here describes; they stay:"
+  say "records under these names that nothing here describes; they are kept:"
   cat "$work/left"
 fi

@@ -1,4 +1,4 @@
-# The namespace, the priorities of its tiers, and the network: closed in both directions. Every workload opens what it needs.
+# The namespace, the priorities of its tiers, and a default deny in both directions. Each workload allows the traffic it needs.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -14,11 +14,11 @@ metadata:
     pod-security.kubernetes.io/warn: restricted
     pod-security.kubernetes.io/warn-version: latest
   annotations:
-    # With it everything in it would go, data included: no tool deletes it because it was left out of a repository.
+    # Stop GitOps tools from deleting the namespace, which would delete everything in it, including data.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 ---
-# R-K8-39: what no other policy opens is closed.
+# Deny all traffic that no other NetworkPolicy allows (R-K8-39).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -45,7 +45,7 @@ spec:
   podSelector: {}
   policyTypes: [Egress]
   egress:
-    # The cluster's DNS, and its cache on each node where that is a pod of the network.
+    # Cluster DNS, and the node-local cache if it runs on the pod network.
     - to:
         - namespaceSelector:
             matchLabels:
@@ -56,7 +56,7 @@ spec:
       ports:
         - {protocol: UDP, port: 53}
         - {protocol: TCP, port: 53}
-    # OpenShift's own, whose pods listen on another port than their Service.
+    # OpenShift DNS, whose pods listen on a different port than their Service.
     - to:
         - namespaceSelector:
             matchLabels:
@@ -64,7 +64,7 @@ spec:
       ports:
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
-    # Elsewhere the node itself answers, by a link-local address or by that of the DNS Service, and no selector finds it (F-K8-17).
+    # On other clusters the node answers, on a link-local address or that of the DNS Service. No selector matches it (F-K8-17).
     - to:
         - ipBlock:
             cidr: '10.0.0.0/8'

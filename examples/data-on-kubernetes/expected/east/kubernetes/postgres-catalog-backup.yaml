@@ -1,5 +1,5 @@
-# Backups of PostgreSQL: pgBackRest in jobs, by the clock, in UTC. A job is pgBackRest's repository host: it reads the data through
-# the server beside every member, and writes to the object stores itself.
+# PostgreSQL backups: scheduled pgBackRest jobs (times in UTC). Each job acts as the repository host. It reads the data through
+# the pgBackRest server of each member and writes to the object stores.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: pgbackrest
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
-  # Who the jobs are to the object stores.
+  # The identity of the jobs at the object stores.
   annotations:
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
@@ -47,14 +47,14 @@ data:
     process-max=4
     compress-type=zst
     compress-level=3
-    # A checkpoint at once, instead of waiting for the next one.
+    # Force a checkpoint instead of waiting for the next one.
     start-fast=y
     lock-path=/tmp/pgbackrest
     log-level-console=info
     log-level-file=off
 
-    # All members: whoever is primary starts and ends a backup, and the script says whose files are read. The lock lies with the
-    # members: no two jobs at once.
+    # All members are listed. The current primary starts and ends a backup, and the script chooses the member to read from.
+    # The members hold the lock, so only one job runs at a time.
     [catalog]
     pg1-host=postgres-catalog-0.postgres-catalog-members.store.svc.cluster.local
     pg1-host-type=tls
@@ -113,28 +113,28 @@ data:
   push.sh: |
     #!/bin/sh
     set -eu
-    # The result of a job, for the alerts: push METRIC LABELS [GAUGE VALUE], with the labels as a path (`/type/full`).
+    # Reports the result of a job for the alerts: push METRIC LABELS [GAUGE VALUE], with the labels as a path (`/type/full`).
     push() {
         [ -n "${PUSH:-}" ] || return 0
-        # POST replaces what has these names and these labels; a failed job pushes nothing, and its age grows.
+        # POST replaces the metrics with these names and labels. A failed job pushes nothing, so the metrics age.
         { printf '%s %s\n' "$1" "$(date -u +%s)"; [ $# -lt 4 ] || printf '%s %s\n' "$3" "$4"; } |
             curl --fail --silent --show-error --max-time 10 --retry 3 --data-binary @- \
                 "$PUSH$2"
     }
   backup.sh: |
     #!/bin/bash
-    # One backup of type $TYPE into each repository.
+    # Takes one backup of type $TYPE into each repository.
     set -euo pipefail
     # shellcheck source=/dev/null
     . /etc/pgbackrest/job/push.sh
-    # Where two meet, the longer one goes first.
+    # If two backups start together, let the full one go first.
     [ "$TYPE" = full ] || sleep 30
-    # Does nothing where the stanza is there, and refuses where it is another cluster's.
-    pgbackrest --stanza="$STANZA" stanza-create || echo "the backup will tell whether the stanza is there" >&2
+    # Does nothing if the stanza exists, and refuses if it belongs to another cluster.
+    pgbackrest --stanza="$STANZA" stanza-create || echo "stanza-create failed; trying the backup anyway" >&2
     failed=0
     for repository in $REPOSITORIES; do
-        # One store that cannot be reached must not cost the backup in the other. $SOURCES is whose files are read, in this order:
-        # where no standby answers, or one is too far behind, the primary's. The backup itself matters more than whom it costs.
+        # One unreachable store must not stop the backup to the others. Try $SOURCES in order: if no standby responds, or it lags
+        # too much, read the primary. A backup matters more than the load that it causes.
         for source in $SOURCES; do
             case $source in
                 standby) export PGBACKREST_BACKUP_STANDBY=y ;;
@@ -143,8 +143,8 @@ data:
             while true; do
                 code=0
                 pgbackrest --stanza="$STANZA" --repo="$repository" --type="$TYPE" backup 2>&1 | tee /tmp/backup.log || code=$?
-                # Another backup holds the members' lock: a full one waits for its turn; for the others the one that runs will do.
-                # A lock that may not be written is told in the same words but these, and nobody ever gives it back.
+                # If another backup holds the members' lock, a full backup waits. Other types are skipped.
+                # Match this exact text: an unwritable lock file gives a similar error but never clears.
                 if [ "$code" = 0 ] || ! grep -q 'is another pgBackRest process running' /tmp/backup.log; then
                     break
                 fi
@@ -164,7 +164,7 @@ data:
             told=()
             case $SOURCES/$source in
                 standby*/standby) told=("$METRIC_STANDBY" 1) ;;
-                # A backup that reads the primary is a backup, and costs what it was not to cost.
+                # A backup from the primary is valid, but report it because it adds load there.
                 standby*) told=("$METRIC_STANDBY" 0) ;;
             esac
             push "$METRIC_BACKUP" "/repo/$repository/type/$TYPE" "${told[@]}" || failed=1
@@ -175,8 +175,8 @@ data:
     exit "$failed"
   verify.sh: |
     #!/bin/bash
-    # Restores the newest backup of each repository with all WAL behind it, starts PostgreSQL on it without a port, reads every
-    # row of every database, and says how long it took (R-BK-13). Nothing that runs is touched.
+    # Restores the newest backup of each repository and all later WAL. Starts PostgreSQL on it without a TCP port, reads every row of
+    # every database, and reports the duration. The running cluster is not affected (R-BK-13).
     set -euo pipefail
     # shellcheck source=/dev/null
     . /etc/pgbackrest/job/push.sh
@@ -185,18 +185,18 @@ data:
     ask() { psql --no-psqlrc --host=/tmp --port=5432 --username=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 "$@"; }
     say() { printf '%s\n' "$*"; }
     fail() { printf 'verify.sh: %s\n' "$*" >&2; exit 1; }
-    ended() { tail -n 50 /restore/log >&2; fail "repository $repository: PostgreSQL does not run on what was restored"; }
+    ended() { tail -n 50 /restore/log >&2; fail "repository $repository: PostgreSQL does not run on the restored data"; }
 
-    # --- Which backup
-    # pgBackRest would take the newest one, of whichever history it is. PostgreSQL does not start from one that the history asked for does
-    # not contain, and by then the data is moved away (F-PG-19). So it is chosen here, before anything is touched.
+    # --- Choose the backup
+    # pgBackRest would take the newest backup, on any timeline. PostgreSQL cannot start from a backup outside the requested history,
+    # and by then the old data has been moved aside. So choose the backup here, before anything changes (F-PG-19).
 
     archives=archive/catalog
 
     # position X/Y: a position in WAL as a number.
     position() { printf '%d\n' "$((16#${1%/*} * 4294967296 + 16#${1#*/}))"; }
 
-    # made: the backups of what pgBackRest tells as JSON, a line each: repository, archive, timeline, position and time at its end, label.
+    # made: turns pgBackRest's JSON into one line per backup: repository, archive, timeline, end position, end time, label.
     made() {
         tr '{' '\n' | awk -F '"' '
             /^"id":[0-9]+,"repo-key":[0-9]+}/ {
@@ -208,14 +208,14 @@ data:
             /^"start":"[0-9A-F]+","stop":"[0-9A-F]+"/ { timeline = substr($4, 1, 8); end = "-" }
             /"label":"/ { label = $0; sub(/.*"label":"/, "", label); sub(/".*/, "", label) }
             /^"start":"[0-9A-F]+\/[0-9A-F]+"/ { end = $8 }
-            # What is older than an upgrade to another major version is of another archive.
+            # Skip backups from before a major upgrade: they belong to another archive.
             /^"start":[0-9]+,"stop":[0-9]+}/ && id == newest[repository] {
                 split($0, part, /[^0-9]+/)
                 print repository, archive[repository], timeline, end, part[3], label
             }'
     }
 
-    # histories REPOSITORY ARCHIVE: the numbers of its timelines but the first one.
+    # histories REPOSITORY ARCHIVE: prints the numbers of all timelines except the first.
     histories() {
         local name names
         names=$(backrest --repo="$1" repo-ls --filter='^[0-9A-F]{8}[.]history$' "$archives/$2") || return 1
@@ -224,7 +224,7 @@ data:
         done
     }
 
-    # contains TIMELINE HISTORY PARENT POSITION: whether the history of a timeline holds that position of another one, or of itself.
+    # contains TIMELINE HISTORY PARENT POSITION: succeeds if the history of TIMELINE includes POSITION on timeline PARENT.
     contains() {
         local parent end
         [ "$1" != "$3" ] || return 0
@@ -234,8 +234,8 @@ data:
         return 1
     }
 
-    # choose: adds the newest backup that leads to the target to what is restored from. The first repository that has one counts.
-    # Where the target is a time or a position, `before` or `upto` holds it as a number.
+    # choose: adds the newest backup that can reach the target to `from`. Uses the first repository that has one.
+    # If the target is a time or a position, `before` or `upto` holds it as a number.
     choose() {
         local option asked='' only='' named='' all repository archive timeline end time label known there='' wanted history found=''
         for option in "${from[@]}"; do
@@ -250,7 +250,7 @@ data:
             if [ -n "$only" ] && [ "$only" != "$repository" ]; then continue; fi
             known=$(histories "$repository" "$archive") || { say "repository $repository cannot be read" >&2; continue; }
             there+=" ${known//$'\n'/ }"
-            # By itself PostgreSQL follows the newest history.
+            # By default PostgreSQL follows the newest timeline.
             wanted=${asked:-$(sort -n <<< "1"$'\n'"$known" | tail -n 1)} history=''
             if grep -qx "$wanted" <<< "$known"; then
                 history=$(backrest --repo="$repository" repo-get "$archives/$archive/$(printf %08X "$wanted").history") || continue
@@ -267,25 +267,25 @@ data:
         done < <(cut -d ' ' -f 1,2 <<< "$all" | sort -n -u)
         case " 1$there " in
             *" ${asked:-1} "*) ;;
-            *) refuse "there is no timeline $asked; there are 1$there" ;;
+            *) refuse "there is no timeline $asked; available: 1$there" ;;
         esac
         if [ -z "$found" ]; then
-            found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list has them all"
+            found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list shows all backups"
             if [ -n "$named" ]; then refuse "backup $named does not lead to $found"; else refuse "no backup leads to $found"; fi
         fi
         say "from backup $found in repository $repository, along timeline $wanted"
         [ -n "$named" ] || from+=(PGBACKREST_SET="$found")
     }
 
-    # sound REPOSITORY: whether all files of all backups and all WAL are as they were written. `verify` ends with status 0 either way: what
-    # it says counts (F-PG-18). What a backup expires meanwhile is missing the first time, what is damaged also the second time.
+    # sound REPOSITORY: succeeds if all backup files and all WAL are intact. `verify` exits with 0 either way, so check its output
+    # (F-PG-18). It tries twice: a file that a running backup expires fails only the first try, but a damaged file fails both.
     sound() {
         local said try
         for try in 1 2; do
             said=$(backrest --repo="$1" --output=text --verbose verify) || said+="ended with status $?"
             printf '%s\n' "$said"
             if grep -qx 'status: ok' <<< "$said"; then return 0; fi
-            [ "$try" = 2 ] || echo "repository $1: not all files are as they were written; looks again"
+            [ "$try" = 2 ] || echo "repository $1: some files are damaged or missing; the script looks again"
         done
         return 1
     }
@@ -296,14 +296,14 @@ data:
     target=latest damaged=
     for repository in $REPOSITORIES; do
         started=$SECONDS
-        # The newest backup may be whole all the same: it is tried, too.
+        # Continue even if files are damaged, because the newest backup may still be intact.
         sound "$repository" || damaged+=" $repository"
         mkdir -p "$data"
         from=(PGBACKREST_REPO="$repository")
         choose
         env "${from[@]}" pgbackrest --stanza="$STANZA" --delta --tablespace-map-all=/restore/tablespaces --archive-mode=off restore
         restored=$((SECONDS - started))
-        # The restored configuration is the primary's: no port, no archive, little memory, a socket of its own.
+        # Override the primary's restored settings: no TCP port, no archiving, little memory, a private socket.
         "$BIN/pg_ctl" --pgdata="$data" --wait --timeout=43200 --log=/restore/log \
             --options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c shared_buffers=128MB -c logging_collector=off -c synchronous_standby_names=''" \
             start || ended
@@ -311,14 +311,14 @@ data:
         replayed=$((SECONDS - started))
         databases=$(ask --dbname=postgres --command='SELECT datname FROM pg_database WHERE datallowconn')
         while IFS= read -r database; do
-            # Every row is read, and the checksum of every page that holds one; the pages of indexes are not.
+            # This reads every row and verifies the checksums of their pages. It does not read index pages.
             pg_dump --host=/tmp --port=5432 --username=postgres --format=plain --file=/dev/null --dbname="$database"
         done <<<"$databases"
         "$BIN/pg_ctl" --pgdata="$data" --mode=immediate --wait stop
         rm -rf -- "${data:?}" /restore/tablespaces
         echo "repository $repository: restored in $restored s, WAL replayed after $replayed s, read after $((SECONDS - started)) s"
     done
-    [ -z "$damaged" ] || fail "damaged files in repository$damaged: what \`verify\` says above names them"
+    [ -z "$damaged" ] || fail "damaged files in repository$damaged: see the output of \`verify\` above"
     push "$METRIC_RESTORE" ""
 ---
 apiVersion: batch/v1
@@ -337,7 +337,7 @@ spec:
   schedule: '30 2 * * *'
   timeZone: Etc/UTC
   concurrencyPolicy: Forbid
-  # After an outage of the control plane one missed run is made up for.
+  # Catch up on one missed run after a control plane outage.
   startingDeadlineSeconds: 1800
   successfulJobsHistoryLimit: 3
   failedJobsHistoryLimit: 3
@@ -440,7 +440,7 @@ spec:
                   - key: ca.crt
                     path: ca.crt
 ---
-# A backup that was never restored is a hope.
+# Tests that the backups can be restored.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,4 +1,4 @@
-# PgBouncer: many clients on few server connections. What it logs in with lies in the Secret that is mounted below, key `userlist.txt`:
+# PgBouncer serves many clients over few server connections. Its logins are in the Secret mounted below, key `userlist.txt`:
 #   "APPLICATION" "its password"
 #   "monitor" "its password"
 # with the plain passwords or both roles' SCRAM secrets exactly as PostgreSQL holds them.
@@ -55,8 +55,8 @@ metadata:
     hagen.dev/region: east
 data:
   pgbouncer.ini: |
-    ; It does not follow a failover itself (X-PT-9): the Service of the primary does.
-    ; Its users and their passwords stand in a Secret that is mounted and written by nobody here: no secret is ever rendered.
+    ; PgBouncer relies on the primary's Service to follow a failover (X-PT-9).
+    ; Users and passwords come from a mounted Secret. hagen never renders secret values.
     [databases]
     store = host=postgres-main port=5432 dbname=store
     store_replica = host=postgres-main-replicas port=5432 dbname=store
@@ -67,30 +67,30 @@ data:
     unix_socket_dir = /tmp
     auth_type = scram-sha-256
     auth_file = /etc/pgbouncer-users/userlist.txt
-    ; Reads statistics, for the exporter.
+    ; The exporter reads statistics as this user.
     stats_users = monitor
 
     pool_mode = transaction
-    ; What all pools together open at the primary must fit max_connections (X-PG-6).
+    ; The connections of all pools to the primary must fit within max_connections (X-PG-6).
     default_pool_size = 10
     max_db_connections = 10
     max_client_conn = 500
-    ; What drivers send and a pool cannot honour for a server that is shared.
+    ; Drivers send this parameter, but a pool cannot apply it to a shared connection.
     ignore_startup_parameters = extra_float_digits
 
     max_prepared_statements = 200
 
-    ; After a failover the pool tries again every second instead of every 15.
+    ; After a failover the pool retries every second instead of every 15.
     server_login_retry = 1
     server_connect_timeout = 5
     server_check_delay = 10
     server_check_query = select 1
     server_lifetime = 3600
     server_idle_timeout = 600
-    ; A query waits this long for a connection, which is longer than a planned switchover holds it. While there is no primary it is
-    ; refused at once: clients try again.
+    ; A query waits this long for a connection, longer than a planned switchover pauses it. Without a primary, queries are
+    ; refused immediately and clients must retry.
     query_wait_timeout = 60
-    ; A server that lost its power is gone after 10 s + 3 x 5 s, one that takes no more data after 15 s.
+    ; Drop a server that lost power after 10 s + 3 x 5 s, and one that stops accepting data after 15 s.
     tcp_keepalive = 1
     tcp_keepidle = 10
     tcp_keepintvl = 5
@@ -101,7 +101,7 @@ data:
     client_tls_cert_file = /etc/hagen/tls/tls.crt
     client_tls_key_file = /etc/hagen/tls/tls.key
     client_tls_ca_file = /etc/hagen/tls/ca.crt
-    ; The server behind the Service changes, so its certificate is checked against the authority and not against a name.
+    ; The server behind the Service changes, so its certificate is verified against the certificate authority, not a host name.
     server_tls_sslmode = verify-ca
     server_tls_ca_file = /etc/hagen/tls/ca.crt
 
@@ -146,8 +146,8 @@ spec:
         app.kubernetes.io/part-of: store
         hagen.dev/region: east
       annotations:
-        # A new configuration is a new revision.
-        hagen.dev/config-digest: '581b79e89576a2cf'
+        # A configuration change restarts the pods.
+        hagen.dev/config-digest: '6793593789a3fdb4'
     spec:
       serviceAccountName: postgres-main-pool
       automountServiceAccountToken: false
@@ -160,7 +160,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # 10 s until the Service has forgotten this pod, then the longest call of a client, then 5 s (X-K8-9).
+      # 10 s for the Service to drop this pod + the longest client call + 5 s (X-K8-9).
       terminationGracePeriodSeconds: 45
       tolerations:
         - key: node.kubernetes.io/not-ready
@@ -218,7 +218,7 @@ spec:
           ports:
             - name: postgres
               containerPort: 6432
-          # The pool is alive while it listens; whether there is a primary is not its fault (R-K8-19).
+          # Check only that the pool listens. A missing primary is not a failure of the pool (R-K8-19).
           startupProbe:
             tcpSocket:
               port: postgres
@@ -237,7 +237,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # SIGINT lets transactions finish and then ends the pool; SIGTERM cuts them off before 1.23 and waits for every client since.
+          # SIGINT stops the pool after transactions finish. SIGTERM aborts them before 1.23, and waits for all clients from 1.23.
           lifecycle:
             preStop:
               exec:

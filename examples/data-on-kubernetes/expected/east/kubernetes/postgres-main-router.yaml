@@ -1,5 +1,6 @@
-# HAProxy in front of the members: it asks each one's Patroni who is primary and ends the sessions to one that no longer is (R-PG-20, R-PG-40).
-# With etcd nobody writes roles into pod labels, and a label could not be taken off by a dead member; a REST check sees both within seconds.
+# HAProxy checks each member's Patroni to find the primary, and closes sessions to a former primary (R-PG-20, R-PG-40). Pod labels
+# cannot do this: with etcd nothing sets role labels, and a dead member cannot remove its own. A REST check detects a change
+# within seconds.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -28,14 +29,14 @@ metadata:
     hagen.dev/region: east
 data:
   haproxy.cfg: |
-    # It asks Patroni and never the database's port: a primary that was cut off still answers there (R-PG-20, X-PT-4).
+    # HAProxy probes Patroni, not the database port: an isolated primary still answers there (R-PG-20, X-PT-4).
     global
         log stdout format raw local0 info
         maxconn 1000
-        # At its end: sessions that still run get so long.
+        # At shutdown, open sessions have this long to finish.
         hard-stop-after 15s
 
-    # Members are found by name, again and again: a pod comes back with another address.
+    # Resolve member names repeatedly: a replaced pod has a new address.
     resolvers cluster
         parse-resolv-conf
         resolve_retries 3
@@ -43,7 +44,7 @@ data:
         timeout retry 1s
         hold valid 5s
         hold obsolete 30s
-        # The cluster's DNS may be away for long: the last address is then better than none, and the checks say whether it answers.
+        # Keep the last address during a long cluster DNS outage. The health checks show whether it still works.
         hold nx 1h
         hold refused 1h
         hold timeout 1h
@@ -58,10 +59,10 @@ data:
         timeout queue 10s
         timeout connect 4s
         timeout check 2000ms
-        # Idle connections of pools live long; dead ones are found by the keepalives, not by these.
+        # Pools keep idle connections for a long time. Keepalives detect dead ones.
         timeout client 30m
         timeout server 30m
-        # A client or a server that lost its power sends no farewell: it is gone after 10 s + 3 x 5 s.
+        # A client or server that loses power does not close its connection. Drop it after 10 s + 3 x 5 s.
         option clitcpka
         clitcpka-idle 10s
         clitcpka-intvl 5s
@@ -70,9 +71,9 @@ data:
         srvtcpka-idle 10s
         srvtcpka-intvl 5s
         srvtcpka-cnt 3
-        # A primary that is lost, or whose Patroni hangs, is out before the next one is there (R-PG-39): inter + fall x timeout check +
-        # (fall - 1) x fastinter <= ttl - loop_wait (X-PT-17).
-        # Sessions to it end at once instead of waiting for TCP (R-PG-40).
+        # Mark a lost primary, or one whose Patroni hangs, down before the next one is promoted (R-PG-39):
+        # inter + fall x timeout check + (fall - 1) x fastinter <= ttl - loop_wait (X-PT-17).
+        # Close its sessions immediately instead of waiting for a TCP timeout (R-PG-40).
         default-server resolvers cluster init-addr last,libc,none inter 2000ms fastinter 1000ms downinter 2000ms fall 3 rise 2 on-marked-down shutdown-sessions tcp-ut 15s check-ssl verify required ca-file /etc/hagen/tls/ca.crt
 
     listen primary
@@ -86,7 +87,7 @@ data:
     listen replicas
         bind :5001 tcp-ut 30s
         balance leastconn
-        # A replica that is further behind than a failover would accept is not read from either.
+        # Do not read from a replica that lags more than a failover allows.
         option httpchk OPTIONS /replica?lag=16777216
         http-check expect status 200
         server postgres-main-0 postgres-main-0.postgres-main-members.store.svc.cluster.local:5432 check port 8008 verifyhost postgres-main-0.postgres-main-members.store.svc.cluster.local
@@ -98,9 +99,9 @@ data:
         mode http
         timeout client 10s
         option dontlog-normal
-        # The process answers: what liveness asks.
+        # Liveness probe: the process responds.
         monitor-uri /health
-        # What readiness asks: not once it is told to stop, when only the sessions that it has go on.
+        # Readiness probe: fails during shutdown, when only open sessions continue.
         http-request return status 503 if { path /ready } { stopping }
         http-request return status 200 if { path /ready }
         http-request use-service prometheus-exporter if { path /metrics }
@@ -141,8 +142,8 @@ spec:
         app.kubernetes.io/part-of: store
         hagen.dev/region: east
       annotations:
-        # A new configuration is a new revision.
-        hagen.dev/config-digest: '4f51273fa8c681af'
+        # A configuration change restarts the pods.
+        hagen.dev/config-digest: '789e5640002a9581'
     spec:
       serviceAccountName: postgres-main-router
       automountServiceAccountToken: false
@@ -155,7 +156,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # 10 s until the Service has forgotten this pod, 15 s for what still runs (hard-stop-after), 5 s to spare.
+      # 10 s for the Service to drop this pod + 15 s for open sessions (hard-stop-after) + 5 s margin.
       terminationGracePeriodSeconds: 30
       tolerations:
         - key: node.kubernetes.io/not-ready
@@ -198,7 +199,7 @@ spec:
             - /bin/sh
             - '-c'
             - |
-              # Renewed certificates are taken without a hand, at this signal. HAProxy waits at its end for all its children, so it has none but its own.
+              # Signal HAProxy to reload its certificates when they change. It waits for all its children at shutdown, so the watcher must not be one.
               files=$0 signal=$1
               shift
               "$@" &
@@ -209,7 +210,7 @@ spec:
                 now=$(cat "$files"/* | cksum)
                 if [ "$now" != "$known" ]; then kill -s "$signal" "$main"; known=$now; fi
               done &
-              # A signal ends the waiting, not the program.
+              # A signal interrupts wait, not the program.
               while kill -0 "$main" 2>/dev/null; do wait "$main"; status=$?; done
               exit "$status"
             - /etc/hagen/tls
@@ -226,7 +227,7 @@ spec:
               containerPort: 5001
             - name: metrics
               containerPort: 8405
-          # None of them asks for a primary: without one the router must stay, and clients must wait for it.
+          # No probe checks for a primary. Without one, the router must keep running and clients must wait.
           startupProbe:
             httpGet:
               path: /health

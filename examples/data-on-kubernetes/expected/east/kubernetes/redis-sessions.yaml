@@ -1,5 +1,5 @@
 # Redis Cluster sessions: one zone-bound StatefulSet for each node, one disruption budget for each shard, and the jobs that form, restore
-# and back up exactly the declared layout (roles.md). Its passwords come from Secrets that are named here and written by others.
+# and back up exactly the declared layout (roles.md). Its passwords come from the Secrets named here, which you provide.
 #
 # The nodes find each other here, ready or not: a node that starts must be reachable by those that wait for it.
 apiVersion: v1
@@ -30,7 +30,7 @@ spec:
       port: 16379
       targetPort: bus
 ---
-# Where clients begin: any node tells a cluster-aware client the names of all (R-RD-13).
+# Entry point for clients: any node gives a cluster-aware client the names of all nodes (R-RD-13).
 apiVersion: v1
 kind: Service
 metadata:
@@ -69,10 +69,10 @@ metadata:
 data:
   start.sh: |
     #!/bin/sh
-    # Starts a node of the Redis Cluster sessions in its pod: with the address of today, and found again by the others.
+    # Starts a node of the Redis Cluster sessions in its pod, announces its current address, and rejoins the other nodes.
     set -eu
     umask 077
-    # redis.conf expands no variables: the password of replication goes into a file in memory that it includes.
+    # redis.conf cannot expand variables, so write the replication password to an in-memory file that it includes.
     {
       printf 'masterauth "'
       sed 's/[\\"]/\\&/g' /run/secrets/redis/replica-password | tr -d '\n'
@@ -83,10 +83,10 @@ data:
 
     self() { timeout 5 redis-cli -e -h localhost -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null; }
 
-    # A pod gets a new address with every start. The others learn it from this node as soon as it reaches one of them; when all
-    # have started anew nobody reaches anybody. So: every known node that does not answer is looked up by its name and met again
-    # where that leads to another address, until all have answered. Strangers are never met: only names from this node's own
-    # nodes.conf. (A link that is still being opened counts as connected there; an unanswered ping tells.)
+    # A pod gets a new address at every start. The others learn it when this node reaches one of them, but if all have restarted, no
+    # node reaches any other. So resolve the name of every known node that does not respond, and meet it again if its address changed,
+    # until all respond. Use only names from this node's nodes.conf. (A link that is still opening shows as connected, so also check
+    # for an unanswered ping.)
     rejoin() {
       while sleep 5; do
         self cluster nodes >/tmp/nodes || continue
@@ -105,22 +105,22 @@ data:
     }
     rejoin &
     sh /scripts/probe.sh renew &
-    # The server itself needs no login of its own.
+    # The server does not need this password.
     unset REDISCLI_AUTH
     exec redis-server /etc/redis/redis.conf --cluster-announce-ip "$POD_IP"
   probe.sh: |
     #!/bin/sh
-    # Asks the node in this pod whether it is alive or ready. Neither looks at the cluster: a node that the others have lost is
-    # not mended by a restart, and before the bootstrap no node has a cluster at all (R-K8-18, R-K8-19).
+    # Liveness and readiness probes for this pod. They do not check the cluster: a restart does not fix an isolated node, and there is
+    # no cluster before the bootstrap (R-K8-18, R-K8-19).
     #
     #   probe.sh live     it answers, even if it still loads its data
     #   probe.sh ready    it serves commands
     #   probe.sh role     prints master or slave
-    #   probe.sh synced   ready, part of a working cluster, and with a replica's copy complete: what roll.sh waits for
-    #   probe.sh renew    beside the node: has it take each renewed certificate
+    #   probe.sh synced   ready, part of a working cluster, and in sync if a replica; roll.sh waits for this
+    #   probe.sh renew    makes the node load each renewed certificate
     set -eu
-    # What is mounted may be newer than what the server has loaded, and of an authority that it does not trust yet; and one that has ended
-    # is mended by no restart. So no certificate is looked at here.
+    # The mounted files may be newer than those the server has loaded, and from a CA that it does not trust yet. A restart also does
+    # not fix an expired certificate. So skip certificate verification.
     loaded() { printf /run/redis/tls-%s 6379; }
     ask() {
       timeout 3 redis-cli -h localhost -p 6379 --tls --insecure "$@" </dev/null 2>&1
@@ -138,7 +138,7 @@ data:
       esac
       ;;
     ready)
-      # NOAUTH: it serves, and rightly does not know who asks.
+      # NOAUTH means that the node is serving; the probe just has not logged in.
       case $(ask ping) in
       PONG* | NOAUTH*) exit 0 ;;
       esac
@@ -158,7 +158,7 @@ data:
           mv -f "$own.new"/* "$own"
           echo "probe.sh: the renewed certificate is served"
         else
-          echo "probe.sh: the renewed certificate was not taken: $said" >&2
+          echo "probe.sh: the renewed certificate was not loaded: $said" >&2
         fi
       done
       ;;
@@ -176,8 +176,8 @@ data:
     exit 1
   handover.sh: |
     #!/bin/sh
-    # Before a pod stops (a drain, a new version): if it is a primary, a replica that has everything takes over first. Clients see
-    # about 0.2 s (measured) instead of a failover of seconds. Without such a replica it just stops.
+    # Runs before a pod stops (a drain or an upgrade). If it is a primary, an in-sync replica takes over first. Clients see a pause of
+    # about 0.2 s (measured) instead of a failover of several seconds. Without such a replica, the pod just stops.
     set -eu
     REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password)
     export REDISCLI_AUTH
@@ -201,18 +201,18 @@ data:
     exit 0
   bootstrap.sh: |
     #!/bin/sh
-    # Forms the Redis Cluster sessions in east exactly as it is declared (roles.md), and repairs it towards that: a node that came
-    # back empty rejoins as a replica of its shard.
+    # Forms the Redis Cluster sessions in east exactly as declared (roles.md), and repairs it: a node that came back empty
+    # rejoins as a replica of its shard.
     #
-    #   bootstrap.sh          does it, shows every command that changes something
-    #   bootstrap.sh --plan   only shows them
+    #   bootstrap.sh          applies the changes and prints each command
+    #   bootstrap.sh --plan   only prints the commands
     #   bootstrap.sh --replace-lost-shard SHARD [--plan]
     #                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
-    #                         the lost ones, and the declared nodes take the slots. WHAT THE SHARD HELD IS GIVEN UP. Where several
-    #                         shards are lost the option stands several times.
+    #                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
+    #                         option for each lost shard.
     #
-    # It may be run again at any time: what is as declared is left alone. It never moves a slot, never deletes a key, and changes
-    # nothing at all when what is there is not a part of the declared layout (exit 3) or a node does not answer (exit 1).
+    # You can run it again at any time: it skips what is already as declared. It never moves a slot or deletes a key. It changes
+    # nothing if the running cluster does not fit the declared layout (exit 3) or a node does not respond (exit 1).
     set -eu
     umask 077
     LC_ALL=C
@@ -257,14 +257,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -273,10 +273,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -299,7 +299,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -312,7 +312,7 @@ data:
       done
     }
 
-    # look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+    # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
     #   state: name id role primary-id slots ("-" for none) shard rank first-last
     #   views: asked-node id flags primary-id slots, a line for each node that each node knows
     look() {
@@ -335,7 +335,7 @@ data:
       done <"$work/layout"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
       while read -r name host port _ shard rank first last zone; do
@@ -362,15 +362,15 @@ data:
 
     answers() { [ "$(on "$1" ping)" = PONG ] || { echo "$1 at $(field "$1" 2):$(field "$1" 3) does not answer"; return 1; } >&2; }
 
-    # --- 1. every node answers; without all of them nobody can say what the cluster is
+    # --- 1. Wait for every node; the cluster state is unknown without all of them
     while read -r name rest; do
       until_true "$name does not answer" answers "$name"
     done <"$work/layout"
     look all || fail "a node stopped answering"
 
-    # --- 2. is what is there a part of what is declared? Nothing is changed before that is certain.
-    # A shard that is given up: its nodes are there, empty and alone; and whoever holds its slots, exactly them, is gone in the eyes of
-    # every node. A copy that is still there is taken by a failover, never by this.
+    # --- 2. Check that the running cluster fits the declared layout, before changing anything
+    # A shard can be replaced only if its nodes are running, empty and alone, and every node sees the holder of exactly its slots as
+    # failed. If a copy still exists, recover it with a failover instead.
     : >"$work/lost"
     for shard in $replace; do
       awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
@@ -380,7 +380,7 @@ data:
           refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
         fi
       done <"$work/members"
-      # With it everybody is forgotten who is as gone and holds nothing: its former replicas.
+      # Also forget failed nodes without slots: these are the former replicas.
       awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
         FNR == NR { declared[$2] = 1; next }
         !($2 in declared) {
@@ -389,7 +389,7 @@ data:
         }
         END { for (id in seen) if (!(id in keep)) print id }' "$work/state" "$work/views" >>"$work/lost"
     done
-    # Nodes that nobody declared: one that holds slots or is alive means another layout.
+    # An undeclared node that holds slots or is alive means a different layout.
     awk '
       FNR == NR { declared[$2] = 1; next }
       !($2 in declared) && $3 !~ /handshake/ {
@@ -404,7 +404,7 @@ data:
       esac
     done <"$work/strangers"
 
-    # Each shard: at most one owner, with exactly the declared slots; the others follow it or are empty.
+    # Each shard must have at most one owner, with exactly the declared slots; the others follow it or are empty.
     : >"$work/owners"
     : >"$work/joins"
     awk '{ print $5 + 0 }' "$work/layout" | sort -nu >"$work/shards"
@@ -439,13 +439,13 @@ data:
       printf '%s %s\n' "$shard" "${owner:--}" >>"$work/owners"
     done <"$work/shards"
     if [ "$refused" = yes ]; then
-      echo "Nothing was changed: what is there is not the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint; a shard that lost every copy: README.md." >&2
+      echo "Nothing was changed: the running cluster does not match the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint. For a shard that lost every copy, see README.md." >&2
       table >&2
       exit 3
     fi
 
-    # --- 3. slots for the declared primaries of shards that nobody holds
-    # First the others forget who held them: within a minute on all nodes, or one that has not would remind them (CLUSTER FORGET).
+    # --- 3. Assign unowned slots to their declared primaries
+    # First forget the former owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
     sort -u "$work/lost" >"$work/forget"
     while read -r lost; do
       awk -v id="$lost" '$2 == id { print $1 }' "$work/views" >"$work/reminded"
@@ -453,7 +453,7 @@ data:
         change "$name" cluster forget "$lost"
       done <"$work/reminded"
     done <"$work/forget"
-    # Should a lost node come back after all, its claim to the slots must be the older one: their new owner's epoch is the highest.
+    # Give the new owner the highest epoch, so that its claim to the slots wins if a lost node returns.
     highest=0
     if [ -n "$replace" ]; then
       while read -r name rest; do
@@ -466,13 +466,13 @@ data:
       primary=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout")
       known=$(awk -v name="$primary" '$1 == name' "$work/views" | wc -l)
       if [ "$((known))" -eq 1 ] && [ "$(info "$primary" cluster cluster_my_epoch)" = 0 ]; then
-        # Different epochs from the start: no conflict has to be settled later.
+        # Start with distinct epochs, to avoid conflicts later.
         change "$primary" cluster set-config-epoch $((highest + shard + 1))
       fi
       change "$primary" cluster addslotsrange "$(field "$primary" 7)" "$(field "$primary" 8)"
     done <"$work/owners"
 
-    # --- 4. every node knows every other
+    # --- 4. Introduce the nodes to each other
     hub=$(awk 'NR == 1 { print $1 }' "$work/layout")
     hub_id=$(awk -v name="$hub" '$1 == name { print $2 }' "$work/state")
     while read -r name id rest; do
@@ -496,7 +496,7 @@ data:
     }
     if [ "$changes" -gt 0 ] && [ "$plan" = no ]; then until_true "not every node knows every other" acquainted; fi
 
-    # --- 5. replicas
+    # --- 5. Attach the replicas
     while read -r name shard; do
       owner=$(awk -v shard="$shard" '$1 == shard { print $2 }' "$work/owners")
       if [ "$owner" = - ]; then owner=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout"); fi
@@ -511,7 +511,7 @@ data:
       exit 0
     fi
 
-    # --- 6. it works: every node says so, every replica has its copy
+    # --- 6. Wait until every node reports a healthy cluster and every replica is in sync
     works() {
       while read -r name rest; do
         [ "$(info "$name" cluster cluster_state)" = ok ] || { echo "$name: cluster_state is not ok" >&2; return 1; }
@@ -524,7 +524,7 @@ data:
     until_true "the cluster does not work yet" works
     as_declared() {
       look all || return 1
-      # In the eyes of every node, every member of a shard follows its owner.
+      # Every node must see each member of a shard follow the shard's owner.
       awk '
         FNR == NR { shard[$2] = $6; name[$2] = $1; if ($5 != "-") owner[$6] = $2; next }
         ($2 in shard) && $2 != owner[shard[$2]] && $4 != owner[shard[$2]] {
@@ -540,12 +540,12 @@ data:
     fi
   failback.sh: |
     #!/bin/sh
-    # Gives the primaries of the Redis Cluster sessions in east back to the nodes that are declared for it (roles.md), one shard after
-    # another, without losing a write: CLUSTER FAILOVER stops the old primary for the moment of the change (about 0.2 s, measured).
+    # Restores the declared primaries (roles.md) of the Redis Cluster sessions in east, one shard at a time. No write is lost:
+    # CLUSTER FAILOVER pauses the old primary during the change (about 0.2 s, measured).
     #
-    # Run it when a zone is back: until then the primaries stand so close together that the next loss may stop the cluster (R-RD-06).
+    # Run it when a zone is back. Until then the primaries share too few zones, and the next failure may stop the cluster (R-RD-06).
     #
-    #   failback.sh          does it
+    #   failback.sh          performs the failback
     #   failback.sh --plan   only shows what it would do
     #
     # A shard whose declared primary is not reachable or not in sync is left as it is, and the exit status is 1.
@@ -582,14 +582,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -598,10 +598,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -624,7 +624,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -637,7 +637,7 @@ data:
       done
     }
 
-    # look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+    # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
     #   state: name id role primary-id slots ("-" for none) shard rank first-last
     #   views: asked-node id flags primary-id slots, a line for each node that each node knows
     look() {
@@ -660,7 +660,7 @@ data:
       done <"$work/layout"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
       while read -r name host port _ shard rank first last zone; do
@@ -671,15 +671,15 @@ data:
       done <"$work/layout"
     }
 
-    # in_sync NAME: it has a copy of all that its primary has.
+    # in_sync NAME: succeeds if the node is in sync with its primary.
     in_sync() {
       [ "$(info "$1" replication master_link_status)" = up ] || { echo "$1: no link to its primary" >&2; return 1; }
-      [ "$(info "$1" replication master_sync_in_progress)" = 0 ] || { echo "$1: still copies from its primary" >&2; return 1; }
+      [ "$(info "$1" replication master_sync_in_progress)" = 0 ] || { echo "$1: still syncing from its primary" >&2; return 1; }
       [ "$(info "$1" cluster cluster_state)" = ok ] || { echo "$1: cluster_state is not ok" >&2; return 1; }
     }
     is_primary() { [ "$(info "$1" replication role)" = master ]; }
 
-    # followed NAME SHARD: the other nodes of the shard that answer follow it.
+    # followed NAME SHARD: succeeds if all other responding nodes of the shard follow NAME.
     followed() {
       id=$(on "$1" cluster myid)
       awk -v name="$1" -v shard="$2" '$5 == shard && $1 != name { print $1 }' "$work/layout" >"$work/others"
@@ -728,7 +728,7 @@ data:
         left=$((left + 1))
         continue
       }
-      # A failover by hand gives up after five seconds by itself (CLUSTER_MF_TIMEOUT): ask again, never by force.
+      # A manual failover times out after five seconds (CLUSTER_MF_TIMEOUT). Retry, but never force it.
       done_=no
       for try in 1 2 3; do
         on "$name" cluster failover >"$work/reply" 2>&1 || say "  try $try: $(cat "$work/reply")"
@@ -750,17 +750,17 @@ data:
     say "all primaries are as declared"
   restore.sh: |
     #!/bin/sh
-    # Puts the snapshot of one shard of the Redis Cluster sessions in east into the node that is its primary, and has the replicas copy it.
+    # Restores the snapshot of one shard of the Redis Cluster sessions in east into its primary, and waits until the replicas have copied it.
     #
     #   restore.sh NODE SET           SET is a directory with manifest.json and the files that it names, decrypted
-    #   restore.sh --check NODE SET   only says whether it would
-    #   restore.sh --over NODE SET    although the node holds keys: they are gone then, but for what is moved aside
-    #   restore.sh --finish NODE SET  where the first run ended with the node that it stopped (in its container): the rest of it
+    #   restore.sh --check NODE SET   only checks whether the restore is possible
+    #   restore.sh --over NODE SET    replaces the keys that the node holds; only the files moved aside remain
+    #   restore.sh --finish NODE SET  finishes a run that ended when it stopped the node (in its container)
     #
-    # Run it where the data directory of NODE lies (its host, its pod), while the node and the cluster run: one shard after
-    # another, with services held off. The node is stopped; whatever supervises it starts it again. Meanwhile its replicas are told
-    # not to take over: they are empty, and would make the shard empty again. Old files are moved aside, never deleted.
-    # Status 0: the shard has the keys of the snapshot. 1: failed. 2: asked for in a wrong way. 3: refused, nothing was changed.
+    # Stop traffic from the services. Run it on the host or in the pod of NODE while the node and the cluster run, one shard at a
+    # time. It stops the node, and the supervisor restarts it. Meanwhile failover is blocked, because an empty replica that took over
+    # would empty the shard again. Old files are moved aside, never deleted.
+    # Exit status 0: the shard has the keys of the snapshot. 1: failed. 2: wrong usage. 3: refused, nothing was changed.
     set -eu
     umask 077
     LC_ALL=C
@@ -798,14 +798,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -814,10 +814,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -840,7 +840,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -853,7 +853,7 @@ data:
       done
     }
 
-    # look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+    # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
     #   state: name id role primary-id slots ("-" for none) shard rank first-last
     #   views: asked-node id flags primary-id slots, a line for each node that each node knows
     look() {
@@ -876,7 +876,7 @@ data:
       done <"$work/layout"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
       while read -r name host port _ shard rank first last zone; do
@@ -887,11 +887,12 @@ data:
       done <"$work/layout"
     }
 
-    # snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-    # because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+    # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+    # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+    # either.
     snapshot() {
       why=
-      # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+      # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
       *) why='it does not begin like a snapshot' ;;
@@ -912,17 +913,17 @@ data:
       exit 3
     }
 
-    # --- 1. what is to be restored
-    [ -n "$(field "$node" 1)" ] || refuse "$node is no node of this cluster (roles.md)"
+    # --- 1. Check the snapshot
+    [ -n "$(field "$node" 1)" ] || refuse "$node is not a node of this cluster (roles.md)"
     shard=$(field "$node" 5)
-    [ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: what was not completed is no backup"
+    [ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: the backup is incomplete"
     # One line for each shard, as backup.sh writes it.
     line=$(grep "^ *{\"shard\": $shard," "$set_dir/manifest.json") || refuse "the manifest has no shard $shard"
     told() { printf '%s\n' "$line" | sed -n "s/.*\"$1\": \"\{0,1\}\([^\",}]*\).*/\1/p"; }
     file="$set_dir/$(told file)"
-    [ -r "$file" ] || refuse "$file is missing; an encrypted one is decrypted first, with what backup.sh encrypts with"
-    [ "$(sha256sum "$file" | cut -d ' ' -f 1)" = "$(told sha256)" ] || refuse "$file is not what the manifest says (sha256)"
-    # Before the node is stopped: with a file that it cannot load it would not start again.
+    [ -r "$file" ] || refuse "$file is missing; if it is encrypted, first decrypt it with the settings in backup.sh"
+    [ "$(sha256sum "$file" | cut -d ' ' -f 1)" = "$(told sha256)" ] || refuse "$file does not match the manifest (sha256)"
+    # Check before stopping the node, because it cannot restart with a file that it cannot load.
     snapshot "$file" || refuse "$node could not load $file: $why"
 
     awk -v node="$node" -v shard="$shard" '$5 == shard && $1 != node { print $1 }' "$work/layout" >"$work/replicas"
@@ -936,7 +937,7 @@ data:
       done <"$work/replicas"
       return "$missed"
     }
-    # From the moment when the node is stopped the hold outlives a failure: an empty replica that takes over would be the end of it.
+    # Once the node is stopped, keep failover blocked even on an error: an empty replica that took over would wipe the data.
     release=no
     at_exit() {
       if [ "$release" = yes ]; then hold no || true; fi
@@ -944,17 +945,17 @@ data:
     }
     trap at_exit EXIT
     run_id=none
-    # Who the node was when its files were exchanged: as long as it is the same, it was not stopped, and holds what it held.
+    # run_id identifies the process whose files were swapped. While it is unchanged, the node has not restarted and has its old keys.
     begun() {
       data=$(on "$node" config get dir | sed -n 2p)
       [ -n "$data" ] || { echo "$node does not answer" >&2; return 1; }
     }
     finish() {
-      say "until this ends well, its replicas may not take over; if it does not: restore.sh --finish $node $set_dir"
-      until_true "$node to come back with the snapshot" loaded
+      say "failover is blocked until this succeeds; if it fails, run restore.sh --finish $node $set_dir"
+      until_true "$node has not restarted with the snapshot" loaded
       [ "$(info "$node" replication role)" = master ] || fail "$node came back as a replica: another node has taken over; its old files are beside its data"
       say "shard $shard: $(on "$node" dbsize) keys"
-      until_true 'the replicas to copy it' copied
+      until_true 'the replicas have not copied the snapshot' copied
       release=yes
       rm -f "$data/restore.run"
       say "done: shard $shard"
@@ -972,39 +973,39 @@ data:
       done <"$work/replicas"
     }
     if [ "$mode" = --finish ]; then
-      until_true "$node to answer" begun
-      run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has ended well: run this where the data of $node lies"
-      [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Begin anew: restore.sh --over $node $set_dir"
+      until_true "$node does not answer" begun
+      run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has already finished: run this where the data of $node is stored"
+      [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Start again: restore.sh --over $node $set_dir"
       finish
       exit 0
     fi
 
-    # --- 2. where it goes
+    # --- 2. Check the target node
     role=$(info "$node" replication role) || refuse "$node does not answer"
-    [ "$role" = master ] || refuse "$node is a replica now; the primary of its shard takes the snapshot (failback.sh, or its name)"
+    [ "$role" = master ] || refuse "$node is a replica now; restore into the primary of its shard, or run failback.sh first"
     slots=$(on "$node" cluster nodes | awk '$3 ~ /myself/ { for (i = 9; i <= NF; i++) printf "%s%s", (i == 9 ? "" : ","), $i }')
     [ "$slots" = "$(told slots)" ] || refuse "$node holds the slots $slots, the snapshot those of $(told slots): run bootstrap.sh first"
     keys=$(on "$node" dbsize)
-    [ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; --over gives them up"
+    [ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; use --over to replace them"
     data=$(on "$node" config get dir | sed -n 2p)
-    [ -w "$data/." ] || refuse "$data cannot be written here: run this where the data of $node lies"
+    [ -w "$data/." ] || refuse "$data cannot be written here: run this where the data of $node is stored"
     [ "$(sed -n 's/^\([0-9a-f]*\) [^ ]* [^ ]*myself.*/\1/p' "$data/nodes.conf" 2>/dev/null)" = "$(on "$node" cluster myid)" ] ||
-      refuse "$data is not the directory of $node: run this where its data lies"
+      refuse "$data is not the directory of $node: run this where its data is stored"
     while read -r replica; do
       on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
     done <"$work/replicas"
     say "shard $shard: $(told bytes) bytes of $(told node), into $node ($data)"
     [ "$mode" != --check ] || exit 0
 
-    # --- 3. nobody takes over meanwhile
+    # --- 3. Block failover
     release=yes
-    hold yes || refuse 'not every replica can be held back; nothing was changed'
+    hold yes || refuse 'cannot block failover on every replica; nothing was changed'
 
-    # --- 4. the files, in their places before the node stops
+    # --- 4. Install the files before the node stops
     stamp=$(date -u +%Y%m%dT%H%M%SZ)
     run_id=$(info "$node" server run_id)
     printf '%s\n' "$run_id" >"$data/restore.run"
-    # The append-only file begins with the snapshot: a dump.rdb beside one is not read.
+    # Use the snapshot as the base of the append-only file, because Redis then ignores dump.rdb.
     rm -rf "$data/appendonlydir.new"
     mkdir "$data/appendonlydir.new"
     cp "$file" "$data/appendonlydir.new/appendonly.aof.1.base.rdb"
@@ -1022,20 +1023,21 @@ data:
       release=yes
       fail "$node does not stop ($(cat "$work/said")); its files are as they were"
     fi
-    say "$node is stopped; waits until it is started again, by what supervises it or by you"
+    say "$node is stopped; waiting for its supervisor, or you, to start it again"
     finish
-    say "what was there before: $data/*.$stamp"
+    say "the previous files: $data/*.$stamp"
   backup.sh: |
     #!/bin/sh
-    # Backs up the Redis Cluster sessions in east: a snapshot of EVERY shard at the same time (one node alone holds a part of the keys,
-    # R-BK-09), from a replica where one is in sync, uploaded as one set whose manifest comes last: a set without manifest.json is no backup.
+    # Backs up the Redis Cluster sessions in east. Takes a snapshot of EVERY shard at the same time, because one node holds only
+    # part of the keys (R-BK-09). Uses in-sync replicas if possible, and uploads one set. The manifest is uploaded
+    # last, so a set without manifest.json is not a valid backup.
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
 
-    # It takes no arguments: whoever gives one wants something else.
-    usage() { echo "usage: ${0##*/}, without arguments: takes a backup, now"; }
+    # Reject arguments, so that a mistyped call does nothing.
+    usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
     case $#:${1:-} in
     0:) ;;
     1:--help | 1:-h)
@@ -1066,14 +1068,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -1082,10 +1084,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -1108,7 +1110,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -1121,7 +1123,7 @@ data:
       done
     }
 
-    # look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+    # look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
     #   state: name id role primary-id slots ("-" for none) shard rank first-last
     #   views: asked-node id flags primary-id slots, a line for each node that each node knows
     look() {
@@ -1144,7 +1146,7 @@ data:
       done <"$work/layout"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
       while read -r name host port _ shard rank first last zone; do
@@ -1155,11 +1157,12 @@ data:
       done <"$work/layout"
     }
 
-    # snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-    # because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+    # snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+    # read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+    # either.
     snapshot() {
       why=
-      # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+      # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
       case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
       REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
       *) why='it does not begin like a snapshot' ;;
@@ -1179,8 +1182,8 @@ data:
     set_dir="$work/$taken"
     mkdir "$set_dir"
 
-    # --- 1. who holds each shard now
-    # A node that is away holds no shard that nobody else holds: whether all slots are there is asked below.
+    # --- 1. Find the current owner of each shard
+    # Skip nodes that are down. The check below makes sure that all slots are covered.
     look any
     awk '{ print $5 }' "$work/layout" | sort -nu >"$work/shards"
     : >"$work/sources"
@@ -1200,7 +1203,7 @@ data:
     covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
     [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
 
-    # --- 2. all shards at once
+    # --- 2. Snapshot all shards at once
     dump() {
       timeout 3600 redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
         { cat "$work/dump-$1" >&2; return 1; }
@@ -1222,7 +1225,7 @@ data:
         snapshot "$file" || checked=$?
         case $checked in
         0) ;;
-        2) say "note: shard $shard: nobody here can look into the snapshot: take the programs of the server's release. $why" >&2 ;;
+        2) say "note: shard $shard: the installed tools cannot verify the snapshot: install those of the server's release. $why" >&2 ;;
         *) fail "shard $shard: not a snapshot: $why" ;;
         esac
         printf '%s\n  {"shard": %s, "slots": "%s", "node": "%s", "file": "shard-%s.rdb", "bytes": %s, "sha256": "%s"}' \
@@ -1232,7 +1235,7 @@ data:
       printf '\n]}\n'
     } >"$work/manifest.json"
 
-    # --- 3. to every destination; one that fails does not keep the others from theirs
+    # --- 3. Upload to every destination; one failure does not stop the others
     oldest=$(date -u -d "@$(($(date +%s) - 604800))" +%Y%m%dT%H%M%SZ)
     failed=0
 
@@ -1254,9 +1257,9 @@ data:
       done <"$work/sources"
       object "$work/manifest.json" "$taken/manifest.json"
       say "$to: $taken is complete"
-      # Nothing is removed here: the store keeps what is written immutable and removes it by its own rule.
+      # Delete nothing: the store keeps objects immutable and expires them by its own rule.
     )
-    # In the background: there an error still ends it (`f || …` would not).
+    # Run it in the background, so that an error still aborts it (`f || …` would disable that).
     upload_1 &
     wait "$!" || {
       echo 'far: FAILED' >&2
@@ -1265,8 +1268,7 @@ data:
     [ "$failed" = 0 ] || fail "$failed of 1 destinations failed"
     say "done: $taken, 1 destinations"
 ---
-# Nobody talks to a node but the services that need it, the other nodes, the jobs below and Prometheus. DNS is open for the
-# whole namespace.
+# Allow only the services that need Redis, the other nodes, the jobs below and Prometheus. DNS is allowed namespace-wide.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -1343,7 +1345,7 @@ spec:
       app.kubernetes.io/instance: redis-sessions
       app.kubernetes.io/name: redis
       app.kubernetes.io/part-of: store
-  # Ingress without a rule: nobody connects to a job.
+  # No ingress rule, so all connections to a job are denied.
   policyTypes: [Ingress, Egress]
   egress:
     - to:
@@ -1376,8 +1378,8 @@ spec:
         - protocol: TCP
           port: 443
 ---
-# One budget for each shard: of its copies one at a time may be taken away, so that a whole zone can be drained at once
-# (a single budget over all nodes would let one pod go after the other and then block).
+# One budget per shard allows one eviction in each, so that a whole zone can be drained at once. A single budget for all nodes
+# would evict pods one by one and then block.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1392,7 +1394,7 @@ metadata:
     hagen.dev/region: east
 spec:
   maxUnavailable: 1
-  # R-K8-09: a broken pod must not keep its node from being drained.
+  # A broken pod must not block a node drain (R-K8-09).
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -1402,8 +1404,8 @@ spec:
       app.kubernetes.io/part-of: store
       hagen.dev/shard: '0'
 ---
-# One budget for each shard: of its copies one at a time may be taken away, so that a whole zone can be drained at once
-# (a single budget over all nodes would let one pod go after the other and then block).
+# One budget per shard allows one eviction in each, so that a whole zone can be drained at once. A single budget for all nodes
+# would evict pods one by one and then block.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1418,7 +1420,7 @@ metadata:
     hagen.dev/region: east
 spec:
   maxUnavailable: 1
-  # R-K8-09: a broken pod must not keep its node from being drained.
+  # A broken pod must not block a node drain (R-K8-09).
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -1428,8 +1430,8 @@ spec:
       app.kubernetes.io/part-of: store
       hagen.dev/shard: '1'
 ---
-# One budget for each shard: of its copies one at a time may be taken away, so that a whole zone can be drained at once
-# (a single budget over all nodes would let one pod go after the other and then block).
+# One budget per shard allows one eviction in each, so that a whole zone can be drained at once. A single budget for all nodes
+# would evict pods one by one and then block.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1444,7 +1446,7 @@ metadata:
     hagen.dev/region: east
 spec:
   maxUnavailable: 1
-  # R-K8-09: a broken pod must not keep its node from being drained.
+  # A broken pod must not block a node drain (R-K8-09).
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -1472,12 +1474,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -1488,7 +1490,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -1496,25 +1498,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-0-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-0-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -1523,7 +1525,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -1544,13 +1546,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -1559,15 +1561,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -1589,7 +1591,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-a
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -1598,7 +1600,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -1622,13 +1624,13 @@ spec:
         hagen.dev/shard: '0'
         topology.kubernetes.io/zone: east-a
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '7c6561322c'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '5219ac41ff'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -1638,7 +1640,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -1658,7 +1660,7 @@ spec:
                     values:
                       - east-a
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -1701,7 +1703,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -1751,7 +1753,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -1817,12 +1819,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -1833,7 +1835,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -1841,25 +1843,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-1-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-1-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -1868,7 +1870,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -1889,13 +1891,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -1904,15 +1906,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -1934,7 +1936,7 @@ metadata:
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-b
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -1943,7 +1945,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -1967,13 +1969,13 @@ spec:
         hagen.dev/shard: '1'
         topology.kubernetes.io/zone: east-b
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '54f917c667'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: c94d3f11a2
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -1983,7 +1985,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -2003,7 +2005,7 @@ spec:
                     values:
                       - east-b
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -2046,7 +2048,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -2096,7 +2098,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -2162,12 +2164,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -2178,7 +2180,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -2186,25 +2188,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-2-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-2-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -2213,7 +2215,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -2234,13 +2236,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -2249,15 +2251,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -2279,7 +2281,7 @@ metadata:
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-c
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -2288,7 +2290,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -2312,13 +2314,13 @@ spec:
         hagen.dev/shard: '2'
         topology.kubernetes.io/zone: east-c
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '24d16991ee'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '7d72e0279f'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -2328,7 +2330,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -2348,7 +2350,7 @@ spec:
                     values:
                       - east-c
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -2391,7 +2393,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -2441,7 +2443,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -2507,12 +2509,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -2523,7 +2525,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -2531,25 +2533,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-3-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-3-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -2558,7 +2560,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -2579,13 +2581,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -2594,15 +2596,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -2624,7 +2626,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-b
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -2633,7 +2635,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -2657,13 +2659,13 @@ spec:
         hagen.dev/shard: '0'
         topology.kubernetes.io/zone: east-b
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '42fe61cd4a'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '5390bbe54c'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -2673,7 +2675,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -2693,7 +2695,7 @@ spec:
                     values:
                       - east-b
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -2736,7 +2738,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -2786,7 +2788,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -2852,12 +2854,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -2868,7 +2870,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -2876,25 +2878,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-4-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-4-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -2903,7 +2905,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -2924,13 +2926,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -2939,15 +2941,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -2969,7 +2971,7 @@ metadata:
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-c
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -2978,7 +2980,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -3002,13 +3004,13 @@ spec:
         hagen.dev/shard: '1'
         topology.kubernetes.io/zone: east-c
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '9c64d01655'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '784c326e79'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -3018,7 +3020,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -3038,7 +3040,7 @@ spec:
                     values:
                       - east-c
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -3081,7 +3083,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -3131,7 +3133,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -3197,12 +3199,12 @@ metadata:
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
+    # Redis allows no comment after a value (R-RD-02), and no replicaof in cluster mode: bootstrap.sh sets the roles (R-RD-01).
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, replication and the bus of the cluster.
+    # TLS only, for clients, replication and the cluster bus.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -3213,7 +3215,7 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
@@ -3221,25 +3223,25 @@ data:
 
     # --- cluster
     cluster-enabled yes
-    # The identity of this node lies in `dir`: without that file it comes back as a stranger.
+    # This file in `dir` holds the node's identity. Without it, the node returns as an unknown node.
     cluster-config-file nodes.conf
-    # After so many milliseconds without an answer a node counts as failed; the same on every node (R-RD-11, R-RD-24).
+    # A node counts as failed after this many milliseconds without a response. Keep it equal on all nodes (R-RD-11, R-RD-24).
     cluster-node-timeout 5000
     cluster-port 16379
-    # Clients are led to this name, which outlives every address (R-RD-17); the address is announced at the start.
+    # Clients are redirected to this name, which survives address changes (R-RD-17); the address is announced at the start.
     cluster-announce-hostname redis-sessions-5-0.redis-sessions-nodes.store.svc
     cluster-preferred-endpoint-type hostname
     cluster-announce-tls-port 6379
     cluster-announce-bus-port 16379
     # One lost shard stops that shard only; clients get CLUSTERDOWN for its slots (F-RD-11, R-RD-12).
     cluster-require-full-coverage no
-    # Replicas stay where they are declared: a migrated one could lie in the zone of its new primary (X-RD-5).
+    # Replicas stay where they are declared: a migrated one could end up in the zone of its new primary (X-RD-5).
     cluster-allow-replica-migration no
-    # A replica takes over unless its data is older than the RPO of 1m: then people must decide (F-RD-08, R-RD-16).
+    # A replica takes over unless its data is older than the RPO of 1m. In that case, you must decide (F-RD-08, R-RD-16).
     cluster-replica-validity-factor 12
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-sessions-5-0.redis-sessions-nodes.store.svc
     replica-announce-port 6379
@@ -3248,7 +3250,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 268435456
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 1073741824 536870912 60
@@ -3269,13 +3271,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # What cannot be written to disk must not be acknowledged as kept.
+    # Do not acknowledge writes that cannot be saved to disk.
     stop-writes-on-bgsave-error yes
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 4294967296
     # `use: sessions` (R-RD-08).
     maxmemory-policy noeviction
@@ -3284,15 +3286,15 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
@@ -3314,7 +3316,7 @@ metadata:
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-a
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -3323,7 +3325,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -3347,13 +3349,13 @@ spec:
         hagen.dev/shard: '2'
         topology.kubernetes.io/zone: east-a
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '5ba71bd70a'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '7feb691b56'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 141
       securityContext:
         runAsNonRoot: true
@@ -3363,7 +3365,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -3383,7 +3385,7 @@ spec:
                     values:
                       - east-a
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -3426,7 +3428,7 @@ spec:
               cpu: '500m'
               memory: '6827Mi'
             limits:
-              # maxmemory 4Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 4Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '6827Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -3476,7 +3478,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the password of replication.
+      # `run` is in memory, because it holds the replication password.
       volumes:
         - name: configuration
           configMap:
@@ -3524,13 +3526,13 @@ spec:
           requests:
             storage: '20Gi'
 ---
-# Forms the declared layout once all nodes answer, and takes back in a node that lost its volume. It changes nothing where
-# all is as declared and refuses another layout, so it may run again at any time. A Job cannot be changed: its name follows
-# its content, and what is the same is left alone by the next apply.
+# Forms the declared layout once all nodes respond, and rejoins a node that lost its volume. It skips what is as declared and
+# refuses a different layout, so it is safe to run again. A Job is immutable, so its name is derived from its content; applying an
+# unchanged Job does nothing.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-5701437ab1
+  name: redis-sessions-bootstrap-6b326611ce
   namespace: store
   labels:
     app.kubernetes.io/component: job
@@ -3617,7 +3619,7 @@ spec:
             secretName: redis-sessions-tls
             defaultMode: 288
 ---
-# Gives the primaries back to the nodes that are declared for it, after a zone came back (R-RD-06). It never runs by itself:
+# Restores the declared primaries after a zone returns (R-RD-06). It never runs automatically. Start it with:
 # kubectl --namespace store create job --from=cronjob/redis-sessions-failback redis-sessions-failback-1
 apiVersion: batch/v1
 kind: CronJob
@@ -3714,7 +3716,7 @@ spec:
                 secretName: redis-sessions-tls
                 defaultMode: 288
 ---
-# Who the backup is to the object stores.
+# The identity of the backup job at the object stores.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -3731,7 +3733,7 @@ metadata:
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
-# A snapshot of every shard at the same time (R-BK-09), as one set to each destination. Times are UTC.
+# Takes a snapshot of every shard at the same time (R-BK-09) and uploads one set to each destination. Times are UTC.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -3748,14 +3750,14 @@ spec:
   schedule: '*/30 * * * *'
   timeZone: Etc/UTC
   concurrencyPolicy: Forbid
-  # A run that could not start in time is better than none.
+  # A late run is better than none.
   startingDeadlineSeconds: 600
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 3
   jobTemplate:
     spec:
       backoffLimit: 2
-      # An upload that hangs must not keep the next runs away.
+      # A hung upload must not block the next runs.
       activeDeadlineSeconds: 1620
       template:
         metadata:

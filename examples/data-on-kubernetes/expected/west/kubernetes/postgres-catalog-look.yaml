@@ -1,4 +1,4 @@
-# A look at a moment of the past, beside what runs: `recover.sh --look` makes a job of this, and tells it the moment.
+# A separate copy of the database at an earlier time. `recover.sh --look` creates a job from this and sets the target.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -14,16 +14,16 @@ metadata:
 data:
   look.sh: |
     #!/bin/bash
-    # Restores by what stands in PGBACKREST_… of the environment, stops there, and lets people read until the job is deleted.
+    # Restores to the target in the PGBACKREST_… environment variables, and serves reads until the job is deleted.
     set -euo pipefail
     umask 077
     data=/restore/data
     trap 'exit 0' TERM
     mkdir -p "$data"
     pgbackrest --stanza="$STANZA" --archive-mode=off restore
-    # Its own logins are those of that moment: here only the account itself comes in, through a directory of the pod.
+    # The copy has the passwords of the target time. Allow only this account, through a socket in the pod.
     echo 'local all all trust' >/tmp/hba
-    # The restored configuration is the primary's: no port, no archive, little memory, nobody to wait for.
+    # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby.
     "$BIN/pg_ctl" --pgdata="$data" --wait --timeout=86400 --log=/restore/log \
         --options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" \
         start || { tail -n 20 /restore/log >&2; exit 1; }
@@ -52,7 +52,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
 spec:
-  # Never by the clock.
+  # Never runs on a schedule.
   suspend: true
   schedule: 0 0 1 1 *
   timeZone: Etc/UTC
@@ -68,7 +68,7 @@ spec:
         hagen.dev/region: west
     spec:
       backoffLimit: 0
-      # Who forgets it has his volume back after a day.
+      # End a forgotten job after a day, to free its volume.
       activeDeadlineSeconds: 86400
       template:
         metadata:

@@ -12,13 +12,13 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
-  # Who the members are to the object stores that WAL is archived to.
+  # The identity of the members at the object stores that hold the WAL archive.
   annotations:
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
-# What Patroni does with the API and nothing else: its keys are annotations of ConfigMaps, its members are pods.
-# ConfigMaps and not Endpoints: without a Service of the same name the endpoints controller removes Endpoints when it starts.
+# Only the API access that Patroni needs: its keys are ConfigMap annotations, and its members are pods.
+# It uses ConfigMaps, because the endpoints controller, when it starts, deletes Endpoints without a Service of the same name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -47,7 +47,7 @@ rules:
   - apiGroups: ['']
     resources: [pods]
     verbs: [list, watch]
-  # The role label and the member's state: these pods alone.
+  # Patroni writes the role label and the member state, only on these pods.
   - apiGroups: ['']
     resources: [pods]
     resourceNames:
@@ -109,7 +109,7 @@ spec:
       port: 8432
       targetPort: pgbackrest-tls
 ---
-# The primary; the label that Patroni keeps says who that is (R-PG-36: `primary` since Patroni 4).
+# The primary; Patroni's role label selects it, with the value `primary` since Patroni 4 (R-PG-36).
 apiVersion: v1
 kind: Service
 metadata:
@@ -161,7 +161,7 @@ spec:
       port: 5432
       targetPort: postgres
 ---
-# What catalog.west.db.example.com leads to: other regions stream from here and write here. external-dns writes the name; without it the record is to be made by hand.
+# The target of catalog.west.db.example.com: other regions stream from it and write to it. external-dns creates the DNS record; without external-dns, create it manually.
 apiVersion: v1
 kind: Service
 metadata:
@@ -190,7 +190,7 @@ spec:
       port: 5432
       targetPort: postgres
 ---
-# What a pod reads at its start. Changes of `bootstrap.dcs` reach a running cluster with `patronictl edit-config` only (R-PG-34).
+# Pods read this at startup. To change `bootstrap.dcs` in a running cluster, use `patronictl edit-config` (R-PG-34).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -205,8 +205,8 @@ metadata:
     hagen.dev/region: west
 data:
   patroni.yml: |
-    # Name, addresses and passwords come from PATRONI_… in each pod's environment. Parameters of PostgreSQL stand in bootstrap.dcs:
-    # Patroni ignores those that it controls anywhere else (R-PG-03).
+    # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
+    # Patroni ignores the parameters that it controls if they are set elsewhere (R-PG-03).
     scope: patroni-catalog
     ctl:
       cacert: /etc/hagen/tls/ca.crt
@@ -325,11 +325,11 @@ data:
         on_role_change: /etc/patroni/on-role-change.py
     watchdog:
       mode: 'off'
-  # Once, on the first primary: the roles and the database that Patroni does not make itself.
+  # Runs once, on the first primary. Creates the roles and the database that Patroni does not create.
   post-bootstrap.sh: |
     #!/bin/sh
     set -eu
-    # Passwords come from the environment by psql's own backquotes and never stand in an argument.
+    # psql reads the passwords from the environment with backquotes, so they never appear in an argument.
     psql --no-psqlrc --quiet --set=ON_ERROR_STOP=1 --dbname="$1" <<'SQL'
     \set application `printenv APPLICATION_USER`
     \set application_password `printenv APPLICATION_PASSWORD`
@@ -349,9 +349,9 @@ data:
     SELECT format('CREATE DATABASE %I OWNER %I', :'database', :'application')
       WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') \gexec
     SQL
-    # Without its stanza no WAL is archived. A repository that holds another cluster's history is left as it is: the backup job says so.
+    # WAL archiving needs the stanza. A repository with another cluster's history stays unchanged; the backup job reports it.
     pgbackrest --stanza="$STANZA" --no-online stanza-create || echo "stanza-create failed: the next backup job tries again" >&2
-  # How a member starts: not with an image whose programs ignore in silence what stands in these files.
+  # Starts a member. Refuses an image whose programs would silently ignore settings in these files.
   start.sh: |
     #!/bin/sh
     set -eu
@@ -362,9 +362,9 @@ data:
         problems=$((problems + 1))
     }
 
-    # version PROGRAM ARGUMENT: what it says that it is.
+    # version PROGRAM ARGUMENT: prints the version that the program reports.
     version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
-    # older HAS LEAST: number by number.
+    # older HAS LEAST: succeeds if version HAS is older than LEAST.
     older() {
         awk -v has="$1" -v least="$2" 'BEGIN {
             split(has, h, "."); n = split(least, l, ".")
@@ -372,40 +372,40 @@ data:
             exit 1
         }'
     }
-    # at_least LEAST NAME WHY PROGRAM ARGUMENT. Whether it is installed is asked elsewhere.
+    # at_least LEAST NAME WHY PROGRAM ARGUMENT: checks the version. Skips a program that is not installed.
     at_least() {
         least=$1 name=$2 why=$3
         shift 3
         command -v "$1" >/dev/null || return 0
         has=$(version "$@") || has=
         if [ -z "$has" ]; then
-            complain "$name does not say its version ($*); $least or newer is needed: $why"
+            complain "$name does not report its version ($*); $least or newer is needed: $why"
         elif older "$has" "$least"; then
             complain "$name $has is installed, and $least or newer is needed: $why"
         fi
     }
 
-    at_least 4.0 Patroni 'pages and alerts use its words and metrics' patroni --version
-    at_least 2.37 pgBackRest 'an older one has no TLS server, by which backups read a standby' pgbackrest version
+    at_least 4.0 Patroni 'the runbooks and alerts use its terms and metrics' patroni --version
+    at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
     [ "$problems" = 0 ] || exit 1
     exec patroni /etc/patroni/patroni.yml
-  # New passwords without a client that is refused: the page of the cluster says when.
+  # Changes passwords without refusing clients. See the cluster's README.
   login.sh: |
     #!/usr/bin/env bash
-    # New passwords for roles of cluster catalog, without a client that is refused. On the primary; "New passwords and certificates" of the page says when.
+    # Changes passwords in cluster catalog without refusing clients. Run it on the primary; see "New passwords and certificates" in the README.
     #
-    #   login.sh set ROLE <FILE        ROLE logs in with the first line of FILE from now on; who is connected stays
-    #   login.sh add ROLE <FILE        a second login for the services: what ROLE makes belongs to the owner of the database, and it may do all that he may
-    #   login.sh end ROLE [SECONDS]    ROLE logs in no more; refused where a connection of ROLE did anything in the last SECONDS, 60 if none
-    #                                  are given. Connections that were idle for longer, such as those that a pool keeps, are closed
-    #   login.sh list                  who may log in, and how many are connected as whom
+    #   login.sh set ROLE <FILE        sets the password of ROLE to the first line of FILE; existing connections stay open
+    #   login.sh add ROLE <FILE        adds a second login for the services: what ROLE makes belongs to the database owner, whose rights it has
+    #   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
+    #                                  Closes connections that were idle for longer, such as those of a pool
+    #   login.sh list                  lists the roles that may log in, with their connection counts
     #
-    # A password reaches the server on standard input, with the server's logging off: it stands on no command line and in no log.
+    # Passwords go to the server on standard input, with server logging off, so they appear on no command line and in no log.
     set -euo pipefail
 
     psql=/usr/lib/postgresql/16/bin/psql
     database=store
-    # The members' own, and Patroni's: they end with the cluster and not before.
+    # The members and Patroni use these roles, so they must never be disabled.
     keep='postgres replicator rewinder monitor'
 
     refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
@@ -422,19 +422,19 @@ data:
         list) [ $# = 1 ] || misused "list takes no role" ;;
         set | add | end)
             [ $# = 2 ] || { [ "$action" = end ] && [ $# = 3 ]; } || misused "$action takes one role"
-            case ${3:-60} in '' | *[!0-9]*) misused "SECONDS is a number" ;; esac
-            case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role has lower-case letters, digits and underscores" ;; esac
+            case ${3:-60} in '' | *[!0-9]*) misused "SECONDS must be a number" ;; esac
+            case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role name may contain only lower-case letters, digits and underscores" ;; esac
             ;;
         --help | -h) usage; exit 0 ;;
-        *) misused "set, add, end or list" ;;
+        *) misused "expected set, add, end or list" ;;
     esac
     export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
-    [ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is no primary"
+    [ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is not the primary"
 
-    # The first line of standard input, for psql to read from its own environment.
+    # Reads the first line of standard input into an environment variable for psql.
     password() {
         IFS= read -r NEW_PASSWORD || [ -n "$NEW_PASSWORD" ] || misused "no password on standard input"
-        case $NEW_PASSWORD in ????????????*) ;; *) refuse "a password of fewer than 12 characters" ;; esac
+        case $NEW_PASSWORD in ????????????*) ;; *) refuse "the password has fewer than 12 characters" ;; esac
         export NEW_PASSWORD
     }
     quiet="SET log_statement = 'none'; SET log_min_duration_statement = -1; SET log_min_error_statement = 'panic'; SET password_encryption = 'scram-sha-256';"
@@ -448,10 +448,10 @@ data:
     $quiet
     ALTER ROLE :"role" PASSWORD :'password';
     SQL
-            echo "$role: a new connection wants the new password"
+            echo "$role: new connections need the new password"
             ;;
         add)
-            case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+            case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
             password
             ask <<SQL
     \set password \`printenv NEW_PASSWORD\`
@@ -460,7 +460,7 @@ data:
     SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = :'database' \gset
     SELECT format('CREATE ROLE %I', :'role') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
     ALTER ROLE :"role" LOGIN PASSWORD :'password';
-    -- The owner himself needs no membership in himself.
+    -- The owner needs no membership in its own role.
     SELECT format('GRANT %I TO %I', :'owner', :'role') WHERE :'owner' <> :'role' \gexec
     SELECT format('ALTER ROLE %I IN DATABASE %I SET role = %L', :'role', :'database', :'owner') WHERE :'owner' <> :'role' \gexec
     COMMIT;
@@ -468,10 +468,10 @@ data:
             echo "$role: may log in"
             ;;
         end)
-            case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+            case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
             others=$(ask <<<"SELECT count(*) FROM pg_roles r WHERE rolcanlogin AND rolname <> :'role' AND NOT rolsuper AND pg_has_role(r.oid, (SELECT datdba FROM pg_database WHERE datname = :'database'), 'MEMBER')")
-            [ "$others" != 0 ] || refuse "nobody else could log in for the services: add first"
-            # A pool's idle connections are nobody's: whether somebody still uses the role shows in what they did last.
+            [ "$others" != 0 ] || refuse "the services have no other login: add one first"
+            # A pool keeps idle connections open, so use their last activity to decide whether the role is in use.
             used=$(ask --set=idle="${3:-60}" <<<"SELECT count(*) FROM pg_stat_activity WHERE usename = :'role' AND (state <> 'idle' OR state_change > clock_timestamp() - make_interval(secs => :idle))")
             [ "$used" = 0 ] || refuse "$used connections of $role are in use, or were in the last ${3:-60} s"
             ask >/dev/null <<'SQL'
@@ -484,15 +484,15 @@ data:
             ask <<<"SELECT rolname || ': ' || (SELECT count(*) FROM pg_stat_activity WHERE usename = rolname) || ' connected' FROM pg_roles WHERE rolcanlogin ORDER BY rolname"
             ;;
     esac
-  # PostgreSQL takes the password of the publishing region from a file that its account alone may read; the mount of a Secret is none.
+  # PostgreSQL reads the publisher's password from a file that only its account may read. A mounted Secret is not such a file.
   passfile.sh: |
     #!/bin/sh
     set -eu
     umask 077
-    # A backslash and a colon would end the field.
+    # Escape backslashes and colons, which are special in this file.
     password=$(printf %s "$REPLICATION_PASSWORD" | sed 's/[\\:]/\\&/g')
     printf '%s:*:%s:%s\n' "$PUBLISHER" "$REPLICATION_USER" "$password" >"$PASSFILE"
-  # Subscribes to the other region, and what a subscription does not carry: the page of the cluster says when.
+  # These subscribe to the other region and handle what a subscription does not replicate. See the cluster's README.
   subscribe.sh: |
     #!/usr/bin/env bash
     # Makes this region a subscriber of the primary one: copies the schema, then subscribes. Run it on the primary member
@@ -500,14 +500,14 @@ data:
     set -euo pipefail
     umask 077
 
-    # It takes no arguments: whoever gives one wants something else.
+    # Reject arguments, so that a mistyped call does nothing.
     usage() { echo "usage: ${0##*/}, without arguments: subscribes this region to the primary one"; }
     case $#:${1:-} in
         0:) ;;
         1:--help | 1:-h) usage; exit 0 ;;
         *) usage >&2; exit 2 ;;
     esac
-    # A region that is lost does not say so: without this each connection waits for more than two minutes.
+    # Without a timeout, each connection to a lost region hangs for more than two minutes.
     export PGCONNECT_TIMEOUT=10
 
     bin=/usr/lib/postgresql/16/bin
@@ -541,12 +541,12 @@ data:
         exit 0
     fi
 
-    # A first run may have ended behind the schema.
+    # An earlier run may have stopped after it copied the schema.
     tables=$(here --command="SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'")
     if [ "$tables" != 0 ]; then
-        echo "there are $tables tables here already: the schema is not copied again, compare it"
+        echo "there are $tables tables here already: skipping the schema copy; compare the schemas"
     else
-        # By a file: of a dump that ends early psql would commit what it has, and the next run would take it for the schema.
+        # Use a file, not a pipe: psql would commit a truncated dump, and the next run would treat it as the whole schema.
         schema=$(mktemp)
         trap 'rm -f -- "$schema"' EXIT
         PGPASSWORD=$application_password "$bin/pg_dump" --schema-only --no-publications --no-subscriptions --file="$schema" \
@@ -555,37 +555,37 @@ data:
             --host=/run/postgresql --port=5432 --username="$application" --dbname="$database"
     fi
 
-    # The slot is as old as the cluster over there, and the copy of the tables is of now: what lies before it is not wanted, and a
-    # table that was dropped since would stop it.
+    # Advance the slot. It is as old as the publishing cluster, but the tables are copied now. Older changes are not needed, and a
+    # table that was dropped since then would stop replication.
     PGPASSFILE=$passfile "$bin/psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=slot=subscriber_west \
         --dbname="host=$endpoint port=$endpoint_port dbname=$database user=$replication $tls" <<'SQL'
     SELECT 'reads from ' || end_lsn FROM pg_replication_slot_advance(:'slot', pg_current_wal_lsn());
     SQL
 
-    # The slot is a permanent one of the primary region: it outlives a failover there (R-PG-29).
+    # The slot is permanent in the primary region, so it survives a failover there (R-PG-29).
     here --set=subscription="$subscription" --set=publication=hagen --set=slot=subscriber_west \
         --set=source="host=$endpoint port=$endpoint_port dbname=$database user=$replication passfile=$passfile $tls" <<'SQL'
     CREATE SUBSCRIPTION :"subscription" CONNECTION :'source' PUBLICATION :"publication"
         WITH (create_slot = false, slot_name = :'slot');
     SQL
-    echo 'subscribed; subscriber.sh status says how far it is'
+    echo 'subscribed; subscriber.sh status shows the progress'
   subscriber.sh: |
     #!/usr/bin/env bash
-    # What logical replication does not carry, one step each (R-PG-28, F-PG-07). Run it on the primary member of this region, as the
-    # account of PostgreSQL, with the environment file; the README beside it tells when.
+    # Handles what logical replication does not copy (R-PG-28, F-PG-07). Run it on the primary member of this region, as the
+    # PostgreSQL account, with the environment file. The README explains when.
     #
-    #   subscriber.sh status           how far the copy is, and which tables are not copied yet
-    #   subscriber.sh compare          what differs: schema (DDL is not carried), roles, large objects; tables without an identity
-    #   subscriber.sh refresh          after new tables exist on both sides: their rows come, too
-    #   subscriber.sh sequences        sets every sequence here to where it stands over there, plus a margin
+    #   subscriber.sh status           shows the progress, and which tables are not copied yet
+    #   subscriber.sh compare          reports differences in schema and roles, large objects, and tables without a replica identity
+    #   subscriber.sh refresh          starts replicating new tables, after you create them on both sides
+    #   subscriber.sh sequences        sets every sequence here to its value on the publisher, plus a margin
     #   subscriber.sh take-over --fenced
-    #                                  ends the subscription and sets every sequence behind the highest value in its column; says that
-    #                                  nobody can write in the other region any more
+    #                                  drops the subscription and advances every sequence past the highest value in its column; with
+    #                                  --fenced you confirm that the other region can no longer accept writes
     #
-    # Status 0: all is well, or done. 1: something failed or differs. 2: asked for in a wrong way.
+    # Exit status 0: healthy, or done. 1: failed, or differences found. 2: wrong usage.
     set -euo pipefail
     umask 077
-    # A region that is lost does not say so: without this each connection waits for more than two minutes.
+    # Without a timeout, each connection to a lost region hangs for more than two minutes.
     export PGCONNECT_TIMEOUT=10
 
     bin=/usr/lib/postgresql/16/bin
@@ -594,7 +594,7 @@ data:
     endpoint=catalog.east.db.example.com
     endpoint_port=5432
     subscription=hagen
-    # What the other side may hand out between two looks: a sequence that is too high costs numbers, one that is too low costs rows.
+    # Covers the values that the publisher may use between two runs. A sequence set too high wastes numbers; too low, it costs rows.
     margin=10000
     tls='sslmode=verify-ca sslrootcert='/etc/hagen/tls/ca.crt
 
@@ -631,7 +631,7 @@ data:
     status() {
         here --set=subscription="$subscription" <<'SQL'
     SELECT format('%s: %s, received %s, %s s behind the last message', s.subname,
-                  CASE WHEN NOT s.subenabled THEN 'switched off' WHEN w.pid IS NULL THEN 'not connected: the log says why' ELSE 'running' END,
+                  CASE WHEN NOT s.subenabled THEN 'switched off' WHEN w.pid IS NULL THEN 'not connected: see the log' ELSE 'running' END,
                   coalesce(w.received_lsn::text, 'nothing'),
                   coalesce(round(extract(epoch FROM now() - w.last_msg_receipt_time))::text, '?'))
       FROM pg_subscription s LEFT JOIN pg_stat_subscription w ON w.subid = s.oid AND w.relid IS NULL
@@ -648,17 +648,17 @@ data:
         schema_of there > "$work/there"
         schema_of here > "$work/here"
         if ! diff --unified=1 --label there --label here "$work/there" "$work/here"; then
-            echo 'schema: differs, above. Additions HERE first, then there; removals and new constraints THERE first, then here'
+            echo 'schema: differs, see above. Make additions HERE first, then there; make removals and new constraints THERE first, then here'
             found=1
         fi
         there --command="SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1" > "$work/there"
         here --command="SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1" > "$work/here"
         if ! diff --unified=0 --label there --label here "$work/there" "$work/here"; then
-            echo 'roles: differ, above. CREATE ROLE and GRANT on both sides; passwords are not copied either'
+            echo 'roles: differ, see above. Run CREATE ROLE and GRANT on both sides; passwords are not copied either'
             found=1
         fi
         if [ "$(there --command='SELECT count(*) FROM pg_largeobject_metadata')" != 0 ]; then
-            echo 'large objects: there are some, and they are not carried. Move them into bytea columns, or copy them with pg_dump --large-objects'
+            echo 'large objects: the publisher has some, and they are not replicated. Move them into bytea columns, or copy them with pg_dump --large-objects'
             found=1
         fi
         there --command="SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -666,7 +666,7 @@ data:
             AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)))" > "$work/there"
         if [ -s "$work/there" ]; then
             sed 's/^/no identity: /' "$work/there"
-            echo 'tables without a primary key: UPDATE and DELETE of them fail over there. ALTER TABLE … ADD PRIMARY KEY, or REPLICA IDENTITY FULL'
+            echo 'tables without a primary key: UPDATE and DELETE fail on the publisher. Use ALTER TABLE … ADD PRIMARY KEY, or REPLICA IDENTITY FULL'
             found=1
         fi
         [ "$found" = 1 ] || echo 'schema, roles: the same; no large objects; every table has an identity'
@@ -682,11 +682,11 @@ data:
             done
     }
 
-    # Behind what is in the tables: a sequence over there can no longer be asked.
+    # Sets sequences from the table contents, because the publisher is no longer reachable.
     sequences_from_tables() {
-        # One that cannot be set must not keep the others from it.
+        # Continue if one sequence cannot be set.
         here --set=ON_ERROR_STOP=0 <<'SQL'
-    -- Behind the highest value, or the lowest one of a sequence that counts down, within its own bounds.
+    -- Use the highest value (the lowest for a descending sequence), within the bounds of the sequence.
     SELECT format('SELECT format(''%%s: %%s'', %L, setval(%L::regclass, least(greatest(coalesce(%s(%I)::bigint, %s), %s), %s))) FROM %I.%I',
                   s.oid::regclass, s.oid::regclass, CASE WHEN i.seqincrement < 0 THEN 'min' ELSE 'max' END, a.attname, i.seqstart, i.seqmin, i.seqmax,
                   tn.nspname, t.relname)
@@ -704,14 +704,14 @@ data:
 
     take_over() {
         if [ "$(here --command="SELECT count(*) FROM pg_subscription WHERE subname = '$subscription'")" != 0 ]; then
-            here --command="SELECT format('INCOMPLETE, its rows were still on their way: %s', srrelid::regclass) FROM pg_subscription_rel WHERE srsubstate <> 'r'"
-            # Without its slot: the region that it is kept in may be away.
+            here --command="SELECT format('INCOMPLETE, its rows were still being copied: %s', srrelid::regclass) FROM pg_subscription_rel WHERE srsubstate <> 'r'"
+            # Detach the slot first, because its region may be down.
             here --command="ALTER SUBSCRIPTION $subscription DISABLE" --command="ALTER SUBSCRIPTION $subscription SET (slot_name = NONE)" \
                 --command="DROP SUBSCRIPTION $subscription"
-            echo 'the subscription has ended; its slot over there keeps WAL until somebody drops it'
+            echo 'the subscription has ended; its slot on the publisher retains WAL until you drop it'
         fi
         sequences_from_tables
-        echo 'now: what compare found the last time (roles, large objects) is missing here. Then send the services here'
+        echo 'now: add what compare last reported as missing here (roles, large objects). Then send the services here'
     }
 
     case "${1:-} ${2:-}" in
@@ -721,8 +721,8 @@ data:
         'sequences ') sequences ;;
         'take-over --fenced') take_over ;;
     esac
-  # A dead member cannot take its own label off: whoever is promoted does it. The Service of the primary would otherwise lead
-  # half of its clients into the void until the node is found to be lost (F-K8-01: up to 55 s).
+  # A dead member cannot remove its own role label, so the promoted member does. Otherwise the primary's Service would send half
+  # of its clients to the dead pod until the node is marked as lost, for up to 55 s (F-K8-01).
   on-role-change.py: |
     #!/usr/bin/env python3
     import json, os, ssl, sys, urllib.parse, urllib.request
@@ -761,8 +761,8 @@ data:
     process-max=2
     compress-type=zst
     compress-level=3
-    # Segments are pushed in batches. There is no archive-push-queue-max: it would throw WAL away, and with it the recovery to any
-    # point in time; an alert tells when archiving fails.
+    # Segments are pushed in batches. archive-push-queue-max is not set: it would discard WAL and break point-in-time
+    # recovery. An alert fires when archiving fails.
     archive-async=y
     archive-timeout=60
     spool-path=/var/lib/postgresql/spool
@@ -770,7 +770,7 @@ data:
     log-level-console=info
     log-level-file=off
     log-level-stderr=warn
-    # Backup jobs show a certificate whose common name is this.
+    # Backup jobs present a certificate with the common name in tls-server-auth.
     tls-server-address=*
     tls-server-port=8432
     tls-server-cert-file=/etc/pgbackrest/tls/tls.crt
@@ -797,15 +797,15 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   serviceName: postgres-catalog-members
   replicas: 3
-  # All at once: a member waits for the leader, not for the pod with the next lower number.
+  # Start all pods at once: a member waits for the leader, not for the previous pod.
   podManagementPolicy: Parallel
-  # Only people know which member is the primary and when it may go: replicas first, then `patronictl switchover`, then the last one.
+  # You decide when the primary restarts. Replace the replicas first, run `patronictl switchover`, then replace the last pod.
   updateStrategy:
     type: OnDelete
   # The volumes outlive the StatefulSet: deleting it by mistake must not delete the data.
@@ -843,10 +843,10 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       # A fast shutdown writes a checkpoint and waits until a standby has all WAL; Patroni then hands the leader key over.
-      # That is the switchover of a drain: a preStop hook could only hang.
+      # So a drain causes a switchover without a preStop hook, which could only hang.
       terminationGracePeriodSeconds: 300
-      # A member stays in the zone of its volume. `minDomains`: where a zone's nodes come late, its share of the members waits for them
-      # (F-K8-18). `Ignore`: while a zone is away none of its members settles in another.
+      # A member stays in the zone of its volume. `minDomains` makes members wait for a zone whose nodes start late (F-K8-18).
+      # `Ignore` keeps the members of a lost zone out of the other zones.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -870,7 +870,7 @@ spec:
               app.kubernetes.io/name: postgres
               app.kubernetes.io/part-of: store
       initContainers:
-        # A new pod, and so a new file, for each new password.
+        # The file is written at pod start, so a new password needs a new pod.
         - name: passfile
           image: registry.example.com/store/postgres-patroni:16.4-4.1.5@sha256:618f9f7315683797fe8c75fb1833bdf7f9663bf996f6cc3bf9db2356a9d69f6a
           command: [/etc/patroni/passfile.sh]
@@ -997,7 +997,7 @@ spec:
               containerPort: 5432
             - name: patroni
               containerPort: 8008
-          # Until Patroni answers for the first time. Crash recovery of PostgreSQL does not count against it.
+          # Waits for Patroni's first response. PostgreSQL's crash recovery does not count towards the limit.
           startupProbe:
             httpGet:
               path: /liveness
@@ -1006,9 +1006,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 60
-          # Fails when Patroni's loop stands still for longer than ttl (F-PT-10); the kubelet then ends PostgreSQL with it, at most 20 s later.
-          # A watchdog would act before ttl. Here another member can be leader from ttl on: until this one is gone, only what asks Patroni
-          # (the router) keeps clients from it (X-PT-4, R-PG-20).
+          # Fails when Patroni's loop stalls for longer than ttl (F-PT-10). The kubelet then stops Patroni and PostgreSQL within
+          # 20 s. Unlike with a watchdog, another member can become leader before that. In between, only the router, which checks
+          # Patroni, keeps clients away from this member (X-PT-4, R-PG-20).
           livenessProbe:
             httpGet:
               path: /liveness
@@ -1017,9 +1017,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 4
             failureThreshold: 2
-            # A hung Patroni does not hear SIGTERM: the pod's own grace would keep a second primary alive for minutes.
+            # A hung Patroni ignores SIGTERM. The pod's own grace period would keep a second primary alive for minutes.
             terminationGracePeriodSeconds: 5
-          # A member that replays far behind takes no reads.
+          # A member with a large replay lag gets no reads.
           readinessProbe:
             httpGet:
               path: /readiness
@@ -1055,7 +1055,7 @@ spec:
             - name: tls
               mountPath: /etc/hagen/tls
               readOnly: true
-        # Backup jobs read the data through this: a job cannot mount the volume of another pod. Certificates on both sides.
+        # Serves the data to backup jobs over mutual TLS, because a job cannot mount another pod's volume.
         - name: pgbackrest
           image: registry.example.com/store/postgres-patroni:16.4-4.1.5@sha256:618f9f7315683797fe8c75fb1833bdf7f9663bf996f6cc3bf9db2356a9d69f6a
           command:
@@ -1170,8 +1170,8 @@ spec:
             storage: '100Gi'
         storageClassName: fast
 ---
-# Never two members at once: with one standby away a commit still has another one. A broken pod holds nobody up (R-K8-09):
-# a healthy one is only evicted while all others are ready.
+# Evict one member at a time, so that commits still have another standby. A healthy pod is evicted only while all others are
+# ready. A broken pod never blocks a drain (R-K8-09).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1194,7 +1194,7 @@ spec:
       app.kubernetes.io/name: postgres
       app.kubernetes.io/part-of: store
 ---
-# Who may talk to the members, and whom they may talk to.
+# Allowed traffic to and from the members.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# Patroni's own etcd: it holds the leader key. Nothing else uses it, so nothing else can slow it down.
-# One member a zone: without two of three nobody is elected (R-PG-05); with failsafe_mode the primary then goes on writing.
+# A dedicated etcd for Patroni's leader key. Nothing else uses it, so nothing else can slow it down.
+# One member per zone. Without two of three, no leader is elected; with failsafe_mode the primary keeps writing (R-PG-05).
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -56,17 +56,17 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   serviceName: postgres-main-etcd
   replicas: 3
-  # All at once: the first one cannot become ready without a second one.
+  # Start all members at once, because the first cannot become ready without a second.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # A member that comes back without its data is another member: it must be removed, added, and started as one of an existing cluster.
+  # Keep the volumes. A member without its data must be removed, added again, and started as part of an existing cluster.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -98,8 +98,8 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 30
-      # `minDomains`: a zone whose nodes come late is waited for (F-K8-18). `Ignore`: while one is away, no member of it settles in another.
-      # Either way a zone would hold the quorum, for as long as there are volumes.
+      # `minDomains` waits for a zone whose nodes start late (F-K8-18). `Ignore` keeps the member of a lost zone out of the other
+      # zones. Without either, one zone would hold the quorum for as long as the volumes exist.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -153,7 +153,7 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            # Read only where there is no data. A member that lost its volume must find `existing` here (README.md of the region).
+            # Read only if there is no data. Set `existing` for a member that lost its volume (see README.md of the region).
             - {name: ETCD_INITIAL_CLUSTER_STATE, value: new}
           ports:
             - name: client
@@ -162,7 +162,7 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # `serializable` asks this member alone: restarting the members does not bring a lost quorum back.
+          # `serializable` checks only this member, because restarts do not restore a lost quorum.
           startupProbe:
             httpGet:
               path: /health?exclude=NOSPACE&serializable=true
@@ -177,7 +177,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Ready means that it takes part in a quorum: the disruption budget counts by this.
+          # Ready means that the member is part of a quorum. The disruption budget relies on this.
           readinessProbe:
             httpGet:
               path: /health
@@ -230,7 +230,7 @@ spec:
             storage: '8Gi'
         storageClassName: fast
 ---
-# A quorum has room for one (R-K8-08); a member that is down already may always be moved (R-K8-09).
+# The quorum tolerates one missing member (R-K8-08). A member that is already down can always be evicted (R-K8-09).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -253,7 +253,7 @@ spec:
       app.kubernetes.io/name: etcd
       app.kubernetes.io/part-of: store
 ---
-# Patroni and the other members, nobody else: whoever writes here decides who is primary.
+# Allow only Patroni and the other members, because write access to etcd decides who is primary.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

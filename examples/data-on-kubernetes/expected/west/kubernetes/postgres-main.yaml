@@ -12,7 +12,7 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
-  # Who the members are to the object stores that WAL is archived to.
+  # The identity of the members at the object stores that hold the WAL archive.
   annotations:
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
@@ -49,7 +49,7 @@ spec:
       port: 8432
       targetPort: pgbackrest-tls
 ---
-# The leader of the standby cluster: reads, and writes as soon as it is promoted; the router knows who that is.
+# The leader of the standby cluster, read-only until it is promoted; the router finds it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -99,7 +99,7 @@ spec:
       port: 5432
       targetPort: replicas
 ---
-# What main.west.db.example.com leads to: other regions stream from here and write here. external-dns writes the name; without it the record is to be made by hand.
+# The target of main.west.db.example.com: other regions stream from it and write to it. external-dns creates the DNS record; without external-dns, create it manually.
 apiVersion: v1
 kind: Service
 metadata:
@@ -127,7 +127,7 @@ spec:
       port: 5432
       targetPort: primary
 ---
-# What a pod reads at its start. Changes of `bootstrap.dcs` reach a running cluster with `patronictl edit-config` only (R-PG-34).
+# Pods read this at startup. To change `bootstrap.dcs` in a running cluster, use `patronictl edit-config` (R-PG-34).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -142,8 +142,8 @@ metadata:
     hagen.dev/region: west
 data:
   patroni.yml: |
-    # Name, addresses and passwords come from PATRONI_… in each pod's environment. Parameters of PostgreSQL stand in bootstrap.dcs:
-    # Patroni ignores those that it controls anywhere else (R-PG-03).
+    # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
+    # Patroni ignores the parameters that it controls if they are set elsewhere (R-PG-03).
     scope: patroni-main
     ctl:
       cacert: /etc/hagen/tls/ca.crt
@@ -264,11 +264,11 @@ data:
         no_params: true
     watchdog:
       mode: 'off'
-  # Once, on the first primary: the roles and the database that Patroni does not make itself.
+  # Runs once, on the first primary. Creates the roles and the database that Patroni does not create.
   post-bootstrap.sh: |
     #!/bin/sh
     set -eu
-    # Passwords come from the environment by psql's own backquotes and never stand in an argument.
+    # psql reads the passwords from the environment with backquotes, so they never appear in an argument.
     psql --no-psqlrc --quiet --set=ON_ERROR_STOP=1 --dbname="$1" <<'SQL'
     \set application `printenv APPLICATION_USER`
     \set application_password `printenv APPLICATION_PASSWORD`
@@ -288,9 +288,9 @@ data:
     SELECT format('CREATE DATABASE %I OWNER %I', :'database', :'application')
       WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') \gexec
     SQL
-    # Without its stanza no WAL is archived. A repository that holds another cluster's history is left as it is: the backup job says so.
+    # WAL archiving needs the stanza. A repository with another cluster's history stays unchanged; the backup job reports it.
     pgbackrest --stanza="$STANZA" --no-online stanza-create || echo "stanza-create failed: the next backup job tries again" >&2
-  # How a member starts: not with an image whose programs ignore in silence what stands in these files.
+  # Starts a member. Refuses an image whose programs would silently ignore settings in these files.
   start.sh: |
     #!/bin/sh
     set -eu
@@ -301,9 +301,9 @@ data:
         problems=$((problems + 1))
     }
 
-    # version PROGRAM ARGUMENT: what it says that it is.
+    # version PROGRAM ARGUMENT: prints the version that the program reports.
     version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
-    # older HAS LEAST: number by number.
+    # older HAS LEAST: succeeds if version HAS is older than LEAST.
     older() {
         awk -v has="$1" -v least="$2" 'BEGIN {
             split(has, h, "."); n = split(least, l, ".")
@@ -311,40 +311,40 @@ data:
             exit 1
         }'
     }
-    # at_least LEAST NAME WHY PROGRAM ARGUMENT. Whether it is installed is asked elsewhere.
+    # at_least LEAST NAME WHY PROGRAM ARGUMENT: checks the version. Skips a program that is not installed.
     at_least() {
         least=$1 name=$2 why=$3
         shift 3
         command -v "$1" >/dev/null || return 0
         has=$(version "$@") || has=
         if [ -z "$has" ]; then
-            complain "$name does not say its version ($*); $least or newer is needed: $why"
+            complain "$name does not report its version ($*); $least or newer is needed: $why"
         elif older "$has" "$least"; then
             complain "$name $has is installed, and $least or newer is needed: $why"
         fi
     }
 
-    at_least 4.0 Patroni 'an older one takes quorum for asynchronous replication, and says nothing' patroni --version
-    at_least 2.37 pgBackRest 'an older one has no TLS server, by which backups read a standby' pgbackrest version
+    at_least 4.0 Patroni 'older versions silently treat quorum as asynchronous replication' patroni --version
+    at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
     [ "$problems" = 0 ] || exit 1
     exec patroni /etc/patroni/patroni.yml
-  # New passwords without a client that is refused: the page of the cluster says when.
+  # Changes passwords without refusing clients. See the cluster's README.
   login.sh: |
     #!/usr/bin/env bash
-    # New passwords for roles of cluster main, without a client that is refused. On the primary; "New passwords and certificates" of the page says when.
+    # Changes passwords in cluster main without refusing clients. Run it on the primary; see "New passwords and certificates" in the README.
     #
-    #   login.sh set ROLE <FILE        ROLE logs in with the first line of FILE from now on; who is connected stays
-    #   login.sh add ROLE <FILE        a second login for the services: what ROLE makes belongs to the owner of the database, and it may do all that he may
-    #   login.sh end ROLE [SECONDS]    ROLE logs in no more; refused where a connection of ROLE did anything in the last SECONDS, 60 if none
-    #                                  are given. Connections that were idle for longer, such as those that a pool keeps, are closed
-    #   login.sh list                  who may log in, and how many are connected as whom
+    #   login.sh set ROLE <FILE        sets the password of ROLE to the first line of FILE; existing connections stay open
+    #   login.sh add ROLE <FILE        adds a second login for the services: what ROLE makes belongs to the database owner, whose rights it has
+    #   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
+    #                                  Closes connections that were idle for longer, such as those of a pool
+    #   login.sh list                  lists the roles that may log in, with their connection counts
     #
-    # A password reaches the server on standard input, with the server's logging off: it stands on no command line and in no log.
+    # Passwords go to the server on standard input, with server logging off, so they appear on no command line and in no log.
     set -euo pipefail
 
     psql=/usr/lib/postgresql/16/bin/psql
     database=store
-    # The members' own, and Patroni's: they end with the cluster and not before.
+    # The members and Patroni use these roles, so they must never be disabled.
     keep='postgres replicator rewinder monitor'
 
     refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
@@ -361,19 +361,19 @@ data:
         list) [ $# = 1 ] || misused "list takes no role" ;;
         set | add | end)
             [ $# = 2 ] || { [ "$action" = end ] && [ $# = 3 ]; } || misused "$action takes one role"
-            case ${3:-60} in '' | *[!0-9]*) misused "SECONDS is a number" ;; esac
-            case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role has lower-case letters, digits and underscores" ;; esac
+            case ${3:-60} in '' | *[!0-9]*) misused "SECONDS must be a number" ;; esac
+            case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role name may contain only lower-case letters, digits and underscores" ;; esac
             ;;
         --help | -h) usage; exit 0 ;;
-        *) misused "set, add, end or list" ;;
+        *) misused "expected set, add, end or list" ;;
     esac
     export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
-    [ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is no primary"
+    [ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is not the primary"
 
-    # The first line of standard input, for psql to read from its own environment.
+    # Reads the first line of standard input into an environment variable for psql.
     password() {
         IFS= read -r NEW_PASSWORD || [ -n "$NEW_PASSWORD" ] || misused "no password on standard input"
-        case $NEW_PASSWORD in ????????????*) ;; *) refuse "a password of fewer than 12 characters" ;; esac
+        case $NEW_PASSWORD in ????????????*) ;; *) refuse "the password has fewer than 12 characters" ;; esac
         export NEW_PASSWORD
     }
     quiet="SET log_statement = 'none'; SET log_min_duration_statement = -1; SET log_min_error_statement = 'panic'; SET password_encryption = 'scram-sha-256';"
@@ -387,10 +387,10 @@ data:
     $quiet
     ALTER ROLE :"role" PASSWORD :'password';
     SQL
-            echo "$role: a new connection wants the new password"
+            echo "$role: new connections need the new password"
             ;;
         add)
-            case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+            case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
             password
             ask <<SQL
     \set password \`printenv NEW_PASSWORD\`
@@ -399,7 +399,7 @@ data:
     SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = :'database' \gset
     SELECT format('CREATE ROLE %I', :'role') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
     ALTER ROLE :"role" LOGIN PASSWORD :'password';
-    -- The owner himself needs no membership in himself.
+    -- The owner needs no membership in its own role.
     SELECT format('GRANT %I TO %I', :'owner', :'role') WHERE :'owner' <> :'role' \gexec
     SELECT format('ALTER ROLE %I IN DATABASE %I SET role = %L', :'role', :'database', :'owner') WHERE :'owner' <> :'role' \gexec
     COMMIT;
@@ -407,10 +407,10 @@ data:
             echo "$role: may log in"
             ;;
         end)
-            case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+            case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
             others=$(ask <<<"SELECT count(*) FROM pg_roles r WHERE rolcanlogin AND rolname <> :'role' AND NOT rolsuper AND pg_has_role(r.oid, (SELECT datdba FROM pg_database WHERE datname = :'database'), 'MEMBER')")
-            [ "$others" != 0 ] || refuse "nobody else could log in for the services: add first"
-            # A pool's idle connections are nobody's: whether somebody still uses the role shows in what they did last.
+            [ "$others" != 0 ] || refuse "the services have no other login: add one first"
+            # A pool keeps idle connections open, so use their last activity to decide whether the role is in use.
             used=$(ask --set=idle="${3:-60}" <<<"SELECT count(*) FROM pg_stat_activity WHERE usename = :'role' AND (state <> 'idle' OR state_change > clock_timestamp() - make_interval(secs => :idle))")
             [ "$used" = 0 ] || refuse "$used connections of $role are in use, or were in the last ${3:-60} s"
             ask >/dev/null <<'SQL'
@@ -450,8 +450,8 @@ data:
     process-max=2
     compress-type=zst
     compress-level=3
-    # Segments are pushed in batches. There is no archive-push-queue-max: it would throw WAL away, and with it the recovery to any
-    # point in time; an alert tells when archiving fails.
+    # Segments are pushed in batches. archive-push-queue-max is not set: it would discard WAL and break point-in-time
+    # recovery. An alert fires when archiving fails.
     archive-async=y
     archive-timeout=60
     spool-path=/var/lib/postgresql/spool
@@ -459,7 +459,7 @@ data:
     log-level-console=info
     log-level-file=off
     log-level-stderr=warn
-    # Backup jobs show a certificate whose common name is this.
+    # Backup jobs present a certificate with the common name in tls-server-auth.
     tls-server-address=*
     tls-server-port=8432
     tls-server-cert-file=/etc/pgbackrest/tls/tls.crt
@@ -486,15 +486,15 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   serviceName: postgres-main-members
   replicas: 3
-  # All at once: a member waits for the leader, not for the pod with the next lower number.
+  # Start all pods at once: a member waits for the leader, not for the previous pod.
   podManagementPolicy: Parallel
-  # Only people know which member is the primary and when it may go: replicas first, then `patronictl switchover`, then the last one.
+  # You decide when the primary restarts. Replace the replicas first, run `patronictl switchover`, then replace the last pod.
   updateStrategy:
     type: OnDelete
   # The volumes outlive the StatefulSet: deleting it by mistake must not delete the data.
@@ -532,10 +532,10 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       # A fast shutdown writes a checkpoint and waits until a standby has all WAL; Patroni then hands the leader key over.
-      # That is the switchover of a drain: a preStop hook could only hang.
+      # So a drain causes a switchover without a preStop hook, which could only hang.
       terminationGracePeriodSeconds: 300
-      # A member stays in the zone of its volume. `minDomains`: where a zone's nodes come late, its share of the members waits for them
-      # (F-K8-18). `Ignore`: while a zone is away none of its members settles in another.
+      # A member stays in the zone of its volume. `minDomains` makes members wait for a zone whose nodes start late (F-K8-18).
+      # `Ignore` keeps the members of a lost zone out of the other zones.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -651,7 +651,7 @@ spec:
               containerPort: 5432
             - name: patroni
               containerPort: 8008
-          # Until Patroni answers for the first time. Crash recovery of PostgreSQL does not count against it.
+          # Waits for Patroni's first response. PostgreSQL's crash recovery does not count towards the limit.
           startupProbe:
             httpGet:
               path: /liveness
@@ -660,9 +660,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 60
-          # Fails when Patroni's loop stands still for longer than ttl (F-PT-10); the kubelet then ends PostgreSQL with it, at most 20 s later.
-          # A watchdog would act before ttl. Here another member can be leader from ttl on: until this one is gone, only what asks Patroni
-          # (the router) keeps clients from it (X-PT-4, R-PG-20).
+          # Fails when Patroni's loop stalls for longer than ttl (F-PT-10). The kubelet then stops Patroni and PostgreSQL within
+          # 20 s. Unlike with a watchdog, another member can become leader before that. In between, only the router, which checks
+          # Patroni, keeps clients away from this member (X-PT-4, R-PG-20).
           livenessProbe:
             httpGet:
               path: /liveness
@@ -671,9 +671,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 4
             failureThreshold: 2
-            # A hung Patroni does not hear SIGTERM: the pod's own grace would keep a second primary alive for minutes.
+            # A hung Patroni ignores SIGTERM. The pod's own grace period would keep a second primary alive for minutes.
             terminationGracePeriodSeconds: 5
-          # A member that replays far behind takes no reads.
+          # A member with a large replay lag gets no reads.
           readinessProbe:
             httpGet:
               path: /readiness
@@ -709,7 +709,7 @@ spec:
             - name: tls
               mountPath: /etc/hagen/tls
               readOnly: true
-        # Backup jobs read the data through this: a job cannot mount the volume of another pod. Certificates on both sides.
+        # Serves the data to backup jobs over mutual TLS, because a job cannot mount another pod's volume.
         - name: pgbackrest
           image: registry.example.com/store/postgres-patroni:16.4-4.1.5@sha256:618f9f7315683797fe8c75fb1833bdf7f9663bf996f6cc3bf9db2356a9d69f6a
           command:
@@ -824,8 +824,8 @@ spec:
             storage: '500Gi'
         storageClassName: fast
 ---
-# Never two members at once: with one standby away a commit still has another one. A broken pod holds nobody up (R-K8-09):
-# a healthy one is only evicted while all others are ready.
+# Evict one member at a time, so that commits still have another standby. A healthy pod is evicted only while all others are
+# ready. A broken pod never blocks a drain (R-K8-09).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -848,7 +848,7 @@ spec:
       app.kubernetes.io/name: postgres
       app.kubernetes.io/part-of: store
 ---
-# Who may talk to the members, and whom they may talk to.
+# Allowed traffic to and from the members.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# The way in from the outside.
-# The Gateway API cannot be told the oldest TLS version; wanted is TLS 1.2. Set it where the class is configured
+# External entry point.
+# The Gateway API has no field for the minimum TLS version. Set TLS 1.2 in the configuration of the class
 # (Istio: meshConfig.tlsDefaults.minProtocolVersion; its own default is TLS 1.2).
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -24,7 +24,7 @@ spec:
       allowedRoutes:
         namespaces:
           from: Same
-    # All hosts of the certificate: a browser uses one connection for all of them (F-IS-10).
+    # One listener for all hosts of the certificate, because a browser reuses one connection for them (F-IS-10).
     - name: https
       port: 443
       protocol: HTTPS
@@ -36,7 +36,7 @@ spec:
         namespaces:
           from: Same
 ---
-# Everything that comes in clear text is sent to HTTPS.
+# Redirect all HTTP requests to HTTPS.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
@@ -57,7 +57,6 @@ spec:
             scheme: https
             statusCode: 301
 ---
-# Of all paths that match, the longest wins.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
@@ -73,7 +72,7 @@ spec:
   parentRefs:
     - name: public
       sectionName: https
-  # The region's own name beside the public one: health checks ask it.
+  # Health checks use the regional name.
   hostnames:
     - shop.example.com
   rules:
@@ -87,8 +86,8 @@ spec:
         - name: web
           port: 8080
 ---
-# cert-manager renews it a month before it ends and keeps the Secret up to date. Its issuer must solve DNS-01: an HTTP-01 challenge
-# is asked for in whichever region DNS leads the asker to, and the NetworkPolicies of this namespace let nobody reach its solver.
+# cert-manager renews this a month before it expires and updates the Secret. The issuer must use DNS-01: an HTTP-01 challenge may
+# reach any region, and the NetworkPolicies of this namespace block its solver.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -112,8 +111,9 @@ spec:
   dnsNames:
     - shop.example.com
 ---
-# What Istio makes of the Gateway `public`: by itself one pod, which pod security `restricted` refuses and
-# which cuts requests off 5 s after it is told to stop. Here it goes on for a while, then ends what it began (R-K8-20, R-K8-21).
+# Overrides for the proxy of the Gateway `public`. By default Istio creates one pod, which fails pod security `restricted` and
+# drops requests 5 s after it is told to stop. With these settings it keeps serving for a while, then finishes open
+# requests (R-K8-20, R-K8-21).
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/part-of: shop
     hagen.dev/region: home
 spec:
-  # No replicas here: the HorizontalPodAutoscaler owns them (R-K8-10).
+  # The HorizontalPodAutoscaler sets replicas.
   revisionHistoryLimit: 5
   progressDeadlineSeconds: 600
   selector:
@@ -51,7 +51,7 @@ spec:
       serviceAccountName: web
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # R-K8-21: the wait before SIGTERM, the longest request, and 5 s.
+      # preStop wait + longest request + 5 s.
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
@@ -61,7 +61,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # R-K8-36: `nodeTaintsPolicy: Honor` lets go of a lost zone, so that its pods start in the others.
+      # Honor taints, so that a lost zone's pods can start elsewhere.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -85,7 +85,7 @@ spec:
               app.kubernetes.io/part-of: shop
           matchLabelKeys:
             - pod-template-hash
-      # R-K8-22: so long after its node stopped answering a pod is replaced; the default of 300 s is too long for the RTO.
+      # The default of 300 s on a lost node is too long for the RTO.
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -103,7 +103,6 @@ spec:
             - name: http
               containerPort: 8080
               protocol: TCP
-          # R-K8-17: nothing restarts the container while it starts.
           startupProbe:
             httpGet:
               path: /live
@@ -111,7 +110,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 60
-          # R-K8-16, R-K8-18: slower than readiness, and asks the process alone.
+          # Slower than readiness; checks only the process.
           livenessProbe:
             httpGet:
               path: /live
@@ -126,7 +125,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 2
             failureThreshold: 3
-          # R-K8-20: serves on until no balancer sends to it any more.
+          # Keep serving until load balancers drop the pod.
           lifecycle:
             preStop:
               sleep:
@@ -168,7 +167,7 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: web
     app.kubernetes.io/part-of: shop
-  # Stays in its zone while a pod is ready there: the loss of a zone does not touch what runs in the others.
+  # Stay in the zone, so that a lost zone affects no other.
   trafficDistribution: PreferSameZone
   ports:
     - name: http
@@ -203,8 +202,7 @@ spec:
           type: Utilization
           averageUtilization: 60
   behavior:
-    # Up as soon as the load rises; down slowly, a quarter a minute. A lost zone raises nothing: its pods count as 0 % until they are
-    # replaced (F-K8-16), so the targets above leave room for its load (X-K8-6).
+    # A lost zone triggers no scale-up; the targets leave room for it.
     scaleUp:
       stabilizationWindowSeconds: 0
       selectPolicy: Max
@@ -231,7 +229,7 @@ metadata:
     hagen.dev/region: home
 spec:
   maxUnavailable: 1
-  # R-K8-09: a pod that crashes must not hold up the drain of its node.
+  # A crashing pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -239,7 +237,7 @@ spec:
       app.kubernetes.io/name: web
       app.kubernetes.io/part-of: shop
 ---
-# R-K8-39: in from who needs it, out to what it needs. DNS is open for the whole namespace.
+# DNS is allowed namespace-wide.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
 # Redis pages under Sentinel: one zone-bound StatefulSet for each node with a sentinel beside it, one disruption budget, and the jobs that check,
-# restore and back up what is declared (roles.md). Its passwords come from Secrets that are named here and written by others.
+# restore and back up what is declared (roles.md). Its passwords come from the Secrets named here, which you provide.
 #
 # The nodes find each other here, ready or not: a node that starts must be reachable by those that wait for it.
 apiVersion: v1
@@ -30,8 +30,8 @@ spec:
       port: 26379
       targetPort: sentinel
 ---
-# Where a client begins that is given one name only: any sentinel says who the primary is, by the name of its pod. Nothing
-# leads to "the primary": only a sentinel knows which that is.
+# Entry point for clients that accept only one address. Any sentinel returns the pod name of the primary. No Service points to the
+# primary, because only the sentinels know which node that is.
 apiVersion: v1
 kind: Service
 metadata:
@@ -70,22 +70,22 @@ metadata:
 data:
   probe.sh: |
     #!/bin/sh
-    # Asks what runs in this pod whether it is alive or ready. Nothing of it looks at the others: a node that has lost its primary is
-    # not mended by a restart (R-K8-18, R-K8-19).
+    # Liveness and readiness probes for this pod. They do not check other pods, because a restart does not fix a node that has lost
+    # its primary (R-K8-18, R-K8-19).
     #
-    #   probe.sh live       the node answers, even if it still loads its data; or start.sh waits for what no restart would mend
+    #   probe.sh live       the node answers, even if it still loads its data; or start.sh is waiting, which a restart would not fix
     #   probe.sh ready      it serves commands
     #   probe.sh sentinel   the sentinel answers
-    #   probe.sh hosts      begins the file of names that start.sh keeps for the sentinel
-    #   probe.sh outlive    returns when the node has ended: until then the sentinel beside it votes
+    #   probe.sh hosts      creates the hosts file that start.sh updates for the sentinel
+    #   probe.sh outlive    returns when the node has stopped, so that its sentinel can vote until then
     #   probe.sh role       prints master or slave
     #   probe.sh primary    prints the primary that the sentinel in this pod names
-    #   probe.sh synced     ready, the primary or with a complete copy of it, and the sentinel answers: what roll.sh waits for
-    #   probe.sh renew      beside the node: has it take each renewed certificate
-    #   probe.sh renew PID SLOT SLOTS      beside the sentinel PID, which has to start anew for it: each one in its own ten seconds
+    #   probe.sh synced     ready, primary or in sync, and the sentinel answers; roll.sh waits for this
+    #   probe.sh renew      makes the node load each renewed certificate
+    #   probe.sh renew PID SLOT SLOTS      restarts the sentinel PID after a renewal, in its own ten-second slot
     set -eu
-    # What is mounted may be newer than what the server has loaded, and of an authority that it does not trust yet; and one that has ended
-    # is mended by no restart. So no certificate is looked at here.
+    # The mounted files may be newer than those the server has loaded, and from a CA that it does not trust yet. A restart also does
+    # not fix an expired certificate. So skip certificate verification.
     loaded() { printf /run/redis/tls-%s "${at:-6379}"; }
     ask() {
       timeout 3 redis-cli -h localhost -p "${at:-6379}" --tls --insecure "$@" </dev/null 2>&1
@@ -111,7 +111,7 @@ data:
       esac
       ;;
     ready)
-      # NOAUTH: it serves, and rightly does not know who asks.
+      # NOAUTH means that the node is serving; the probe just has not logged in.
       case $(ask ping) in
       PONG* | NOAUTH*) exit 0 ;;
       esac
@@ -145,10 +145,10 @@ data:
       while sleep 20; do
         if [ "$(cat /run/secrets/tls/ca.crt /run/secrets/tls/tls.crt /run/secrets/tls/tls.key | cksum)" = "$(cat "$own/ca.crt" "$own/tls.crt" "$own/tls.key" | cksum)" ]; then continue; fi
         if [ -n "${2:-}" ]; then
-          # First every node has it, wherever a kubelet is late: with another authority this sentinel would take the others for gone.
+          # Wait until every node has it, even with a slow kubelet. With a different CA, this sentinel would see the others as down.
           sleep 120
           until [ $(($(date +%s) / 10 % $4)) -eq "$3" ]; do sleep 1; done
-          echo "probe.sh: the sentinel starts anew, with the renewed certificate"
+          echo "probe.sh: restarting the sentinel with the renewed certificate"
           kill "$2"
           exit 0
         fi
@@ -160,7 +160,7 @@ data:
           mv -f "$own.new"/* "$own"
           echo "probe.sh: the renewed certificate is served"
         else
-          echo "probe.sh: the renewed certificate was not taken: $said" >&2
+          echo "probe.sh: the renewed certificate was not loaded: $said" >&2
         fi
       done
       ;;
@@ -178,12 +178,12 @@ data:
     exit 1
   handover.sh: |
     #!/bin/sh
-    # Before the pod of NODE stops (a drain, a new version): if it is the primary, a replica that has everything takes over first, and no
-    # write that was acknowledged is lost. Clients see about 2 s (measured) instead of a failover of seconds. A replica that still copies is
-    # waited for, at most 60 s: of two pods that are drained one after the other, the second could be the only one with the data.
-    # Where nothing can take over it just stops.
+    # Runs before the pod of NODE stops (a drain or an upgrade). If NODE is the primary, an in-sync replica takes over first,
+    # so no acknowledged write is lost. Clients see a pause of about 2 s (measured) instead of a longer failover. The script
+    # waits up to 60 s for a replica that is still syncing: when two pods are drained in a row, the second may hold the only
+    # copy. If no replica can take over, the pod just stops.
     #
-    #   handover.sh NODE          by hand: status 3 where NODE is not the primary
+    #   handover.sh NODE          manual use: exits with 3 if NODE is not the primary
     #   handover.sh --stop NODE   before its pod stops: a replica just stops
     set -eu
     umask 077
@@ -211,14 +211,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -227,10 +227,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -253,7 +253,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -275,14 +275,14 @@ data:
     sentinels >"$work/sentinels"
     store=pages
 
-    # watch NAME COMMAND…: one command on one sentinel.
+    # watch NAME COMMAND…: runs one command on one sentinel.
     watch() {
       at=$1
       shift
       timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
     }
 
-    # seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+    # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
     seen() {
       watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
     }
@@ -290,8 +290,8 @@ data:
     # called HOST PORT: the declared name of an address.
     called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-    # look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-    #   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+    # look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+    #   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
     #   named: sentinel epoch host port known-replicas other-sentinels
     look() {
       : >"$work/state"
@@ -321,7 +321,7 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
     primary() {
       sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
@@ -330,7 +330,7 @@ data:
       say "$found"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
@@ -343,30 +343,30 @@ data:
 
     limit=60
     look any 2>/dev/null || true
-    owner=$(primary) || fail "the sentinels name no node: $self just stops"
+    owner=$(primary) || fail "the sentinels name no node: $self stops without a handover"
     if [ "$owner" != "$self" ] || [ "$(info "$self" replication role)" != master ]; then
       [ "$by_hand" = yes ] || exit 0
       echo "$self is not the primary: the sentinels name $owner; nothing was changed" >&2
       exit 3
     fi
-    [ "$(wc -l <"$work/named")" -ge 2 ] || fail "fewer than 2 sentinels answer: $self just stops"
+    [ "$(wc -l <"$work/named")" -ge 2 ] || fail "fewer than 2 sentinels answer: $self stops without a handover"
 
-    # in_sync: some replica copies from this primary, with nothing outstanding; the first one is `target`.
+    # in_sync: succeeds if a replica of this primary has finished syncing. Sets `target` to the first one.
     target=
     in_sync() {
       look any 2>/dev/null || true
       target=$(awk -v host="$(field "$self" 2)" -v port="$(field "$self" 3)" '
         $2 == "replica" && $3 == host && $4 == port && $5 == "up" && $6 == 0 { print $1; exit }' "$work/state")
-      [ -n "$target" ] || { echo "no replica has its copy" >&2; return 1; }
+      [ -n "$target" ] || { echo "no replica is in sync" >&2; return 1; }
     }
-    until_true "nobody can take over from $self" in_sync
-    # The sentinel beside this node ends with it: another one is asked.
+    until_true "no replica can take over from $self" in_sync
+    # Ask another sentinel, because the one in this pod stops with the node.
     asked=$(awk -v self="$self" '$1 != self { print $1; exit }' "$work/named")
-    [ -n "$asked" ] || fail "no other sentinel answers: $self just stops"
-    watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"): $self just stops"
+    [ -n "$asked" ] || fail "no other sentinel answers: $self stops without a handover"
+    watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"): $self stops without a handover"
     say "$target takes over from $self"
 
-    # --- 2. Sentinel chooses the declared node: only its priority is below the others'
+    # --- 2. Give the target the lowest priority, so that Sentinel chooses it
     before=$(on "$target" config get replica-priority | tail -n 1)
     paused=no
     restore() {
@@ -385,7 +385,7 @@ data:
     until_true "$target is not preferred" preferred
     in_sync || fail "$target fell behind; left as it is"
 
-    # --- 3. no write between the last byte that the declared node has and its promotion
+    # --- 3. Pause writes until the target has caught up and is promoted
     on "$owner" client pause 5000 write >/dev/null
     paused=yes
     level() { [ "$(info "$owner" replication master_repl_offset)" -le "$(info "$target" replication slave_repl_offset)" ]; }
@@ -400,9 +400,9 @@ data:
     tries=0
     until is_primary; do
       tries=$((tries + 1))
-      # The others see a failover that does not end and give it up by themselves.
+      # The sentinels abort a stalled failover by themselves.
       [ "$tries" -lt 300 ] || fail "$target was not promoted"
-      # Held for as long as it takes.
+      # Renew the pause until the promotion is done.
       [ $((tries % 10)) -ne 0 ] || on "$owner" client pause 5000 write >/dev/null 2>&1 || true
       sleep 0.1
     done
@@ -412,18 +412,18 @@ data:
     say "$target is the primary"
   bootstrap.sh: |
     #!/bin/sh
-    # Looks whether Redis pages in home is what is declared (roles.md), and brings the sentinels' settings there while they run. The nodes
-    # find their roles themselves (start.sh asks the sentinels), so there is nothing to form.
+    # Checks that Redis pages in home is as declared (roles.md), and updates the settings of the running sentinels. It
+    # assigns no roles: each node gets its role from the sentinels (start.sh).
     #
-    #   bootstrap.sh          does it, shows every command that changes something
-    #   bootstrap.sh --plan   only shows them
+    #   bootstrap.sh          applies the changes and prints each command
+    #   bootstrap.sh --plan   only prints the commands
     #   bootstrap.sh --forget-lost [--plan]
-    #                         the same, after EVERY copy was lost and no node runs: the sentinels forget the replicas that they
-    #                         knew, so that the node that they name starts empty. WHAT REDIS HELD IS GIVEN UP; to bring a
-    #                         snapshot back, restore.sh comes next (README.md).
+    #                         the same, after EVERY copy is lost and no node runs: the sentinels forget their replicas, so that their
+    #                         primary can start empty. THIS ABANDONS ALL DATA IN REDIS. To restore a snapshot, run restore.sh next
+    #                         (README.md).
     #
-    # It may be run again at any time. It changes nothing at all when what is there is not the declared set (exit 3) or does not
-    # answer (exit 1), never changes a role and never deletes a key.
+    # You can run it again at any time. It never changes a role or deletes a key. It changes nothing if the running set differs from
+    # the declared one (exit 3) or does not respond (exit 1).
     set -eu
     umask 077
     LC_ALL=C
@@ -457,14 +457,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -473,10 +473,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -499,7 +499,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -521,14 +521,14 @@ data:
     sentinels >"$work/sentinels"
     store=pages
 
-    # watch NAME COMMAND…: one command on one sentinel.
+    # watch NAME COMMAND…: runs one command on one sentinel.
     watch() {
       at=$1
       shift
       timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
     }
 
-    # seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+    # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
     seen() {
       watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
     }
@@ -536,8 +536,8 @@ data:
     # called HOST PORT: the declared name of an address.
     called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-    # look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-    #   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+    # look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+    #   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
     #   named: sentinel epoch host port known-replicas other-sentinels
     look() {
       : >"$work/state"
@@ -567,7 +567,7 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
     primary() {
       sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
@@ -576,7 +576,7 @@ data:
       say "$found"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
@@ -609,7 +609,7 @@ data:
     answers() { [ "$(on "$1" ping 2>/dev/null)" = PONG ] || { echo "$1 at $(field "$1" 2):$(field "$1" 3) does not answer"; return 1; } >&2; }
     watches() { [ "$(watch "$1" ping 2>/dev/null)" = PONG ] || { echo "sentinel $1 does not answer"; return 1; } >&2; }
 
-    # --- 1. every sentinel answers, and knows this store by one of its nodes
+    # --- 1. Check that every sentinel responds and monitors a declared node
     while read -r name rest; do
       until_true "sentinel $name does not answer" watches "$name"
     done <"$work/sentinels"
@@ -626,8 +626,8 @@ data:
 
     if [ "$forget" = yes ]; then
       while read -r name rest; do
-        # Any answer counts, that of a node that loads its data or refuses the login too.
-        if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy is still there, and is taken by a failover, never by this"; fi
+        # Any response counts, even from a node that is loading its data or refuses the login.
+        if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
       done <"$work/layout"
       stop_if_refused
       while read -r name rest; do change "$name" sentinel reset "$store"; done <"$work/sentinels"
@@ -635,7 +635,7 @@ data:
       exit 0
     fi
 
-    # --- 2. every node answers, and belongs to this set
+    # --- 2. Check that every node responds and belongs to this set
     while read -r name rest; do
       until_true "$name does not answer" answers "$name"
     done <"$work/layout"
@@ -647,12 +647,12 @@ data:
     owner=$(primary) || fail "the sentinels name no node"
     while read -r name role host port rest; do
       if [ "$role" = primary ] && [ "$name" != "$owner" ]; then
-        # One that was a replica is made one again by Sentinel. What no sentinel knows is other data.
+        # Sentinel demotes a node that it knows as a replica. A node that it does not know holds unrelated data.
         watch "$(awk 'NR == 1 { print $1 }' "$work/sentinels")" sentinel replicas "$store" | tr -d '\r' >"$work/replicas"
         if ! awk -v host="$(field "$name" 2)" -v port="$(field "$name" 3)" '
           NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" && ip == host && $0 == port { found = 1 } END { exit !found }' "$work/replicas"; then
           keys=$(on "$name" dbsize) || fail "$name stopped answering"
-          refuse "$name is a primary of its own with $keys keys, and no replica of $owner"
+          refuse "$name is a separate primary with $keys keys, not a replica of $owner"
         fi
       elif [ "$role" = replica ] && [ -z "$(called "$host" "$port")" ]; then
         refuse "$name follows $host:$port, which is not declared"
@@ -661,7 +661,7 @@ data:
     if [ "$refused" = yes ]; then table >&2; fi
     stop_if_refused
 
-    # --- 3. the sentinels' settings
+    # --- 3. Update the settings of the sentinels
     setting() {
       now=$(seen "$1" "$2")
       [ "$now" = "$3" ] || change "$1" sentinel set "$store" "$2" "$3"
@@ -674,7 +674,7 @@ data:
       known=$(seen "$name" num-slaves)
       others=$(seen "$name" num-other-sentinels)
       if [ "$known" -gt $(($(wc -l <"$work/layout") - 1)) ] || [ "$others" -gt $(($(wc -l <"$work/sentinels") - 1)) ]; then
-        say "note: $name remembers nodes or sentinels that are not declared; SENTINEL RESET $store on one sentinel after another, half a minute apart, forgets them"
+        say "note: $name remembers nodes or sentinels that are not declared; to remove them, run SENTINEL RESET $store on one sentinel at a time, half a minute apart"
       fi
     done <"$work/sentinels"
     if [ "$plan" = yes ]; then
@@ -682,14 +682,14 @@ data:
       exit 0
     fi
 
-    # --- 4. it works: one primary, every replica has its copy, every sentinel sees a quorum and all others
+    # --- 4. Wait until there is one primary, every replica is in sync, and every sentinel sees a quorum and its peers
     works() {
       look all || return 1
       owner=$(primary) || return 1
       awk -v owner="$owner" -v host="$(field "$owner" 2)" -v port="$(field "$owner" 3)" '
         $1 == owner && $2 != "primary" { print owner " is not the primary yet"; exit 1 }
         $1 != owner && ($2 == "primary" || $3 != host || $4 != port) { print $1 " does not follow " owner; exit 1 }
-        $1 != owner && ($5 != "up" || $6 != 0) { print $1 " has no link to " owner " or still copies"; exit 1 }' "$work/state" >&2 || return 1
+        $1 != owner && ($5 != "up" || $6 != 0) { print $1 " has no link to " owner " or is still syncing"; exit 1 }' "$work/state" >&2 || return 1
       while read -r name _ host port known others; do
         [ "$(called "$host" "$port")" = "$owner" ] || { echo "sentinel $name does not name $owner" >&2; return 1; }
         [ "$known" -ge $(($(wc -l <"$work/layout") - 1)) ] || { echo "sentinel $name knows $known replicas" >&2; return 1; }
@@ -697,7 +697,7 @@ data:
         watch "$name" sentinel ckquorum "$store" >"$work/quorum" 2>&1 || { echo "sentinel $name: $(cat "$work/quorum")" >&2; return 1; }
       done <"$work/named"
     }
-    until_true "it does not work yet" works
+    until_true "Redis is not healthy yet" works
     table
     if [ "$changes" = 0 ]; then say "nothing to do: all is as declared"; else say "done: $changes commands"; fi
     if [ "$(field "$owner" 6)" != 0 ]; then say "note: $owner is the primary since a failover; failback.sh restores the declared one"; fi
@@ -705,12 +705,13 @@ data:
     #!/bin/sh
     # Makes the declared node (roles.md) the primary of Redis pages in home again, without losing a write that was acknowledged.
     #
-    #   failback.sh          does it
+    #   failback.sh          performs the failback
     #   failback.sh --plan   only shows what it would do
     #
-    # Sentinel carries the failover out; it chooses the replica with the lowest priority, so the declared one gets a lower one for that time.
-    # Writes wait on the old primary until it follows the new one (CLIENT PAUSE, about 2 s, at most 5000 ms): Sentinel itself would let it take
-    # writes for some ten seconds more, which would then be lost. What cannot be checked is left as it is, with exit status 1.
+    # Sentinel performs the failover. It chooses the replica with the lowest priority, so the script temporarily lowers that
+    # of the declared node. Writes pause on the old primary until it follows the new one (CLIENT PAUSE, about 2 s, at most 5000
+    # ms). Otherwise it would accept writes for about ten more seconds, and lose them. If a check fails, the script changes
+    # nothing and exits with 1.
     set -eu
     umask 077
     LC_ALL=C
@@ -741,14 +742,14 @@ data:
 
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    # A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+    # Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
     trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
     layout >"$work/layout"
     limit=600
     if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-    # The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+    # Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
     if [ -z "${REDISCLI_AUTH:-}" ]; then
       password_file=/run/secrets/redis/operator-password
       if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -757,10 +758,10 @@ data:
     fi
     export REDISCLI_AUTH
 
-    # field NAME COLUMN: one figure of the table.
+    # field NAME COLUMN: prints one value from the layout.
     field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-    # on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+    # on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
     on() {
       at=$1
       shift
@@ -783,7 +784,7 @@ data:
       esac
     }
 
-    # until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+    # until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
     until_true() {
       what=$1
       shift
@@ -805,14 +806,14 @@ data:
     sentinels >"$work/sentinels"
     store=pages
 
-    # watch NAME COMMAND…: one command on one sentinel.
+    # watch NAME COMMAND…: runs one command on one sentinel.
     watch() {
       at=$1
       shift
       timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null
     }
 
-    # seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+    # seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
     seen() {
       watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
     }
@@ -820,8 +821,8 @@ data:
     # called HOST PORT: the declared name of an address.
     called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-    # look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-    #   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+    # look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+    #   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
     #   named: sentinel epoch host port known-replicas other-sentinels
     look() {
       : >"$work/state"
@@ -851,7 +852,7 @@ data:
       done <"$work/sentinels"
     }
 
-    # primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+    # primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
     primary() {
       sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
       read -r _ _ host port _ <"$work/latest" || return 1
@@ -860,7 +861,7 @@ data:
       say "$found"
     }
 
-    # table: what is now, beside what is declared.
+    # table: prints the current roles next to the declared ones.
     table() {
       printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
       while read -r name host port _ _ rank _ _ zone; do
@@ -873,11 +874,11 @@ data:
 
     target=$(awk '$6 == 0 { print $1 }' "$work/layout")
 
-    # --- 1. all of it answers and agrees: a failback that is in a hurry is a failover
+    # --- 1. Check that all nodes and sentinels respond and agree; otherwise a failback is as risky as a failover
     look all || fail "not every node and sentinel answers; left as it is"
     [ "$(awk '{ print $3, $4 }' "$work/named" | sort -u | wc -l)" -eq 1 ] || fail "the sentinels name different primaries; left as it is"
     owner=$(primary) || fail "the sentinels name no node of roles.md; left as it is"
-    [ "$(info "$owner" replication role)" = master ] || fail "$owner is named, and is no primary yet; left as it is"
+    [ "$(info "$owner" replication role)" = master ] || fail "the sentinels name $owner, but it is not a primary yet; left as it is"
     if [ "$owner" = "$target" ]; then
       say "$target is the primary, as declared"
       exit 0
@@ -885,18 +886,18 @@ data:
     asked=$(awk 'NR == 1 { print $1 }' "$work/sentinels")
     watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"); left as it is"
 
-    # in_sync: the declared node copies from the primary, with nothing outstanding.
+    # in_sync: succeeds if the declared node replicates from the primary and has finished syncing.
     in_sync() {
       [ "$(info "$target" replication master_host):$(info "$target" replication master_port)" = "$(field "$owner" 2):$(field "$owner" 3)" ] || { echo "$target does not follow $owner" >&2; return 1; }
       [ "$(info "$target" replication master_link_status)" = up ] || { echo "$target: no link to its primary" >&2; return 1; }
-      [ "$(info "$target" replication master_sync_in_progress)" = 0 ] || { echo "$target: still copies from its primary" >&2; return 1; }
+      [ "$(info "$target" replication master_sync_in_progress)" = 0 ] || { echo "$target: still syncing from its primary" >&2; return 1; }
     }
     until_true "$target is not in sync" in_sync
     say "$target takes over from $owner"
     say "  $asked: sentinel failover $store"
     if [ "$plan" = yes ]; then exit 0; fi
 
-    # --- 2. Sentinel chooses the declared node: only its priority is below the others'
+    # --- 2. Give the target the lowest priority, so that Sentinel chooses it
     before=$(on "$target" config get replica-priority | tail -n 1)
     paused=no
     restore() {
@@ -915,7 +916,7 @@ data:
     until_true "$target is not preferred" preferred
     in_sync || fail "$target fell behind; left as it is"
 
-    # --- 3. no write between the last byte that the declared node has and its promotion
+    # --- 3. Pause writes until the target has caught up and is promoted
     on "$owner" client pause 5000 write >/dev/null
     paused=yes
     level() { [ "$(info "$owner" replication master_repl_offset)" -le "$(info "$target" replication slave_repl_offset)" ]; }
@@ -930,16 +931,16 @@ data:
     tries=0
     until is_primary; do
       tries=$((tries + 1))
-      # The others see a failover that does not end and give it up by themselves.
+      # The sentinels abort a stalled failover by themselves.
       [ "$tries" -lt 300 ] || fail "$target was not promoted"
-      # Held for as long as it takes.
+      # Renew the pause until the promotion is done.
       [ $((tries % 10)) -ne 0 ] || on "$owner" client pause 5000 write >/dev/null 2>&1 || true
       sleep 0.1
     done
     on "$owner" replicaof "$(field "$target" 2)" "$(field "$target" 3)" >/dev/null
     on "$owner" client kill type normal skipme yes >/dev/null || true
 
-    # --- 4. everybody follows
+    # --- 4. Wait until all nodes follow the new primary
     followed() {
       look all || return 1
       [ "$(primary)" = "$target" ] || { echo "the sentinels do not name $target yet" >&2; return 1; }
@@ -950,8 +951,7 @@ data:
     until_true "not every node follows $target" followed
     say "$target is the primary, as declared"
 ---
-# Nobody talks to a node but the services that need it, the other nodes, the jobs below and Prometheus. DNS is open for the
-# whole namespace.
+# Allow only the services that need Redis, the other nodes, the jobs below and Prometheus. DNS is allowed namespace-wide.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -1041,7 +1041,7 @@ spec:
       app.kubernetes.io/instance: redis-pages
       app.kubernetes.io/name: redis
       app.kubernetes.io/part-of: cache
-  # Ingress without a rule: nobody connects to a job.
+  # No ingress rule, so all connections to a job are denied.
   policyTypes: [Ingress, Egress]
   egress:
     - to:
@@ -1057,7 +1057,7 @@ spec:
         - protocol: TCP
           port: 26379
 ---
-# Of the copies, and of the votes, one at a time may be taken away.
+# Evict one pod at a time, because each holds a copy and a vote.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -1072,7 +1072,7 @@ metadata:
     hagen.dev/region: home
 spec:
   maxUnavailable: 1
-  # R-K8-09: a broken pod must not keep its node from being drained.
+  # A broken pod must not block a node drain (R-K8-09).
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -1100,13 +1100,14 @@ metadata:
 data:
   redis.conf: |
     # redis-pages-0, declared primary of pages, zone zone-a. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02). Who is the primary does not stand here: Sentinel decides it while all runs. start.sh
-    # begins a file of its own with this one, which Redis then writes the role into; so copying this file anew undoes no failover.
+    # Redis allows no comment after a value (R-RD-02). This file does not name the primary; Sentinel decides that at run time.
+    # start.sh includes this file from a separate one, where Redis stores the role. So copying this file again does not undo a
+    # failover.
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, sentinels and replication.
+    # TLS only, for clients, sentinels and replication.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -1116,14 +1117,14 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
     daemonize no
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local
     replica-announce-port 6379
@@ -1132,7 +1133,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 134217728
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 536870912 268435456 60
@@ -1153,13 +1154,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # A cache goes on when its disk does not.
+    # A cache keeps accepting writes when its disk fails.
     stop-writes-on-bgsave-error no
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 2147483648
     # `use: cache` (R-RD-08).
     maxmemory-policy allkeys-lru
@@ -1168,44 +1169,44 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
   start.sh: |
     #!/bin/sh
-    # Starts Redis node redis-pages-0 of pages in its pod, in the role that it has NOW. The sentinels know it; redis.conf does not say it, so no
-    # restart and no new address of a pod undoes a failover.
+    # Starts Redis node redis-pages-0 of pages in its pod, in its CURRENT role. The role comes from the sentinels, not from
+    # redis.conf, so a restart or a new pod address does not undo a failover.
     #
-    # The role lies in /data/redis-state.conf, which begins with redis.conf and which Redis writes when Sentinel changes the role. It is made anew
-    # here, so that nothing else of it outlives a start. A pod that only believes that it is the primary could be a second one: it waits
-    # until a majority of the sentinels answers, which start without any node. And an empty one never becomes the primary of replicas
-    # that hold the data: they would copy the emptiness (R-RD-23).
+    # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
+    # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
+    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
+    # because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
     state=/data/redis-state.conf
     self='redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379'
-    # While it lies there probe.sh takes the node for alive: a restart would not mend what it waits for.
+    # While this file exists, probe.sh reports the node as live, because a restart would not end the wait.
     waiting=/run/redis/waiting
-    # redis.conf expands no variables: the password of replication goes into a file in memory that it includes.
+    # redis.conf cannot expand variables, so write the replication password to an in-memory file that it includes.
     {
       printf 'masterauth "'
       sed 's/[\\"]/\\&/g' /run/secrets/redis/replica-password | tr -d '\n'
       printf '"\n'
     } >/run/redis/secrets.conf
 
-    # The sentinel in this pod never asks DNS: what it has as /etc/hosts is this file, and the names are looked up here, beside it. A
-    # name that leads nowhere, or that no name server answers for, keeps the address that it had.
+    # The sentinel in this pod never queries DNS. This file is its /etc/hosts, and this loop resolves the names for it. A name that
+    # does not resolve keeps its last address.
     hosts=/run/redis/hosts
     lookups() {
       while :; do
@@ -1217,7 +1218,7 @@ data:
             if [ -n "$found" ]; then echo "$found $name"; fi
           done
         } >"$hosts.new"
-        # Into the file that is mounted; another one would not be seen.
+        # Write in place: the mount would not show a replaced file.
         [ "$(cat "$hosts.new")" = "$(cat "$hosts")" ] || cat "$hosts.new" >"$hosts"
         sleep 2
       done
@@ -1227,7 +1228,7 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # What each sentinel says: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
@@ -1239,11 +1240,11 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: asks them; false while that leaves open who this node is, and why not in `why`.
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
     known() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
-      # The latest failover counts; and one sentinel that knows replicas is enough to know that there are some.
+      # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
       primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
       if [ "$answered" -lt 2 ]; then
@@ -1266,19 +1267,19 @@ data:
     rm -f "$waiting"
 
     {
-      echo "# Made by start.sh at every start, written by Redis when Sentinel changes the role: nothing to be kept by hand."
+      echo "# Generated by start.sh at every start, rewritten by Redis when Sentinel changes the role. Do not edit."
       printf 'include %s\n' /etc/redis/redis.conf
       if [ "$primary" != "$self" ]; then echo "replicaof $primary"; fi
     } >"$state.new"
     mv "$state.new" "$state"
     echo "start.sh: the primary is $primary"
-    # The server itself needs no login of its own.
+    # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
     exec redis-server "$state"
   sentinel.conf: |
     # Sentinel redis-pages-0 of Redis pages, zone zone-a. Written by hagen: change the blueprint, not this file.
-    # Sentinel writes what it learns into its configuration; sentinel-start.sh gives it a copy of this one, so that this stays as it is.
+    # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
 
     # --- network
     bind "* -::*"
@@ -1287,7 +1288,7 @@ data:
     tls-cert-file /run/secrets/tls/tls.crt
     tls-key-file /run/secrets/tls/tls.key
     tls-ca-cert-file /run/secrets/tls/ca.crt
-    # To nodes and to other sentinels as well.
+    # Also use TLS to connect to nodes and other sentinels.
     tls-replication yes
     tls-auth-clients optional
     protected-mode yes
@@ -1297,42 +1298,43 @@ data:
     loglevel notice
     logfile ""
 
-    # --- who it is
-    # The same after a lost disk: a new identity would count as one more sentinel, and a majority would need one more vote.
+    # --- identity
+    # The id survives a lost disk. A new id would count as one more sentinel, and a majority would need one more vote.
     sentinel myid d72fcfa34294998a46d1ab3a1bc3060f668aec3a
-    # Names outlive addresses.
+    # Use host names, because addresses can change.
     sentinel resolve-hostnames yes
     sentinel announce-hostnames yes
     sentinel announce-ip redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local
     sentinel announce-port 26379
-    # Nobody gives it a program to run over the network.
+    # Do not let clients configure scripts over the network.
     sentinel deny-scripts-reconfig yes
 
-    # --- what it watches
-    # The declared primary; after a failover sentinel-start.sh puts the one of today here. 2 of 3 must agree that it is gone, and a
-    # majority must vote for who promotes another (F-RD-18, R-RD-25).
+    # --- monitoring
+    # The declared primary. After a failover, sentinel-start.sh substitutes the current one. 2 of 3 sentinels must
+    # agree that it is down, and a majority must elect the sentinel that promotes a replica (F-RD-18, R-RD-25).
     sentinel monitor pages redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379 2
-    # After so many milliseconds without an answer it counts as gone (`nodeTimeout`).
+    # The primary counts as down after this many milliseconds without a response (`nodeTimeout`).
     sentinel down-after-milliseconds pages 5000
-    # A failover that has not ended by then is given up; the next try comes after twice that (F-RD-20).
+    # Sentinel aborts a failover after this time, and retries after twice this time (F-RD-20).
     sentinel failover-timeout pages 10000
-    # So many replicas copy from the new primary at once; the others serve what they have meanwhile.
+    # This many replicas sync from the new primary at once. The others keep serving their data.
     sentinel parallel-syncs pages 1
 
-    # --- how it logs in, and who may log in to it
+    # --- authentication
     sentinel auth-user pages sentinel
     sentinel sentinel-user sentinel
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/sentinel.acl
     include /run/redis/sentinel-secrets.conf
   sentinel-start.sh: |
     #!/bin/sh
-    # Starts sentinel redis-pages-0 of Redis pages with what it knew when it stopped. sentinel.conf is not written to: the copy in /data/sentinel-state.conf
-    # is, and it is made anew at every start from sentinel.conf and from what Sentinel learned: the primary, its replicas, the other
-    # sentinels, the epochs. So a changed sentinel.conf counts from the next start, and undoes no failover.
+    # Starts sentinel redis-pages-0 of Redis pages with its saved state. Sentinel writes to the copy in /data/sentinel-state.conf, never to
+    # sentinel.conf. Every start regenerates that copy from sentinel.conf and the saved state: the primary,
+    # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
+    # and does not undo a failover.
     #
-    # After a lost disk it asks the other sentinels for the primary of today and for its replicas: one that knew no replica could be
-    # elected to carry out a failover, and could not.
+    # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
+    # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
@@ -1355,14 +1357,14 @@ data:
         $1 == "sentinel" && ($2 == "current-epoch" || $3 == store && $2 ~ /^(config-epoch|leader-epoch|known-replica|known-sentinel)$/)' "$state")
     fi
 
-    # ask HOST PORT COMMAND…: a command on another sentinel.
+    # ask HOST PORT COMMAND…: runs a command on another sentinel.
     ask() {
       at=$1
       number=$2
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # What each of the others says: epoch host port, and who said it.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
@@ -1390,7 +1392,7 @@ data:
     fi
 
     {
-      echo "# Made by sentinel-start.sh at every start, written by Sentinel: nothing to be kept by hand."
+      echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
       echo "sentinel monitor $store $monitor 2"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
@@ -1416,7 +1418,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-a
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -1425,7 +1427,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -1449,13 +1451,13 @@ spec:
         hagen.dev/shard: '0'
         topology.kubernetes.io/zone: zone-a
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: d6c22f844e
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '3f65f559bd'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 160
       securityContext:
         runAsNonRoot: true
@@ -1465,7 +1467,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -1485,7 +1487,7 @@ spec:
                     values:
                       - zone-a
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -1505,14 +1507,14 @@ spec:
                     app.kubernetes.io/instance: redis-pages
                     app.kubernetes.io/name: redis
                     app.kubernetes.io/part-of: cache
-      # A name server that went with a zone is not waited for: start.sh and replicas ask again by themselves.
+      # Do not wait for a name server in a lost zone. start.sh and the replicas retry.
       dnsConfig:
         options:
           - name: timeout
             value: '1'
           - name: attempts
             value: '1'
-      # The file that the sentinel has as /etc/hosts, and that start.sh keeps: it has to be there before.
+      # Create the sentinel's /etc/hosts before it is mounted. start.sh keeps it up to date.
       initContainers:
         - name: hosts
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
@@ -1540,7 +1542,7 @@ spec:
         - name: redis
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # In the role that the sentinels name now, under the pod's name: a restarted pod has another address (R-RD-17).
+          # Takes its role from the sentinels, and announces the pod name, because a restart changes the address (R-RD-17).
           command: [sh, /etc/redis/start.sh]
           ports:
             - name: redis
@@ -1551,7 +1553,7 @@ spec:
               cpu: '500m'
               memory: '3414Mi'
             limits:
-              # maxmemory 2Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 2Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '3414Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -1608,7 +1610,7 @@ spec:
         - name: sentinel
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # With what it knew when it stopped: who is the primary lies on the volume of the node.
+          # Starts from the state saved on the node's volume, which names the primary.
           command: [sh, /etc/redis/sentinel-start.sh]
           ports:
             - name: sentinel
@@ -1641,7 +1643,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # It votes until the node beside it has handed over.
+                # Keep voting until the node in this pod has handed over.
                 command: [sh, /scripts/probe.sh, outlive]
           securityContext:
             allowPrivilegeEscalation: false
@@ -1650,8 +1652,8 @@ spec:
                 - ALL
             readOnlyRootFilesystem: true
           volumeMounts:
-            # It never asks DNS: while it waits for an answer it does nothing else, and after two seconds of that it decides nothing
-            # for half a minute (TILT).
+            # The sentinel must never query DNS. A lookup blocks it, and after two blocked seconds it makes no decisions for half
+            # a minute (TILT).
             - name: run
               mountPath: /etc/hosts
               subPath: hosts
@@ -1674,7 +1676,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the passwords that nodes and sentinels log in with.
+      # `run` is in memory, because it holds the passwords that nodes and sentinels log in with.
       volumes:
         - name: configuration
           configMap:
@@ -1743,13 +1745,14 @@ metadata:
 data:
   redis.conf: |
     # redis-pages-1, declared replica of pages, zone zone-b. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02). Who is the primary does not stand here: Sentinel decides it while all runs. start.sh
-    # begins a file of its own with this one, which Redis then writes the role into; so copying this file anew undoes no failover.
+    # Redis allows no comment after a value (R-RD-02). This file does not name the primary; Sentinel decides that at run time.
+    # start.sh includes this file from a separate one, where Redis stores the role. So copying this file again does not undo a
+    # failover.
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, sentinels and replication.
+    # TLS only, for clients, sentinels and replication.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -1759,14 +1762,14 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
     daemonize no
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local
     replica-announce-port 6379
@@ -1775,7 +1778,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 134217728
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 536870912 268435456 60
@@ -1796,13 +1799,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # A cache goes on when its disk does not.
+    # A cache keeps accepting writes when its disk fails.
     stop-writes-on-bgsave-error no
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 2147483648
     # `use: cache` (R-RD-08).
     maxmemory-policy allkeys-lru
@@ -1811,44 +1814,44 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
   start.sh: |
     #!/bin/sh
-    # Starts Redis node redis-pages-1 of pages in its pod, in the role that it has NOW. The sentinels know it; redis.conf does not say it, so no
-    # restart and no new address of a pod undoes a failover.
+    # Starts Redis node redis-pages-1 of pages in its pod, in its CURRENT role. The role comes from the sentinels, not from
+    # redis.conf, so a restart or a new pod address does not undo a failover.
     #
-    # The role lies in /data/redis-state.conf, which begins with redis.conf and which Redis writes when Sentinel changes the role. It is made anew
-    # here, so that nothing else of it outlives a start. A pod that only believes that it is the primary could be a second one: it waits
-    # until a majority of the sentinels answers, which start without any node. And an empty one never becomes the primary of replicas
-    # that hold the data: they would copy the emptiness (R-RD-23).
+    # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
+    # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
+    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
+    # because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
     state=/data/redis-state.conf
     self='redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local 6379'
-    # While it lies there probe.sh takes the node for alive: a restart would not mend what it waits for.
+    # While this file exists, probe.sh reports the node as live, because a restart would not end the wait.
     waiting=/run/redis/waiting
-    # redis.conf expands no variables: the password of replication goes into a file in memory that it includes.
+    # redis.conf cannot expand variables, so write the replication password to an in-memory file that it includes.
     {
       printf 'masterauth "'
       sed 's/[\\"]/\\&/g' /run/secrets/redis/replica-password | tr -d '\n'
       printf '"\n'
     } >/run/redis/secrets.conf
 
-    # The sentinel in this pod never asks DNS: what it has as /etc/hosts is this file, and the names are looked up here, beside it. A
-    # name that leads nowhere, or that no name server answers for, keeps the address that it had.
+    # The sentinel in this pod never queries DNS. This file is its /etc/hosts, and this loop resolves the names for it. A name that
+    # does not resolve keeps its last address.
     hosts=/run/redis/hosts
     lookups() {
       while :; do
@@ -1860,7 +1863,7 @@ data:
             if [ -n "$found" ]; then echo "$found $name"; fi
           done
         } >"$hosts.new"
-        # Into the file that is mounted; another one would not be seen.
+        # Write in place: the mount would not show a replaced file.
         [ "$(cat "$hosts.new")" = "$(cat "$hosts")" ] || cat "$hosts.new" >"$hosts"
         sleep 2
       done
@@ -1870,7 +1873,7 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # What each sentinel says: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
@@ -1882,11 +1885,11 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: asks them; false while that leaves open who this node is, and why not in `why`.
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
     known() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
-      # The latest failover counts; and one sentinel that knows replicas is enough to know that there are some.
+      # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
       primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
       if [ "$answered" -lt 2 ]; then
@@ -1909,19 +1912,19 @@ data:
     rm -f "$waiting"
 
     {
-      echo "# Made by start.sh at every start, written by Redis when Sentinel changes the role: nothing to be kept by hand."
+      echo "# Generated by start.sh at every start, rewritten by Redis when Sentinel changes the role. Do not edit."
       printf 'include %s\n' /etc/redis/redis.conf
       if [ "$primary" != "$self" ]; then echo "replicaof $primary"; fi
     } >"$state.new"
     mv "$state.new" "$state"
     echo "start.sh: the primary is $primary"
-    # The server itself needs no login of its own.
+    # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
     exec redis-server "$state"
   sentinel.conf: |
     # Sentinel redis-pages-1 of Redis pages, zone zone-b. Written by hagen: change the blueprint, not this file.
-    # Sentinel writes what it learns into its configuration; sentinel-start.sh gives it a copy of this one, so that this stays as it is.
+    # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
 
     # --- network
     bind "* -::*"
@@ -1930,7 +1933,7 @@ data:
     tls-cert-file /run/secrets/tls/tls.crt
     tls-key-file /run/secrets/tls/tls.key
     tls-ca-cert-file /run/secrets/tls/ca.crt
-    # To nodes and to other sentinels as well.
+    # Also use TLS to connect to nodes and other sentinels.
     tls-replication yes
     tls-auth-clients optional
     protected-mode yes
@@ -1940,42 +1943,43 @@ data:
     loglevel notice
     logfile ""
 
-    # --- who it is
-    # The same after a lost disk: a new identity would count as one more sentinel, and a majority would need one more vote.
+    # --- identity
+    # The id survives a lost disk. A new id would count as one more sentinel, and a majority would need one more vote.
     sentinel myid 77444fb9e9ebff12323614cd76d7772b7415108b
-    # Names outlive addresses.
+    # Use host names, because addresses can change.
     sentinel resolve-hostnames yes
     sentinel announce-hostnames yes
     sentinel announce-ip redis-pages-1-0.redis-pages-nodes.cache.svc.cluster.local
     sentinel announce-port 26379
-    # Nobody gives it a program to run over the network.
+    # Do not let clients configure scripts over the network.
     sentinel deny-scripts-reconfig yes
 
-    # --- what it watches
-    # The declared primary; after a failover sentinel-start.sh puts the one of today here. 2 of 3 must agree that it is gone, and a
-    # majority must vote for who promotes another (F-RD-18, R-RD-25).
+    # --- monitoring
+    # The declared primary. After a failover, sentinel-start.sh substitutes the current one. 2 of 3 sentinels must
+    # agree that it is down, and a majority must elect the sentinel that promotes a replica (F-RD-18, R-RD-25).
     sentinel monitor pages redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379 2
-    # After so many milliseconds without an answer it counts as gone (`nodeTimeout`).
+    # The primary counts as down after this many milliseconds without a response (`nodeTimeout`).
     sentinel down-after-milliseconds pages 5000
-    # A failover that has not ended by then is given up; the next try comes after twice that (F-RD-20).
+    # Sentinel aborts a failover after this time, and retries after twice this time (F-RD-20).
     sentinel failover-timeout pages 10000
-    # So many replicas copy from the new primary at once; the others serve what they have meanwhile.
+    # This many replicas sync from the new primary at once. The others keep serving their data.
     sentinel parallel-syncs pages 1
 
-    # --- how it logs in, and who may log in to it
+    # --- authentication
     sentinel auth-user pages sentinel
     sentinel sentinel-user sentinel
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/sentinel.acl
     include /run/redis/sentinel-secrets.conf
   sentinel-start.sh: |
     #!/bin/sh
-    # Starts sentinel redis-pages-1 of Redis pages with what it knew when it stopped. sentinel.conf is not written to: the copy in /data/sentinel-state.conf
-    # is, and it is made anew at every start from sentinel.conf and from what Sentinel learned: the primary, its replicas, the other
-    # sentinels, the epochs. So a changed sentinel.conf counts from the next start, and undoes no failover.
+    # Starts sentinel redis-pages-1 of Redis pages with its saved state. Sentinel writes to the copy in /data/sentinel-state.conf, never to
+    # sentinel.conf. Every start regenerates that copy from sentinel.conf and the saved state: the primary,
+    # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
+    # and does not undo a failover.
     #
-    # After a lost disk it asks the other sentinels for the primary of today and for its replicas: one that knew no replica could be
-    # elected to carry out a failover, and could not.
+    # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
+    # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
@@ -1998,14 +2002,14 @@ data:
         $1 == "sentinel" && ($2 == "current-epoch" || $3 == store && $2 ~ /^(config-epoch|leader-epoch|known-replica|known-sentinel)$/)' "$state")
     fi
 
-    # ask HOST PORT COMMAND…: a command on another sentinel.
+    # ask HOST PORT COMMAND…: runs a command on another sentinel.
     ask() {
       at=$1
       number=$2
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # What each of the others says: epoch host port, and who said it.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
@@ -2033,7 +2037,7 @@ data:
     fi
 
     {
-      echo "# Made by sentinel-start.sh at every start, written by Sentinel: nothing to be kept by hand."
+      echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
       echo "sentinel monitor $store $monitor 2"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
@@ -2059,7 +2063,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-b
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -2068,7 +2072,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -2092,13 +2096,13 @@ spec:
         hagen.dev/shard: '0'
         topology.kubernetes.io/zone: zone-b
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '3d8367b049'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: '330851c443'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 160
       securityContext:
         runAsNonRoot: true
@@ -2108,7 +2112,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -2128,7 +2132,7 @@ spec:
                     values:
                       - zone-b
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -2148,14 +2152,14 @@ spec:
                     app.kubernetes.io/instance: redis-pages
                     app.kubernetes.io/name: redis
                     app.kubernetes.io/part-of: cache
-      # A name server that went with a zone is not waited for: start.sh and replicas ask again by themselves.
+      # Do not wait for a name server in a lost zone. start.sh and the replicas retry.
       dnsConfig:
         options:
           - name: timeout
             value: '1'
           - name: attempts
             value: '1'
-      # The file that the sentinel has as /etc/hosts, and that start.sh keeps: it has to be there before.
+      # Create the sentinel's /etc/hosts before it is mounted. start.sh keeps it up to date.
       initContainers:
         - name: hosts
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
@@ -2183,7 +2187,7 @@ spec:
         - name: redis
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # In the role that the sentinels name now, under the pod's name: a restarted pod has another address (R-RD-17).
+          # Takes its role from the sentinels, and announces the pod name, because a restart changes the address (R-RD-17).
           command: [sh, /etc/redis/start.sh]
           ports:
             - name: redis
@@ -2194,7 +2198,7 @@ spec:
               cpu: '500m'
               memory: '3414Mi'
             limits:
-              # maxmemory 2Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 2Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '3414Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -2251,7 +2255,7 @@ spec:
         - name: sentinel
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # With what it knew when it stopped: who is the primary lies on the volume of the node.
+          # Starts from the state saved on the node's volume, which names the primary.
           command: [sh, /etc/redis/sentinel-start.sh]
           ports:
             - name: sentinel
@@ -2284,7 +2288,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # It votes until the node beside it has handed over.
+                # Keep voting until the node in this pod has handed over.
                 command: [sh, /scripts/probe.sh, outlive]
           securityContext:
             allowPrivilegeEscalation: false
@@ -2293,8 +2297,8 @@ spec:
                 - ALL
             readOnlyRootFilesystem: true
           volumeMounts:
-            # It never asks DNS: while it waits for an answer it does nothing else, and after two seconds of that it decides nothing
-            # for half a minute (TILT).
+            # The sentinel must never query DNS. A lookup blocks it, and after two blocked seconds it makes no decisions for half
+            # a minute (TILT).
             - name: run
               mountPath: /etc/hosts
               subPath: hosts
@@ -2317,7 +2321,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the passwords that nodes and sentinels log in with.
+      # `run` is in memory, because it holds the passwords that nodes and sentinels log in with.
       volumes:
         - name: configuration
           configMap:
@@ -2386,13 +2390,14 @@ metadata:
 data:
   redis.conf: |
     # redis-pages-2, declared replica of pages, zone zone-c. Written by hagen: change the blueprint, not this file.
-    # Redis knows no comment behind a value (R-RD-02). Who is the primary does not stand here: Sentinel decides it while all runs. start.sh
-    # begins a file of its own with this one, which Redis then writes the role into; so copying this file anew undoes no failover.
+    # Redis allows no comment after a value (R-RD-02). This file does not name the primary; Sentinel decides that at run time.
+    # start.sh includes this file from a separate one, where Redis stores the role. So copying this file again does not undo a
+    # failover.
 
     # --- network
-    # The address of a pod changes with every restart; who may connect is decided by the NetworkPolicy.
+    # A pod's address changes at every restart. The NetworkPolicy controls who may connect.
     bind * -::*
-    # Only encrypted: clients, sentinels and replication.
+    # TLS only, for clients, sentinels and replication.
     port 0
     tls-port 6379
     tls-cert-file /run/secrets/tls/tls.crt
@@ -2402,14 +2407,14 @@ data:
     tls-auth-clients optional
     protected-mode yes
     tcp-backlog 511
-    # A client whose machine died is noticed after a minute; an idle one is left alone.
+    # Detect a client on a dead host after a minute. Keep idle clients connected.
     tcp-keepalive 60
     timeout 0
     maxclients 10000
     daemonize no
 
     # --- replication
-    # With which role this node logs in to its primary; the password stands in the included file at the end.
+    # The user that logs in to the primary. Its password is in the file included at the end.
     masteruser replica
     replica-announce-ip redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local
     replica-announce-port 6379
@@ -2418,7 +2423,7 @@ data:
     repl-diskless-sync-delay 1
     # Old data is kept until the new copy is complete on disk.
     repl-diskless-load disabled
-    # What a replica may miss and still catch up without a full copy, and when one that lags is cut off, in bytes.
+    # In bytes: how much a replica can miss without a full resync, and when a lagging replica is disconnected.
     repl-backlog-size 134217728
     repl-backlog-ttl 3600
     client-output-buffer-limit replica 536870912 268435456 60
@@ -2439,13 +2444,13 @@ data:
     save 3600 1
     save 300 100
     save 60 10000
-    # A cache goes on when its disk does not.
+    # A cache keeps accepting writes when its disk fails.
     stop-writes-on-bgsave-error no
     rdbcompression yes
     rdbchecksum yes
 
     # --- memory
-    # Bytes of data. The limit of the container is higher: a fork copies what changes meanwhile (R-RD-15).
+    # Bytes of data. The container limit is higher, for copy-on-write during a fork (R-RD-15).
     maxmemory 2147483648
     # `use: cache` (R-RD-08).
     maxmemory-policy allkeys-lru
@@ -2454,44 +2459,44 @@ data:
     lazyfree-lazy-server-del yes
     replica-lazy-flush yes
 
-    # --- what to look at afterwards
+    # --- diagnostics
     loglevel notice
     logfile ""
     slowlog-log-slower-than 10000
     slowlog-max-len 512
     latency-monitor-threshold 100
 
-    # --- who may log in
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # --- authentication
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/users.acl
     acllog-max-len 128
     include /run/redis/secrets.conf
   start.sh: |
     #!/bin/sh
-    # Starts Redis node redis-pages-2 of pages in its pod, in the role that it has NOW. The sentinels know it; redis.conf does not say it, so no
-    # restart and no new address of a pod undoes a failover.
+    # Starts Redis node redis-pages-2 of pages in its pod, in its CURRENT role. The role comes from the sentinels, not from
+    # redis.conf, so a restart or a new pod address does not undo a failover.
     #
-    # The role lies in /data/redis-state.conf, which begins with redis.conf and which Redis writes when Sentinel changes the role. It is made anew
-    # here, so that nothing else of it outlives a start. A pod that only believes that it is the primary could be a second one: it waits
-    # until a majority of the sentinels answers, which start without any node. And an empty one never becomes the primary of replicas
-    # that hold the data: they would copy the emptiness (R-RD-23).
+    # The role is stored in /data/redis-state.conf, which includes redis.conf. Redis rewrites it when Sentinel changes the role. This script
+    # regenerates it, so nothing else in it survives a start. To avoid a second primary, the pod waits until a majority of the
+    # sentinels responds; they start without any node. An empty node never starts as the primary of replicas that hold data,
+    # because it would wipe them (R-RD-23).
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
     state=/data/redis-state.conf
     self='redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 6379'
-    # While it lies there probe.sh takes the node for alive: a restart would not mend what it waits for.
+    # While this file exists, probe.sh reports the node as live, because a restart would not end the wait.
     waiting=/run/redis/waiting
-    # redis.conf expands no variables: the password of replication goes into a file in memory that it includes.
+    # redis.conf cannot expand variables, so write the replication password to an in-memory file that it includes.
     {
       printf 'masterauth "'
       sed 's/[\\"]/\\&/g' /run/secrets/redis/replica-password | tr -d '\n'
       printf '"\n'
     } >/run/redis/secrets.conf
 
-    # The sentinel in this pod never asks DNS: what it has as /etc/hosts is this file, and the names are looked up here, beside it. A
-    # name that leads nowhere, or that no name server answers for, keeps the address that it had.
+    # The sentinel in this pod never queries DNS. This file is its /etc/hosts, and this loop resolves the names for it. A name that
+    # does not resolve keeps its last address.
     hosts=/run/redis/hosts
     lookups() {
       while :; do
@@ -2503,7 +2508,7 @@ data:
             if [ -n "$found" ]; then echo "$found $name"; fi
           done
         } >"$hosts.new"
-        # Into the file that is mounted; another one would not be seen.
+        # Write in place: the mount would not show a replaced file.
         [ "$(cat "$hosts.new")" = "$(cat "$hosts")" ] || cat "$hosts.new" >"$hosts"
         sleep 2
       done
@@ -2513,7 +2518,7 @@ data:
     REDISCLI_AUTH=$(cat /run/secrets/redis/replica-password)
     export REDISCLI_AUTH
 
-    # What each sentinel says: epoch host port known-replicas.
+    # Prints each sentinel's view: epoch host port known-replicas.
     asked() {
       while read -r host port; do
         timeout 3 redis-cli -h "$host" -p "$port" --user replica --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key sentinel master pages </dev/null 2>/dev/null | tr -d '\r' | awk '
@@ -2525,11 +2530,11 @@ data:
     redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local 26379
     SENTINELS
     }
-    # known: asks them; false while that leaves open who this node is, and why not in `why`.
+    # known: queries the sentinels. Fails while this node's role is unknown, and puts the reason in `why`.
     known() {
       said=$(asked)
       answered=$(printf '%s\n' "$said" | awk 'NF { count++ } END { print count + 0 }')
-      # The latest failover counts; and one sentinel that knows replicas is enough to know that there are some.
+      # Trust the sentinel with the latest failover. Assume that replicas exist if any sentinel knows one.
       primary=$(printf '%s\n' "$said" | sort -n | awk 'END { print $2, $3 }')
       replicas=$(printf '%s\n' "$said" | awk '$4 > most { most = $4 } END { print most + 0 }')
       if [ "$answered" -lt 2 ]; then
@@ -2552,19 +2557,19 @@ data:
     rm -f "$waiting"
 
     {
-      echo "# Made by start.sh at every start, written by Redis when Sentinel changes the role: nothing to be kept by hand."
+      echo "# Generated by start.sh at every start, rewritten by Redis when Sentinel changes the role. Do not edit."
       printf 'include %s\n' /etc/redis/redis.conf
       if [ "$primary" != "$self" ]; then echo "replicaof $primary"; fi
     } >"$state.new"
     mv "$state.new" "$state"
     echo "start.sh: the primary is $primary"
-    # The server itself needs no login of its own.
+    # The server does not need this password.
     unset REDISCLI_AUTH
     sh /scripts/probe.sh renew &
     exec redis-server "$state"
   sentinel.conf: |
     # Sentinel redis-pages-2 of Redis pages, zone zone-c. Written by hagen: change the blueprint, not this file.
-    # Sentinel writes what it learns into its configuration; sentinel-start.sh gives it a copy of this one, so that this stays as it is.
+    # Sentinel writes its state into its configuration. sentinel-start.sh gives it a copy, so this file stays unchanged.
 
     # --- network
     bind "* -::*"
@@ -2573,7 +2578,7 @@ data:
     tls-cert-file /run/secrets/tls/tls.crt
     tls-key-file /run/secrets/tls/tls.key
     tls-ca-cert-file /run/secrets/tls/ca.crt
-    # To nodes and to other sentinels as well.
+    # Also use TLS to connect to nodes and other sentinels.
     tls-replication yes
     tls-auth-clients optional
     protected-mode yes
@@ -2583,42 +2588,43 @@ data:
     loglevel notice
     logfile ""
 
-    # --- who it is
-    # The same after a lost disk: a new identity would count as one more sentinel, and a majority would need one more vote.
+    # --- identity
+    # The id survives a lost disk. A new id would count as one more sentinel, and a majority would need one more vote.
     sentinel myid 8bfdc6b5648b9a048d6bfe970e0545c9c8b15fd1
-    # Names outlive addresses.
+    # Use host names, because addresses can change.
     sentinel resolve-hostnames yes
     sentinel announce-hostnames yes
     sentinel announce-ip redis-pages-2-0.redis-pages-nodes.cache.svc.cluster.local
     sentinel announce-port 26379
-    # Nobody gives it a program to run over the network.
+    # Do not let clients configure scripts over the network.
     sentinel deny-scripts-reconfig yes
 
-    # --- what it watches
-    # The declared primary; after a failover sentinel-start.sh puts the one of today here. 2 of 3 must agree that it is gone, and a
-    # majority must vote for who promotes another (F-RD-18, R-RD-25).
+    # --- monitoring
+    # The declared primary. After a failover, sentinel-start.sh substitutes the current one. 2 of 3 sentinels must
+    # agree that it is down, and a majority must elect the sentinel that promotes a replica (F-RD-18, R-RD-25).
     sentinel monitor pages redis-pages-0-0.redis-pages-nodes.cache.svc.cluster.local 6379 2
-    # After so many milliseconds without an answer it counts as gone (`nodeTimeout`).
+    # The primary counts as down after this many milliseconds without a response (`nodeTimeout`).
     sentinel down-after-milliseconds pages 5000
-    # A failover that has not ended by then is given up; the next try comes after twice that (F-RD-20).
+    # Sentinel aborts a failover after this time, and retries after twice this time (F-RD-20).
     sentinel failover-timeout pages 10000
-    # So many replicas copy from the new primary at once; the others serve what they have meanwhile.
+    # This many replicas sync from the new primary at once. The others keep serving their data.
     sentinel parallel-syncs pages 1
 
-    # --- how it logs in, and who may log in to it
+    # --- authentication
     sentinel auth-user pages sentinel
     sentinel sentinel-user sentinel
-    # Both files are secrets: they are named here and put there by others (README.md), never written by hagen.
+    # Both files are secret. hagen never writes them; you provide them (README.md).
     aclfile /run/secrets/redis/sentinel.acl
     include /run/redis/sentinel-secrets.conf
   sentinel-start.sh: |
     #!/bin/sh
-    # Starts sentinel redis-pages-2 of Redis pages with what it knew when it stopped. sentinel.conf is not written to: the copy in /data/sentinel-state.conf
-    # is, and it is made anew at every start from sentinel.conf and from what Sentinel learned: the primary, its replicas, the other
-    # sentinels, the epochs. So a changed sentinel.conf counts from the next start, and undoes no failover.
+    # Starts sentinel redis-pages-2 of Redis pages with its saved state. Sentinel writes to the copy in /data/sentinel-state.conf, never to
+    # sentinel.conf. Every start regenerates that copy from sentinel.conf and the saved state: the primary,
+    # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
+    # and does not undo a failover.
     #
-    # After a lost disk it asks the other sentinels for the primary of today and for its replicas: one that knew no replica could be
-    # elected to carry out a failover, and could not.
+    # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
+    # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
@@ -2641,14 +2647,14 @@ data:
         $1 == "sentinel" && ($2 == "current-epoch" || $3 == store && $2 ~ /^(config-epoch|leader-epoch|known-replica|known-sentinel)$/)' "$state")
     fi
 
-    # ask HOST PORT COMMAND…: a command on another sentinel.
+    # ask HOST PORT COMMAND…: runs a command on another sentinel.
     ask() {
       at=$1
       number=$2
       shift 2
       timeout 3 redis-cli -h "$at" -p "$number" --user sentinel --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key "$@" </dev/null 2>/dev/null | tr -d '\r'
     }
-    # What each of the others says: epoch host port, and who said it.
+    # Prints the view of each other sentinel: epoch host port, then that sentinel's address.
     asked() {
       while read -r host port; do
         ask "$host" "$port" sentinel master "$store" | awk -v from="$host $port" '
@@ -2676,7 +2682,7 @@ data:
     fi
 
     {
-      echo "# Made by sentinel-start.sh at every start, written by Sentinel: nothing to be kept by hand."
+      echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
       grep -v -e '^#' -e '^$' -e '^sentinel monitor ' "$config"
       echo "sentinel monitor $store $monitor 2"
       if [ -n "$kept" ]; then printf '%s\n' "$kept"; fi
@@ -2702,7 +2708,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-c
   annotations:
-    # Leaving this out of a repository, or deleting the application that it is in, must not delete data: people do that by hand.
+    # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
@@ -2711,7 +2717,7 @@ spec:
   # All StatefulSets are applied at once; roll.sh restarts their pods one after another, replicas first.
   updateStrategy:
     type: OnDelete
-  # The volume holds the node's identity and its data: it outlives whatever happens to the StatefulSet.
+  # Keep the volume, because it holds the node's identity and data.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -2735,13 +2741,13 @@ spec:
         hagen.dev/shard: '0'
         topology.kubernetes.io/zone: zone-c
       annotations:
-        # Another configuration is another revision: roll.sh finds the pods that are behind.
-        hagen.dev/configuration: '19d8d2dec1'
+        # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
+        hagen.dev/configuration: d5f44d8958
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
       enableServiceLinks: false
-      # The handover to a replica, and the last write to disk.
+      # Time for the handover to a replica and the last write to disk.
       terminationGracePeriodSeconds: 160
       securityContext:
         runAsNonRoot: true
@@ -2751,7 +2757,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A zonal volume does not move (R-K8-27): the shard fails over instead, and a node that was only cut off keeps its pod.
+      # A zonal volume cannot move, so the shard fails over instead. A node that is only cut off keeps its pod (R-K8-27).
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -2771,7 +2777,7 @@ spec:
                     values:
                       - zone-c
         podAntiAffinity:
-          # Two copies of a shard never on one machine; other nodes of the cluster not, where there is room.
+          # Never put two copies of a shard on one host. Separate the other nodes too, if there is capacity.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -2791,14 +2797,14 @@ spec:
                     app.kubernetes.io/instance: redis-pages
                     app.kubernetes.io/name: redis
                     app.kubernetes.io/part-of: cache
-      # A name server that went with a zone is not waited for: start.sh and replicas ask again by themselves.
+      # Do not wait for a name server in a lost zone. start.sh and the replicas retry.
       dnsConfig:
         options:
           - name: timeout
             value: '1'
           - name: attempts
             value: '1'
-      # The file that the sentinel has as /etc/hosts, and that start.sh keeps: it has to be there before.
+      # Create the sentinel's /etc/hosts before it is mounted. start.sh keeps it up to date.
       initContainers:
         - name: hosts
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
@@ -2826,7 +2832,7 @@ spec:
         - name: redis
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # In the role that the sentinels name now, under the pod's name: a restarted pod has another address (R-RD-17).
+          # Takes its role from the sentinels, and announces the pod name, because a restart changes the address (R-RD-17).
           command: [sh, /etc/redis/start.sh]
           ports:
             - name: redis
@@ -2837,7 +2843,7 @@ spec:
               cpu: '500m'
               memory: '3414Mi'
             limits:
-              # maxmemory 2Gi / 0.6: a fork copies what changes meanwhile (R-RD-15)
+              # maxmemory 2Gi / 0.6: headroom for copy-on-write during a fork (R-RD-15)
               memory: '3414Mi'
           # Loading the data counts as started: only a process that does not answer at all is restarted.
           startupProbe:
@@ -2894,7 +2900,7 @@ spec:
         - name: sentinel
           image: registry.example.com/redis:7.2.5@sha256:4ffcb2f65f3ff6dcfeef66c48dab8b73a12bace44402126ef586fc128398fbb6
           imagePullPolicy: IfNotPresent
-          # With what it knew when it stopped: who is the primary lies on the volume of the node.
+          # Starts from the state saved on the node's volume, which names the primary.
           command: [sh, /etc/redis/sentinel-start.sh]
           ports:
             - name: sentinel
@@ -2927,7 +2933,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # It votes until the node beside it has handed over.
+                # Keep voting until the node in this pod has handed over.
                 command: [sh, /scripts/probe.sh, outlive]
           securityContext:
             allowPrivilegeEscalation: false
@@ -2936,8 +2942,8 @@ spec:
                 - ALL
             readOnlyRootFilesystem: true
           volumeMounts:
-            # It never asks DNS: while it waits for an answer it does nothing else, and after two seconds of that it decides nothing
-            # for half a minute (TILT).
+            # The sentinel must never query DNS. A lookup blocks it, and after two blocked seconds it makes no decisions for half
+            # a minute (TILT).
             - name: run
               mountPath: /etc/hosts
               subPath: hosts
@@ -2960,7 +2966,7 @@ spec:
             - name: certificates
               mountPath: /run/secrets/tls
               readOnly: true
-      # `run` lies in memory: the passwords that nodes and sentinels log in with.
+      # `run` is in memory, because it holds the passwords that nodes and sentinels log in with.
       volumes:
         - name: configuration
           configMap:
@@ -3011,13 +3017,13 @@ spec:
           requests:
             storage: '10240Mi'
 ---
-# Ends well once there is one primary, every replica has its copy and every sentinel sees a quorum; brings changed settings to
-# the sentinels while they run. It never changes a role, so it may run again at any time. A Job cannot be changed: its name
-# follows its content, and what is the same is left alone by the next apply.
+# Succeeds when there is one primary, every replica is in sync and every sentinel sees a quorum. Also applies changed settings to
+# the running sentinels. It never changes a role, so it is safe to run again. A Job is immutable, so its name is derived from its
+# content; applying an unchanged Job does nothing.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-2542f5db35
+  name: redis-pages-bootstrap-98c13e1c38
   namespace: cache
   labels:
     app.kubernetes.io/component: job
@@ -3104,7 +3110,7 @@ spec:
             secretName: redis-pages-tls
             defaultMode: 288
 ---
-# Gives the primary back to the node that is declared for it, after a zone came back (R-RD-06). It never runs by itself:
+# Restores the declared primary after a zone returns (R-RD-06). It never runs automatically. Start it with:
 # kubectl --namespace cache create job --from=cronjob/redis-pages-failback redis-pages-failback-1
 apiVersion: batch/v1
 kind: CronJob

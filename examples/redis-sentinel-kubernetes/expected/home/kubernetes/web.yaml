@@ -12,7 +12,7 @@ metadata:
     hagen.dev/region: home
 automountServiceAccountToken: false
 ---
-# Where everything is that this service needs, and how long it may wait for it. A change rolls the pods (config-checksum).
+# A change restarts the pods (config-checksum).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -72,7 +72,7 @@ spec:
       serviceAccountName: web
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # R-K8-21: the wait before SIGTERM, the longest request, and 5 s.
+      # preStop wait + longest request + 5 s.
       terminationGracePeriodSeconds: 16
       securityContext:
         runAsNonRoot: true
@@ -82,7 +82,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # R-K8-36: `nodeTaintsPolicy: Honor` lets go of a lost zone, so that its pods start in the others.
+      # Honor taints, so that a lost zone's pods can start elsewhere.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -106,7 +106,7 @@ spec:
               app.kubernetes.io/part-of: cache
           matchLabelKeys:
             - pod-template-hash
-      # R-K8-22: so long after its node stopped answering a pod is replaced; the default of 300 s is too long for the RTO.
+      # The default of 300 s on a lost node is too long for the RTO.
       tolerations:
         - key: node.kubernetes.io/not-ready
           operator: Exists
@@ -133,14 +133,13 @@ spec:
                 secretKeyRef:
                   name: redis-pages
                   key: app-password
-          # R-K8-17: nothing restarts the container while it starts.
           startupProbe:
             tcpSocket:
               port: http
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 60
-          # R-K8-16, R-K8-18: slower than readiness, and asks the process alone.
+          # Slower than readiness; checks only the process.
           livenessProbe:
             tcpSocket:
               port: http
@@ -153,7 +152,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 2
             failureThreshold: 3
-          # R-K8-20: serves on until no balancer sends to it any more.
+          # Keep serving until load balancers drop the pod.
           lifecycle:
             preStop:
               sleep:
@@ -202,7 +201,7 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: web
     app.kubernetes.io/part-of: cache
-  # Stays in its zone while a pod is ready there: the loss of a zone does not touch what runs in the others.
+  # Stay in the zone, so that a lost zone affects no other.
   trafficDistribution: PreferSameZone
   ports:
     - name: http
@@ -224,7 +223,7 @@ metadata:
     hagen.dev/region: home
 spec:
   maxUnavailable: 1
-  # R-K8-09: a pod that crashes must not hold up the drain of its node.
+  # A crashing pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -232,7 +231,7 @@ spec:
       app.kubernetes.io/name: web
       app.kubernetes.io/part-of: cache
 ---
-# R-K8-39: in from who needs it, out to what it needs. DNS is open for the whole namespace.
+# DNS is allowed namespace-wide.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

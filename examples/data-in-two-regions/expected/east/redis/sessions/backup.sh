@@ -1,13 +1,14 @@
 #!/bin/sh
-# Backs up the Redis Cluster sessions in east: a snapshot of EVERY shard at the same time (one node alone holds a part of the keys,
-# R-BK-09), from a replica where one is in sync, uploaded as one set whose manifest comes last: a set without manifest.json is no backup.
+# Backs up the Redis Cluster sessions in east. Takes a snapshot of EVERY shard at the same time, because one node holds only
+# part of the keys (R-BK-09). Uses in-sync replicas if possible, and uploads one set. The manifest is uploaded
+# last, so a set without manifest.json is not a valid backup.
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# It takes no arguments: whoever gives one wants something else.
-usage() { echo "usage: ${0##*/}, without arguments: takes a backup, now"; }
+# Reject arguments, so that a mistyped call does nothing.
+usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
 case $#:${1:-} in
 0:) ;;
 1:--help | 1:-h)
@@ -38,14 +39,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -54,10 +55,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -80,7 +81,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -93,7 +94,7 @@ until_true() {
   done
 }
 
-# look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+# look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
 #   state: name id role primary-id slots ("-" for none) shard rank first-last
 #   views: asked-node id flags primary-id slots, a line for each node that each node knows
 look() {
@@ -116,7 +117,7 @@ look() {
   done <"$work/layout"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
   while read -r name host port _ shard rank first last zone; do
@@ -127,11 +128,12 @@ table() {
   done <"$work/layout"
 }
 
-# snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-# because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+# snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+# read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+# either.
 snapshot() {
   why=
-  # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+  # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
   *) why='it does not begin like a snapshot' ;;
@@ -151,8 +153,8 @@ taken=$(date -u +%Y%m%dT%H%M%SZ)
 set_dir="$work/$taken"
 mkdir "$set_dir"
 
-# --- 1. who holds each shard now
-# A node that is away holds no shard that nobody else holds: whether all slots are there is asked below.
+# --- 1. Find the current owner of each shard
+# Skip nodes that are down. The check below makes sure that all slots are covered.
 look any
 awk '{ print $5 }' "$work/layout" | sort -nu >"$work/shards"
 : >"$work/sources"
@@ -172,7 +174,7 @@ done <"$work/shards"
 covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
 [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
 
-# --- 2. all shards at once
+# --- 2. Snapshot all shards at once
 dump() {
   timeout 3600 redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /etc/hagen/redis-tls/ca.crt --cert /etc/hagen/redis-tls/tls.crt --key /etc/hagen/redis-tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
     { cat "$work/dump-$1" >&2; return 1; }
@@ -194,7 +196,7 @@ for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup";
     snapshot "$file" || checked=$?
     case $checked in
     0) ;;
-    2) say "note: shard $shard: nobody here can look into the snapshot: take the programs of the server's release. $why" >&2 ;;
+    2) say "note: shard $shard: the installed tools cannot verify the snapshot: install those of the server's release. $why" >&2 ;;
     *) fail "shard $shard: not a snapshot: $why" ;;
     esac
     printf '%s\n  {"shard": %s, "slots": "%s", "node": "%s", "file": "shard-%s.rdb", "bytes": %s, "sha256": "%s"}' \
@@ -204,7 +206,7 @@ for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup";
   printf '\n]}\n'
 } >"$work/manifest.json"
 
-# --- 3. to every destination; one that fails does not keep the others from theirs
+# --- 3. Upload to every destination; one failure does not stop the others
 oldest=$(date -u -d "@$(($(date +%s) - 604800))" +%Y%m%dT%H%M%SZ)
 failed=0
 
@@ -227,9 +229,9 @@ upload_1() (
   done <"$work/sources"
   object "$work/manifest.json" "$taken/manifest.json"
   say "$to: $taken is complete"
-  # Nothing is removed here: the store keeps what is written immutable and removes it by its own rule.
+  # Delete nothing: the store keeps objects immutable and expires them by its own rule.
 )
-# In the background: there an error still ends it (`f || …` would not).
+# Run it in the background, so that an error still aborts it (`f || …` would disable that).
 upload_1 &
 wait "$!" || {
   echo 'far: FAILED' >&2

@@ -1,16 +1,16 @@
 #!/bin/sh
-# Forms the Redis Cluster sessions in east exactly as it is declared (roles.md), and repairs it towards that: a node that came
-# back empty rejoins as a replica of its shard.
+# Forms the Redis Cluster sessions in east exactly as declared (roles.md), and repairs it: a node that came back empty
+# rejoins as a replica of its shard.
 #
-#   bootstrap.sh          does it, shows every command that changes something
-#   bootstrap.sh --plan   only shows them
+#   bootstrap.sh          applies the changes and prints each command
+#   bootstrap.sh --plan   only prints the commands
 #   bootstrap.sh --replace-lost-shard SHARD [--plan]
 #                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
-#                         the lost ones, and the declared nodes take the slots. WHAT THE SHARD HELD IS GIVEN UP. Where several
-#                         shards are lost the option stands several times.
+#                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
+#                         option for each lost shard.
 #
-# It may be run again at any time: what is as declared is left alone. It never moves a slot, never deletes a key, and changes
-# nothing at all when what is there is not a part of the declared layout (exit 3) or a node does not answer (exit 1).
+# You can run it again at any time: it skips what is already as declared. It never moves a slot or deletes a key. It changes
+# nothing if the running cluster does not fit the declared layout (exit 3) or a node does not respond (exit 1).
 set -eu
 umask 077
 LC_ALL=C
@@ -55,14 +55,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -71,10 +71,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -97,7 +97,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -110,7 +110,7 @@ until_true() {
   done
 }
 
-# look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+# look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
 #   state: name id role primary-id slots ("-" for none) shard rank first-last
 #   views: asked-node id flags primary-id slots, a line for each node that each node knows
 look() {
@@ -133,7 +133,7 @@ look() {
   done <"$work/layout"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
   while read -r name host port _ shard rank first last zone; do
@@ -160,15 +160,15 @@ change() {
 
 answers() { [ "$(on "$1" ping)" = PONG ] || { echo "$1 at $(field "$1" 2):$(field "$1" 3) does not answer"; return 1; } >&2; }
 
-# --- 1. every node answers; without all of them nobody can say what the cluster is
+# --- 1. Wait for every node; the cluster state is unknown without all of them
 while read -r name rest; do
   until_true "$name does not answer" answers "$name"
 done <"$work/layout"
 look all || fail "a node stopped answering"
 
-# --- 2. is what is there a part of what is declared? Nothing is changed before that is certain.
-# A shard that is given up: its nodes are there, empty and alone; and whoever holds its slots, exactly them, is gone in the eyes of
-# every node. A copy that is still there is taken by a failover, never by this.
+# --- 2. Check that the running cluster fits the declared layout, before changing anything
+# A shard can be replaced only if its nodes are running, empty and alone, and every node sees the holder of exactly its slots as
+# failed. If a copy still exists, recover it with a failover instead.
 : >"$work/lost"
 for shard in $replace; do
   awk -v shard="$shard" '$6 == shard' "$work/state" >"$work/members"
@@ -178,7 +178,7 @@ for shard in $replace; do
       refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
     fi
   done <"$work/members"
-  # With it everybody is forgotten who is as gone and holds nothing: its former replicas.
+  # Also forget failed nodes without slots: these are the former replicas.
   awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
     FNR == NR { declared[$2] = 1; next }
     !($2 in declared) {
@@ -187,7 +187,7 @@ for shard in $replace; do
     }
     END { for (id in seen) if (!(id in keep)) print id }' "$work/state" "$work/views" >>"$work/lost"
 done
-# Nodes that nobody declared: one that holds slots or is alive means another layout.
+# An undeclared node that holds slots or is alive means a different layout.
 awk '
   FNR == NR { declared[$2] = 1; next }
   !($2 in declared) && $3 !~ /handshake/ {
@@ -202,7 +202,7 @@ while read -r kind id what; do
   esac
 done <"$work/strangers"
 
-# Each shard: at most one owner, with exactly the declared slots; the others follow it or are empty.
+# Each shard must have at most one owner, with exactly the declared slots; the others follow it or are empty.
 : >"$work/owners"
 : >"$work/joins"
 awk '{ print $5 + 0 }' "$work/layout" | sort -nu >"$work/shards"
@@ -237,13 +237,13 @@ while read -r shard; do
   printf '%s %s\n' "$shard" "${owner:--}" >>"$work/owners"
 done <"$work/shards"
 if [ "$refused" = yes ]; then
-  echo "Nothing was changed: what is there is not the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint; a shard that lost every copy: README.md." >&2
+  echo "Nothing was changed: the running cluster does not match the declared layout. To move slots or nodes, use redis-cli --cluster reshard, or change the blueprint. For a shard that lost every copy, see README.md." >&2
   table >&2
   exit 3
 fi
 
-# --- 3. slots for the declared primaries of shards that nobody holds
-# First the others forget who held them: within a minute on all nodes, or one that has not would remind them (CLUSTER FORGET).
+# --- 3. Assign unowned slots to their declared primaries
+# First forget the former owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
 sort -u "$work/lost" >"$work/forget"
 while read -r lost; do
   awk -v id="$lost" '$2 == id { print $1 }' "$work/views" >"$work/reminded"
@@ -251,7 +251,7 @@ while read -r lost; do
     change "$name" cluster forget "$lost"
   done <"$work/reminded"
 done <"$work/forget"
-# Should a lost node come back after all, its claim to the slots must be the older one: their new owner's epoch is the highest.
+# Give the new owner the highest epoch, so that its claim to the slots wins if a lost node returns.
 highest=0
 if [ -n "$replace" ]; then
   while read -r name rest; do
@@ -264,13 +264,13 @@ while read -r shard owner; do
   primary=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout")
   known=$(awk -v name="$primary" '$1 == name' "$work/views" | wc -l)
   if [ "$((known))" -eq 1 ] && [ "$(info "$primary" cluster cluster_my_epoch)" = 0 ]; then
-    # Different epochs from the start: no conflict has to be settled later.
+    # Start with distinct epochs, to avoid conflicts later.
     change "$primary" cluster set-config-epoch $((highest + shard + 1))
   fi
   change "$primary" cluster addslotsrange "$(field "$primary" 7)" "$(field "$primary" 8)"
 done <"$work/owners"
 
-# --- 4. every node knows every other
+# --- 4. Introduce the nodes to each other
 hub=$(awk 'NR == 1 { print $1 }' "$work/layout")
 hub_id=$(awk -v name="$hub" '$1 == name { print $2 }' "$work/state")
 while read -r name id rest; do
@@ -294,7 +294,7 @@ acquainted() {
 }
 if [ "$changes" -gt 0 ] && [ "$plan" = no ]; then until_true "not every node knows every other" acquainted; fi
 
-# --- 5. replicas
+# --- 5. Attach the replicas
 while read -r name shard; do
   owner=$(awk -v shard="$shard" '$1 == shard { print $2 }' "$work/owners")
   if [ "$owner" = - ]; then owner=$(awk -v shard="$shard" '$5 == shard && $6 == 0 { print $1 }' "$work/layout"); fi
@@ -309,7 +309,7 @@ if [ "$plan" = yes ]; then
   exit 0
 fi
 
-# --- 6. it works: every node says so, every replica has its copy
+# --- 6. Wait until every node reports a healthy cluster and every replica is in sync
 works() {
   while read -r name rest; do
     [ "$(info "$name" cluster cluster_state)" = ok ] || { echo "$name: cluster_state is not ok" >&2; return 1; }
@@ -322,7 +322,7 @@ works() {
 until_true "the cluster does not work yet" works
 as_declared() {
   look all || return 1
-  # In the eyes of every node, every member of a shard follows its owner.
+  # Every node must see each member of a shard follow the shard's owner.
   awk '
     FNR == NR { shard[$2] = $6; name[$2] = $1; if ($5 != "-") owner[$6] = $2; next }
     ($2 in shard) && $2 != owner[shard[$2]] && $4 != owner[shard[$2]] {

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Gives the primaries of the Redis Cluster sessions in east back to the nodes that are declared for it (roles.md), one shard after
-# another, without losing a write: CLUSTER FAILOVER stops the old primary for the moment of the change (about 0.2 s, measured).
+# Restores the declared primaries (roles.md) of the Redis Cluster sessions in east, one shard at a time. No write is lost:
+# CLUSTER FAILOVER pauses the old primary during the change (about 0.2 s, measured).
 #
-# Run it when a zone is back: until then the primaries stand so close together that the next loss may stop the cluster (R-RD-06).
+# Run it when a zone is back. Until then the primaries share too few zones, and the next failure may stop the cluster (R-RD-06).
 #
-#   failback.sh          does it
+#   failback.sh          performs the failback
 #   failback.sh --plan   only shows what it would do
 #
 # A shard whose declared primary is not reachable or not in sync is left as it is, and the exit status is 1.
@@ -41,14 +41,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -57,10 +57,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -83,7 +83,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -96,7 +96,7 @@ until_true() {
   done
 }
 
-# look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+# look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
 #   state: name id role primary-id slots ("-" for none) shard rank first-last
 #   views: asked-node id flags primary-id slots, a line for each node that each node knows
 look() {
@@ -119,7 +119,7 @@ look() {
   done <"$work/layout"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
   while read -r name host port _ shard rank first last zone; do
@@ -130,15 +130,15 @@ table() {
   done <"$work/layout"
 }
 
-# in_sync NAME: it has a copy of all that its primary has.
+# in_sync NAME: succeeds if the node is in sync with its primary.
 in_sync() {
   [ "$(info "$1" replication master_link_status)" = up ] || { echo "$1: no link to its primary" >&2; return 1; }
-  [ "$(info "$1" replication master_sync_in_progress)" = 0 ] || { echo "$1: still copies from its primary" >&2; return 1; }
+  [ "$(info "$1" replication master_sync_in_progress)" = 0 ] || { echo "$1: still syncing from its primary" >&2; return 1; }
   [ "$(info "$1" cluster cluster_state)" = ok ] || { echo "$1: cluster_state is not ok" >&2; return 1; }
 }
 is_primary() { [ "$(info "$1" replication role)" = master ]; }
 
-# followed NAME SHARD: the other nodes of the shard that answer follow it.
+# followed NAME SHARD: succeeds if all other responding nodes of the shard follow NAME.
 followed() {
   id=$(on "$1" cluster myid)
   awk -v name="$1" -v shard="$2" '$5 == shard && $1 != name { print $1 }' "$work/layout" >"$work/others"
@@ -187,7 +187,7 @@ while read -r name shard; do
     left=$((left + 1))
     continue
   }
-  # A failover by hand gives up after five seconds by itself (CLUSTER_MF_TIMEOUT): ask again, never by force.
+  # A manual failover times out after five seconds (CLUSTER_MF_TIMEOUT). Retry, but never force it.
   done_=no
   for try in 1 2 3; do
     on "$name" cluster failover >"$work/reply" 2>&1 || say "  try $try: $(cat "$work/reply")"

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Puts the snapshot of one shard of the Redis Cluster sessions in east into the node that is its primary, and has the replicas copy it.
+# Restores the snapshot of one shard of the Redis Cluster sessions in east into its primary, and waits until the replicas have copied it.
 #
 #   restore.sh NODE SET           SET is a directory with manifest.json and the files that it names, decrypted
-#   restore.sh --check NODE SET   only says whether it would
-#   restore.sh --over NODE SET    although the node holds keys: they are gone then, but for what is moved aside
-#   restore.sh --finish NODE SET  where the first run ended with the node that it stopped (in its container): the rest of it
+#   restore.sh --check NODE SET   only checks whether the restore is possible
+#   restore.sh --over NODE SET    replaces the keys that the node holds; only the files moved aside remain
+#   restore.sh --finish NODE SET  finishes a run that ended when it stopped the node (in its container)
 #
-# Run it where the data directory of NODE lies (its host, its pod), while the node and the cluster run: one shard after
-# another, with services held off. The node is stopped; whatever supervises it starts it again. Meanwhile its replicas are told
-# not to take over: they are empty, and would make the shard empty again. Old files are moved aside, never deleted.
-# Status 0: the shard has the keys of the snapshot. 1: failed. 2: asked for in a wrong way. 3: refused, nothing was changed.
+# Stop traffic from the services. Run it on the host or in the pod of NODE while the node and the cluster run, one shard at a
+# time. It stops the node, and the supervisor restarts it. Meanwhile failover is blocked, because an empty replica that took over
+# would empty the shard again. Old files are moved aside, never deleted.
+# Exit status 0: the shard has the keys of the snapshot. 1: failed. 2: wrong usage. 3: refused, nothing was changed.
 set -eu
 umask 077
 LC_ALL=C
@@ -47,14 +47,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -63,10 +63,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -89,7 +89,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -102,7 +102,7 @@ until_true() {
   done
 }
 
-# look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+# look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
 #   state: name id role primary-id slots ("-" for none) shard rank first-last
 #   views: asked-node id flags primary-id slots, a line for each node that each node knows
 look() {
@@ -125,7 +125,7 @@ look() {
   done <"$work/layout"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
   while read -r name host port _ shard rank first last zone; do
@@ -136,11 +136,12 @@ table() {
   done <"$work/layout"
 }
 
-# snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-# because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+# snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+# read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+# either.
 snapshot() {
   why=
-  # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+  # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
   *) why='it does not begin like a snapshot' ;;
@@ -161,17 +162,17 @@ refuse() {
   exit 3
 }
 
-# --- 1. what is to be restored
-[ -n "$(field "$node" 1)" ] || refuse "$node is no node of this cluster (roles.md)"
+# --- 1. Check the snapshot
+[ -n "$(field "$node" 1)" ] || refuse "$node is not a node of this cluster (roles.md)"
 shard=$(field "$node" 5)
-[ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: what was not completed is no backup"
+[ -r "$set_dir/manifest.json" ] || refuse "$set_dir has no manifest.json: the backup is incomplete"
 # One line for each shard, as backup.sh writes it.
 line=$(grep "^ *{\"shard\": $shard," "$set_dir/manifest.json") || refuse "the manifest has no shard $shard"
 told() { printf '%s\n' "$line" | sed -n "s/.*\"$1\": \"\{0,1\}\([^\",}]*\).*/\1/p"; }
 file="$set_dir/$(told file)"
-[ -r "$file" ] || refuse "$file is missing; an encrypted one is decrypted first, with what backup.sh encrypts with"
-[ "$(sha256sum "$file" | cut -d ' ' -f 1)" = "$(told sha256)" ] || refuse "$file is not what the manifest says (sha256)"
-# Before the node is stopped: with a file that it cannot load it would not start again.
+[ -r "$file" ] || refuse "$file is missing; if it is encrypted, first decrypt it with the settings in backup.sh"
+[ "$(sha256sum "$file" | cut -d ' ' -f 1)" = "$(told sha256)" ] || refuse "$file does not match the manifest (sha256)"
+# Check before stopping the node, because it cannot restart with a file that it cannot load.
 snapshot "$file" || refuse "$node could not load $file: $why"
 
 awk -v node="$node" -v shard="$shard" '$5 == shard && $1 != node { print $1 }' "$work/layout" >"$work/replicas"
@@ -185,7 +186,7 @@ hold() {
   done <"$work/replicas"
   return "$missed"
 }
-# From the moment when the node is stopped the hold outlives a failure: an empty replica that takes over would be the end of it.
+# Once the node is stopped, keep failover blocked even on an error: an empty replica that took over would wipe the data.
 release=no
 at_exit() {
   if [ "$release" = yes ]; then hold no || true; fi
@@ -193,17 +194,17 @@ at_exit() {
 }
 trap at_exit EXIT
 run_id=none
-# Who the node was when its files were exchanged: as long as it is the same, it was not stopped, and holds what it held.
+# run_id identifies the process whose files were swapped. While it is unchanged, the node has not restarted and has its old keys.
 begun() {
   data=$(on "$node" config get dir | sed -n 2p)
   [ -n "$data" ] || { echo "$node does not answer" >&2; return 1; }
 }
 finish() {
-  say "until this ends well, its replicas may not take over; if it does not: restore.sh --finish $node $set_dir"
-  until_true "$node to come back with the snapshot" loaded
+  say "failover is blocked until this succeeds; if it fails, run restore.sh --finish $node $set_dir"
+  until_true "$node has not restarted with the snapshot" loaded
   [ "$(info "$node" replication role)" = master ] || fail "$node came back as a replica: another node has taken over; its old files are beside its data"
   say "shard $shard: $(on "$node" dbsize) keys"
-  until_true 'the replicas to copy it' copied
+  until_true 'the replicas have not copied the snapshot' copied
   release=yes
   rm -f "$data/restore.run"
   say "done: shard $shard"
@@ -221,39 +222,39 @@ copied() {
   done <"$work/replicas"
 }
 if [ "$mode" = --finish ]; then
-  until_true "$node to answer" begun
-  run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has ended well: run this where the data of $node lies"
-  [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Begin anew: restore.sh --over $node $set_dir"
+  until_true "$node does not answer" begun
+  run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has already finished: run this where the data of $node is stored"
+  [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Start again: restore.sh --over $node $set_dir"
   finish
   exit 0
 fi
 
-# --- 2. where it goes
+# --- 2. Check the target node
 role=$(info "$node" replication role) || refuse "$node does not answer"
-[ "$role" = master ] || refuse "$node is a replica now; the primary of its shard takes the snapshot (failback.sh, or its name)"
+[ "$role" = master ] || refuse "$node is a replica now; restore into the primary of its shard, or run failback.sh first"
 slots=$(on "$node" cluster nodes | awk '$3 ~ /myself/ { for (i = 9; i <= NF; i++) printf "%s%s", (i == 9 ? "" : ","), $i }')
 [ "$slots" = "$(told slots)" ] || refuse "$node holds the slots $slots, the snapshot those of $(told slots): run bootstrap.sh first"
 keys=$(on "$node" dbsize)
-[ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; --over gives them up"
+[ "$keys" = 0 ] || [ "$mode" = --over ] || refuse "$node holds $keys keys; use --over to replace them"
 data=$(on "$node" config get dir | sed -n 2p)
-[ -w "$data/." ] || refuse "$data cannot be written here: run this where the data of $node lies"
+[ -w "$data/." ] || refuse "$data cannot be written here: run this where the data of $node is stored"
 [ "$(sed -n 's/^\([0-9a-f]*\) [^ ]* [^ ]*myself.*/\1/p' "$data/nodes.conf" 2>/dev/null)" = "$(on "$node" cluster myid)" ] ||
-  refuse "$data is not the directory of $node: run this where its data lies"
+  refuse "$data is not the directory of $node: run this where its data is stored"
 while read -r replica; do
   on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
 done <"$work/replicas"
 say "shard $shard: $(told bytes) bytes of $(told node), into $node ($data)"
 [ "$mode" != --check ] || exit 0
 
-# --- 3. nobody takes over meanwhile
+# --- 3. Block failover
 release=yes
-hold yes || refuse 'not every replica can be held back; nothing was changed'
+hold yes || refuse 'cannot block failover on every replica; nothing was changed'
 
-# --- 4. the files, in their places before the node stops
+# --- 4. Install the files before the node stops
 stamp=$(date -u +%Y%m%dT%H%M%SZ)
 run_id=$(info "$node" server run_id)
 printf '%s\n' "$run_id" >"$data/restore.run"
-# The append-only file begins with the snapshot: a dump.rdb beside one is not read.
+# Use the snapshot as the base of the append-only file, because Redis then ignores dump.rdb.
 rm -rf "$data/appendonlydir.new"
 mkdir "$data/appendonlydir.new"
 cp "$file" "$data/appendonlydir.new/appendonly.aof.1.base.rdb"
@@ -271,6 +272,6 @@ if [ "$(info "$node" server run_id 2>/dev/null)" = "$run_id" ]; then
   release=yes
   fail "$node does not stop ($(cat "$work/said")); its files are as they were"
 fi
-say "$node is stopped; waits until it is started again, by what supervises it or by you"
+say "$node is stopped; waiting for its supervisor, or you, to start it again"
 finish
-say "what was there before: $data/*.$stamp"
+say "the previous files: $data/*.$stamp"

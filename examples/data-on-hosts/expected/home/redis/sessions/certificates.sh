@@ -1,17 +1,17 @@
 #!/bin/sh
-# Has every node of the Redis Cluster sessions in home take the certificate, the key and the authority that lie on its host.
-# None does so by itself (F-RD-21): what was renewed is served only after this, and until then the old one, to its end.
+# Makes every node of the Redis Cluster sessions in home load the certificate, key and CA on its host.
+# Redis does not reload them automatically. Until you run this, it serves the old certificate (F-RD-21).
 #
-#   certificates.sh      when the new files lie on every host
+#   certificates.sh      run it when the new files are on every host
 #
-# Nobody is cut off: what is connected stays connected.
+# Existing connections stay open.
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# It takes no arguments: whoever gives one wants something else.
-usage() { echo "usage: ${0##*/}, without arguments: every node takes the certificate that lies on its host"; }
+# Reject arguments, so that a mistyped call does nothing.
+usage() { echo "usage: ${0##*/}, without arguments: every node loads the certificate on its host"; }
 case $#:${1:-} in
 0:) ;;
 1:--help | 1:-h)
@@ -42,14 +42,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -58,10 +58,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -84,7 +84,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -97,7 +97,7 @@ until_true() {
   done
 }
 
-# look all|any: asks every node for its id and for what it knows; `all` fails at one that does not answer, `any` passes it over.
+# look all|any: asks every node for its id and its view; if one does not respond, `all` fails and `any` skips it.
 #   state: name id role primary-id slots ("-" for none) shard rank first-last
 #   views: asked-node id flags primary-id slots, a line for each node that each node knows
 look() {
@@ -120,7 +120,7 @@ look() {
   done <"$work/layout"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' shard slots node zone declared now address
   while read -r name host port _ shard rank first last zone; do
@@ -131,14 +131,14 @@ table() {
   done <"$work/layout"
 }
 
-# What does not run takes them when it starts: it keeps nobody else from them.
+# Skip nodes that are down. They load the files when they start.
 left=
 taken=no
 while read -r name rest; do
   if on "$name" config set tls-ca-cert-file /etc/hagen/redis-tls/ca.crt tls-cert-file /etc/hagen/redis-tls/tls.crt tls-key-file /etc/hagen/redis-tls/tls.key >"$work/said" 2>&1; then
-    # Redis also takes a key of another kind than its certificate's, and then has none to show.
+    # Redis accepts a key whose type does not match the certificate, and then has no certificate to serve.
     on "$name" ping >/dev/null 2>"$work/said" ||
-      fail "$name took them and lets nobody in any more: do its key and its certificate belong together? Mend the files there and restart it; the others serve what they had. $(cat "$work/said")"
+      fail "$name loaded the files and now refuses all connections: check that its key matches its certificate. Fix the files there and restart it; the other nodes are not affected. $(cat "$work/said")"
     say "$name: taken"
     taken=yes
   else
@@ -146,6 +146,6 @@ while read -r name rest; do
     left="$left $name"
   fi
 done <"$work/layout"
-[ "$taken" = yes ] || fail "no node took them: look at the files; what was served before is served still"
-[ -z "$left" ] || fail "without$left: what does not run takes them when it starts"
+[ "$taken" = yes ] || fail "no node loaded the files: check them; the old certificate is still served"
+[ -z "$left" ] || fail "not updated:$left; anything that is down loads the files when it starts"
 say "done: new connections get the new certificate"

@@ -1,29 +1,29 @@
 #!/usr/bin/env bash
-# Goes back to a point in time, from the backups and the archived WAL: cluster catalog in east, on Kubernetes.
+# Restores cluster catalog in east, on Kubernetes, to a point in time from the backups and the archived WAL.
 #
-#   recover.sh --list                        the backups, and how far their WAL reaches
-#   recover.sh TARGET [FROM] --look          beside what runs: restores in a pod of its own, stops at the target, and lets you read
-#   recover.sh --end-look                    ends that, and removes it
-#   recover.sh TARGET [FROM] --replace       the cluster itself: stops it, keeps its volumes, restores one member, waits for you
-#   recover.sh --go-on                       after you have looked: a full backup, the other members, the clients
+#   recover.sh --list                        lists the backups and the range of their WAL
+#   recover.sh TARGET [FROM] --look          restores a copy in a separate pod up to the target, for you to read
+#   recover.sh --end-look                    stops and removes that copy
+#   recover.sh TARGET [FROM] --replace       stops the cluster itself, keeps its volumes, and restores one member for you to check
+#   recover.sh --go-on                       after your check: takes a full backup, starts the other members, lets clients in
 #
 # TARGET  --time 'YYYY-MM-DD HH:MM:SS+00'    the last moment that is kept
 #         --lsn LSN | --name RESTORE_POINT   the same, by position or by the name of a restore point
 #         --latest                           everything that was archived
-# FROM    --repository N                     not the first repository that has it
-#         --backup LABEL                     not the newest backup that leads to the target; needed with --name where that one is
-#                                            younger than the restore point
-#         --timeline N                       not the newest history: after a --replace, a moment that was given up by it
+# FROM    --repository N                     default: the first repository with a suitable backup
+#         --backup LABEL                     default: the newest backup that can reach the target; required with --name if that is
+#                                            newer than the restore point
+#         --timeline N                       default: the newest timeline; use it for a time that an earlier --replace abandoned
 #
-# Look before you replace: a target that is a minute too late has the damage in it. Old volumes are kept, never deleted.
-# Where a run has ended early, the same command again goes on. What applies this from a repository (Argo CD, Flux) is suspended
-# before: it would start in the middle what is stopped here. Run it where kubectl reaches the cluster; the README beside it tells how.
+# Use --look before --replace: a target that is a minute too late includes the damage. Old volumes are kept, never deleted.
+# If a run stops early, repeat the same command to continue. First suspend any GitOps tool (Argo CD, Flux), or it will restart
+# what this script stops. Run it where kubectl reaches the cluster; the README explains how.
 set -euo pipefail
 umask 077
 
 object=postgres-catalog
 selector=app.kubernetes.io/component=database,app.kubernetes.io/instance=postgres-catalog,app.kubernetes.io/name=postgres,app.kubernetes.io/part-of=store
-# The pods, and what Patroni calls them.
+# The pods and their Patroni member names.
 pods=(postgres-catalog-0 postgres-catalog-1 postgres-catalog-2 )
 names=(postgres-catalog-0 postgres-catalog-1 postgres-catalog-2 )
 followers=2
@@ -34,26 +34,26 @@ record=postgres-catalog-recover
 pgbackrest=(pgbackrest --stanza=catalog)
 
 say() { printf '%s\n' "$*"; }
-# Status 1: something failed. 2: asked for in a wrong way. 3: refused, and nothing was changed.
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; --help says more\n' "${0##*/}" "$*" >&2; exit 2; }
+misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 kube() { kubectl "$@"; }
 k() { kube --namespace store "$@"; }
-# The same for people, who paste it.
+# The same command as text, for messages that you can paste.
 printf -v pasted '%q ' kubectl --namespace store
 
-# It runs on the machine of whoever calls it.
+# This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
 
 actions='--list --look --end-look --replace --go-on'
 restore=() action='' target='' from=()
 while [ $# -gt 0 ]; do
-    case $1 in '' | *' '*) misused "what is '$1'?" ;; esac
+    case $1 in '' | *' '*) misused "unknown argument '$1'" ;; esac
     case " $actions " in
         *" $1 "*)
-            [ -z "$action" ] || misused "both $action and $1"
+            [ -z "$action" ] || misused "$action and $1 cannot be combined"
             action=$1
             shift
             continue ;;
@@ -61,52 +61,52 @@ while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage; exit 0 ;;
         --latest)
-            [ -z "$target" ] || misused 'two targets'
+            [ -z "$target" ] || misused 'give only one target'
             target=latest restore=() ;;
         --time | --lsn | --name)
-            [ -z "$target" ] || misused 'two targets'
-            [ $# -ge 2 ] || misused "$1 wants a value"
-            # Without a zone it would be read as the local time of this host.
-            [ "$1" != --time ] || [[ $2 =~ :[0-9][0-9](\.[0-9]+)?[+-][0-9][0-9](:?[0-9][0-9])?$ ]] || misused "--time wants a zone: '$2+00'"
+            [ -z "$target" ] || misused 'give only one target'
+            [ $# -ge 2 ] || misused "$1 needs a value"
+            # Without a time zone, the value would be read as this host's local time.
+            [ "$1" != --time ] || [[ $2 =~ :[0-9][0-9](\.[0-9]+)?[+-][0-9][0-9](:?[0-9][0-9])?$ ]] || misused "--time needs a time zone: '$2+00'"
             target=$2 restore=(PGBACKREST_TYPE="${1#--}" PGBACKREST_TARGET="$2")
             shift ;;
-        --timeline) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_TARGET_TIMELINE="$2"); shift ;;
-        --repository) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_REPO="$2"); shift ;;
-        --backup) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_SET="$2"); shift ;;
-        *) misused "what is $1?" ;;
+        --timeline) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_TARGET_TIMELINE="$2"); shift ;;
+        --repository) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_REPO="$2"); shift ;;
+        --backup) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_SET="$2"); shift ;;
+        *) misused "unknown argument $1" ;;
     esac
     shift
 done
 [ -n "$action" ] || { usage >&2; exit 2; }
 case $action in
-    --look | --replace) [ -n "$target" ] || misused 'a target: --time, --lsn, --name or --latest' ;;
+    --look | --replace) [ -n "$target" ] || misused 'a target is required: --time, --lsn, --name or --latest' ;;
     *) [ -z "$target${from[*]}" ] || misused "$action goes back to nothing: without --time, --lsn, --name, --latest, --timeline, --repository, --backup" ;;
 esac
 
-# known FILE: whether what pgBackRest tells of the repositories has what was asked for.
+# known FILE: checks the requested backup against the pgBackRest info in FILE, and validates the repository and timeline numbers.
 known() {
     local option
     for option in "${from[@]}"; do
         case $option in
-            PGBACKREST_SET=*) grep -q -e "backup: ${option#*=}\$" "$1" || refuse "there is no backup ${option#*=}: --list" ;;
-            PGBACKREST_REPO=*) case ${option#*=} in [1-9]) ;; *) refuse "${option#*=} is no number of a repository" ;; esac ;;
-            PGBACKREST_TARGET_TIMELINE=*) case ${option#*=} in '' | *[!0-9]*) refuse "${option#*=} is no timeline" ;; esac ;;
+            PGBACKREST_SET=*) grep -q -e "backup: ${option#*=}\$" "$1" || refuse "there is no backup ${option#*=}: see --list" ;;
+            PGBACKREST_REPO=*) case ${option#*=} in [1-9]) ;; *) refuse "${option#*=} is not a repository number" ;; esac ;;
+            PGBACKREST_TARGET_TIMELINE=*) case ${option#*=} in '' | *[!0-9]*) refuse "${option#*=} is not a timeline number" ;; esac ;;
         esac
     done
 }
 
 command -v kubectl >/dev/null || fail 'kubectl is not installed'
 
-# --- Which backup
-# pgBackRest would take the newest one, of whichever history it is. PostgreSQL does not start from one that the history asked for does
-# not contain, and by then the data is moved away (F-PG-19). So it is chosen here, before anything is touched.
+# --- Choose the backup
+# pgBackRest would take the newest backup, on any timeline. PostgreSQL cannot start from a backup outside the requested history,
+# and by then the old data has been moved aside. So choose the backup here, before anything changes (F-PG-19).
 
 archives=archive/catalog
 
 # position X/Y: a position in WAL as a number.
 position() { printf '%d\n' "$((16#${1%/*} * 4294967296 + 16#${1#*/}))"; }
 
-# made: the backups of what pgBackRest tells as JSON, a line each: repository, archive, timeline, position and time at its end, label.
+# made: turns pgBackRest's JSON into one line per backup: repository, archive, timeline, end position, end time, label.
 made() {
     tr '{' '\n' | awk -F '"' '
         /^"id":[0-9]+,"repo-key":[0-9]+}/ {
@@ -118,14 +118,14 @@ made() {
         /^"start":"[0-9A-F]+","stop":"[0-9A-F]+"/ { timeline = substr($4, 1, 8); end = "-" }
         /"label":"/ { label = $0; sub(/.*"label":"/, "", label); sub(/".*/, "", label) }
         /^"start":"[0-9A-F]+\/[0-9A-F]+"/ { end = $8 }
-        # What is older than an upgrade to another major version is of another archive.
+        # Skip backups from before a major upgrade: they belong to another archive.
         /^"start":[0-9]+,"stop":[0-9]+}/ && id == newest[repository] {
             split($0, part, /[^0-9]+/)
             print repository, archive[repository], timeline, end, part[3], label
         }'
 }
 
-# histories REPOSITORY ARCHIVE: the numbers of its timelines but the first one.
+# histories REPOSITORY ARCHIVE: prints the numbers of all timelines except the first.
 histories() {
     local name names
     names=$(backrest --repo="$1" repo-ls --filter='^[0-9A-F]{8}[.]history$' "$archives/$2") || return 1
@@ -134,7 +134,7 @@ histories() {
     done
 }
 
-# contains TIMELINE HISTORY PARENT POSITION: whether the history of a timeline holds that position of another one, or of itself.
+# contains TIMELINE HISTORY PARENT POSITION: succeeds if the history of TIMELINE includes POSITION on timeline PARENT.
 contains() {
     local parent end
     [ "$1" != "$3" ] || return 0
@@ -144,8 +144,8 @@ contains() {
     return 1
 }
 
-# choose: adds the newest backup that leads to the target to what is restored from. The first repository that has one counts.
-# Where the target is a time or a position, `before` or `upto` holds it as a number.
+# choose: adds the newest backup that can reach the target to `from`. Uses the first repository that has one.
+# If the target is a time or a position, `before` or `upto` holds it as a number.
 choose() {
     local option asked='' only='' named='' all repository archive timeline end time label known there='' wanted history found=''
     for option in "${from[@]}"; do
@@ -160,7 +160,7 @@ choose() {
         if [ -n "$only" ] && [ "$only" != "$repository" ]; then continue; fi
         known=$(histories "$repository" "$archive") || { say "repository $repository cannot be read" >&2; continue; }
         there+=" ${known//$'\n'/ }"
-        # By itself PostgreSQL follows the newest history.
+        # By default PostgreSQL follows the newest timeline.
         wanted=${asked:-$(sort -n <<< "1"$'\n'"$known" | tail -n 1)} history=''
         if grep -qx "$wanted" <<< "$known"; then
             history=$(backrest --repo="$repository" repo-get "$archives/$archive/$(printf %08X "$wanted").history") || continue
@@ -177,28 +177,28 @@ choose() {
     done < <(cut -d ' ' -f 1,2 <<< "$all" | sort -n -u)
     case " 1$there " in
         *" ${asked:-1} "*) ;;
-        *) refuse "there is no timeline $asked; there are 1$there" ;;
+        *) refuse "there is no timeline $asked; available: 1$there" ;;
     esac
     if [ -z "$found" ]; then
-        found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list has them all"
+        found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list shows all backups"
         if [ -n "$named" ]; then refuse "backup $named does not lead to $found"; else refuse "no backup leads to $found"; fi
     fi
     say "from backup $found in repository $repository, along timeline $wanted"
     [ -n "$named" ] || from+=(PGBACKREST_SET="$found")
 }
 
-# aim: the target as a number that backups are held against.
+# aim: converts the target to a number, to compare backups against.
 aim() {
     case ${restore[0]:-} in
-        *=time) before=$(moment "$target") || refuse "'$target' is no time" ;;
+        *=time) before=$(moment "$target") || refuse "'$target' is not a valid time" ;;
         *=lsn)
-            [[ $target =~ ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$ ]] || refuse "'$target' is no position in WAL, such as 0/5000028"
+            [[ $target =~ ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$ ]] || refuse "'$target' is not a WAL position, such as 0/5000028"
             upto=$(position "$target") ;;
     esac
 }
 
 
-# inside POD COMMAND...: in the container of PostgreSQL, which has the passwords and keys.
+# inside POD COMMAND...: runs a command in the PostgreSQL container, which has the passwords and keys.
 inside() {
     local pod=$1; shift
     k exec "$pod" --container=patroni -- "$@"
@@ -206,15 +206,15 @@ inside() {
 # shellcheck disable=SC2016  # expanded in the pod
 ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
 
-# pgBackRest where `witness` has found that it can be asked. A pod that was restored a moment ago has the target in its environment still.
+# Runs pgBackRest in the pod that `witness` chose. Unsets the restore options, which a newly restored pod still has.
 reader=()
 backrest() {
     k exec "${reader[@]}" -- env --unset=PGBACKREST_TYPE --unset=PGBACKREST_REPO --unset=PGBACKREST_SET "${pgbackrest[@]}" "$@"
 }
-# moment TIME: in seconds. Not every machine that has kubectl has a `date` that reads times.
+# moment TIME: converts to seconds. Runs in a pod, because the local `date` may not parse times.
 moment() { k exec "${reader[@]}" -- date --date="$1" +%s; }
 
-# A pod that runs; status 1 where there is none.
+# Prints a running pod. Fails if there is none.
 running() {
     local pod
     for pod in "${pods[@]}"; do
@@ -222,7 +222,7 @@ running() {
     done
     return 1
 }
-# The pod whose server writes; status 1 where there is none.
+# Prints the pod of the primary. Fails if there is none.
 primary() {
     local pod
     for pod in "${pods[@]}"; do
@@ -234,7 +234,7 @@ primary() {
     return 1
 }
 
-# The environment that pgBackRest restores by; what is not asked for is taken out.
+# Prints the environment variables for the restore. Options that were not requested are unset.
 settings() { # ACTION
     local name said=("${restore[@]}" "${from[@]}")
     [ "$target" = latest ] || said+=(PGBACKREST_TARGET_ACTION="$1")
@@ -247,21 +247,21 @@ settings() { # ACTION
     printf '%s\0' "${said[@]}"
 }
 
-# Whether the job of a look is there for nothing but to read the repositories: then it goes with this script.
+# Whether the look job exists only to read the repositories. If so, this script deletes it on exit.
 borrowed=no
 end_look() {
     k delete job "$look" --ignore-not-found --wait >/dev/null
     borrowed=no
 }
 
-# looking COMMAND...: waits until the command succeeds in the job of a look; what it prints is in `shown`.
+# looking COMMAND...: waits until the command succeeds in the look job. Stores its output in `shown`.
 looking() {
     local failed waited=0
     until shown=$(k exec "job/$look" --container=look -- "$@" 2>/dev/null); do
         failed=$(k get job "$look" --output='jsonpath={.status.failed}')
         if [ "${failed:-0}" != 0 ]; then
             k logs "job/$look" --tail=20 >&2
-            fail 'it ended; "recovery ended before configured recovery target was reached" means that the archive does not reach so far'
+            fail 'the job failed; "recovery ended before configured recovery target was reached" means that the archive ends before the target'
         fi
         sleep 2
         waited=$((waited + 2))
@@ -271,7 +271,7 @@ looking() {
     done
 }
 
-# witness POD: who can read the repositories: that pod, else, where no member runs, the job of a look that does nothing but wait.
+# witness POD: chooses where to read the repositories: in POD, or in an idle look job if no member runs.
 witness() {
     reader=("$1" --container=patroni)
     [ -z "$1" ] || return 0
@@ -286,7 +286,7 @@ witness() {
     reader=("job/$look" --container=look)
 }
 
-# checked POD: whether what was asked for is there, and which backup leads to it.
+# checked POD: validates the request and chooses the backup.
 checked() {
     witness "$1"
     backrest info > "$work/info" || refuse 'the repositories cannot be read'
@@ -309,10 +309,10 @@ look() {
     say "$shown"
     say "read it:   ${pasted}exec --stdin --tty job/$look -- psql --host=/tmp --username=postgres --dbname=DATABASE"
     say "one table: ${pasted}exec job/$look -- pg_dump --host=/tmp --username=postgres --table=TABLE DATABASE"
-    say "then:      ${0##*/} --end-look (by itself after a day)"
+    say "then:      ${0##*/} --end-look (automatic after a day)"
 }
 
-# What is known of the cluster that is given up, kept in the cluster: put KEY FILE.
+# put KEY FILE: saves information about the abandoned cluster in a ConfigMap.
 put() {
     local patch
     k get configmap "$record" >/dev/null 2>&1 || k create configmap "$record" >/dev/null
@@ -321,7 +321,7 @@ put() {
 }
 recorded() { k get configmap "$record" --ignore-not-found --output="jsonpath={.data.$1}"; }
 
-# Who writes is stopped, and what would run meanwhile.
+# Stops the pool and the members, and suspends the CronJobs.
 fence() {
     local job left waited=0
     k scale deployment/postgres-catalog-pool --replicas=0 >/dev/null
@@ -331,14 +331,14 @@ fence() {
         sleep 2
         waited=$((waited + 2))
         if [ $((waited % 60)) -eq 0 ]; then
-            say "stops for $waited s: ${left//$'\n'/ }"
-            say "one on a node that is gone stays: when that node is certainly off, ${pasted}taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+            say "still stopping after $waited s: ${left//$'\n'/ }"
+            say "a pod on a lost node does not terminate; when that node is certainly off, run ${pasted}taint nodes NODE node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
         fi
     done
     say 'every member is stopped'
 }
 
-# Nothing is let go of before it is known to stay.
+# Verify that every volume is retained before deleting any claim.
 keep_volumes() {
     local volume volumes claims=$work/claims
     volumes=$(k get pvc --selector="$selector" --output='jsonpath={.items[*].spec.volumeName}')
@@ -348,36 +348,35 @@ keep_volumes() {
         for volume in $volumes; do
             kube patch pv "$volume" --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' >/dev/null
             [ "$(kube get pv "$volume" --output='jsonpath={.spec.persistentVolumeReclaimPolicy}')" = Retain ] ||
-                fail "volume $volume would go with its claim: nothing was removed"
+                fail "volume $volume would be deleted with its claim: nothing was removed"
         done
         k get pvc --selector="$selector" --output=yaml > "$claims"
         put "claims-$(date -u +%Y%m%dT%H%M%SZ).yaml" "$claims"
-        say "kept: volumes $volumes; their claims stand in the ConfigMap $record"
+        say "kept: volumes $volumes; their claims are saved in the ConfigMap $record"
     fi
     k delete pvc --selector="$selector" >/dev/null
 }
 
-# The keys of the cluster, so that the next start makes it anew.
+# Deletes the cluster's keys, so that the next start recreates the cluster.
 forget_cluster() {
     k delete configmap/patroni-catalog-config configmap/patroni-catalog-failover configmap/patroni-catalog-leader configmap/patroni-catalog-sync --ignore-not-found >/dev/null
     say 'the consensus store has forgotten the cluster'
 }
 
-# method NOW WANTED: how Patroni makes the cluster when there is none.
+# method NOW WANTED: changes Patroni's bootstrap method.
 method() {
     k get configmap "$object-config" --output=yaml | sed "s/^\(  *method:\) $1\$/\1 $2/" > "$work/config"
     grep -q "^  *method: $2\$" "$work/config" || fail "the ConfigMap $object-config has no bootstrap.method"
     k replace --filename="$work/config" >/dev/null
 }
 
-# The configuration at run time and the history, before they are given up. Where an earlier try has ended behind this point, what
-# that one has saved counts.
+# Saves the dynamic configuration and the timeline. If an earlier run stopped after this point, keeps what that run saved.
 save() {
     local pod=$1 timeline
     case $(recorded pending) in yes | unknown) return 0 ;; esac
-    inside "$pod" patronictl show-config > "$work/dynamic" || fail "$pod cannot say how the cluster is configured"
+    inside "$pod" patronictl show-config > "$work/dynamic" || fail "cannot read the cluster configuration from $pod"
     case $(cat -- "$work/dynamic") in
-        '' | null | '{}') fail "$pod does not know how the cluster is configured" ;;
+        '' | null | '{}') fail "$pod reports an empty cluster configuration" ;;
     esac
     timeline=$(ask "$pod" 'SELECT timeline_id FROM pg_control_checkpoint()') || fail "PostgreSQL in $pod does not answer: delete the pod, or let it come back"
     say "$timeline" > "$work/timeline"
@@ -390,14 +389,14 @@ save() {
 replace() {
     local environment pod waited=0 restarts
     k get "statefulset/$object" >/dev/null || refuse "there is no StatefulSet $object: apply it first"
-    # All that can be wrong is found before anything is stopped.
+    # Run all checks before stopping anything.
     pod=$(running) || pod=
     checked "$pod"
     mapfile -d '' environment < <(settings promote)
     if [ -n "$pod" ]; then
         save "$pod"
     else
-        # Unless an earlier try has saved them, nobody knows the history and what was edited at run time.
+        # The timeline and the dynamic configuration are unknown, unless an earlier run saved them.
         if [ "$(recorded pending)" != yes ]; then
             printf unknown > "$work/timeline"
             put timeline "$work/timeline"
@@ -406,7 +405,7 @@ replace() {
         fi
     fi
     end_look
-    say 'west: its pool leads here and would write before you have looked: kubectl --namespace store scale deployment/postgres-catalog-pool --replicas=0 now, and up again after --go-on'
+    say 'west: its pool connects here and would write before you have checked the data. Run kubectl --namespace store scale deployment/postgres-catalog-pool --replicas=0 now, and scale it up again after --go-on'
     fence
     keep_volumes
     forget_cluster
@@ -417,31 +416,31 @@ replace() {
         restarts=$(k get pod "${pods[0]}" --ignore-not-found --output='jsonpath={.status.containerStatuses[?(@.name=="patroni")].restartCount}')
         if [ "${restarts:-0}" -gt 2 ]; then
             k logs "${pods[0]}" --container=patroni --previous --tail=20 >&2 || true
-            fail 'Patroni ends again and again, above is why; the old volumes are kept, and the same command with another target goes on'
+            fail 'Patroni keeps crashing, see the log above; the old volumes are kept; repeat the command with another target to continue'
         fi
         sleep 2
         waited=$((waited + 2))
         [ $((waited % 60)) -ne 0 ] || say "restoring for $waited s"
     done
-    # What was edited at run time is kept: a new cluster knows only what patroni.yml says.
+    # Preserve the dynamic configuration, because a new cluster has only the settings from patroni.yml.
     if [ "$(recorded pending)" = yes ]; then
         recorded dynamic > "$work/dynamic"
         [ -s "$work/dynamic" ] || fail "the ConfigMap $record does not hold the configuration any more"
         k exec --stdin "${pods[0]}" --container=patroni -- patronictl edit-config --replace - --force < "$work/dynamic" >/dev/null ||
-            say "the dynamic configuration of before stands in the ConfigMap $record: compare it with patronictl show-config"
+            say "the previous dynamic configuration is in the ConfigMap $record: compare it with patronictl show-config"
     else
-        say 'what was edited at run time (patronictl edit-config) is not known: the configuration is that of the files'
+        say 'the previous dynamic configuration (patronictl edit-config) is not known: using the configuration from the files'
     fi
     printf no > "$work/pending"
     put pending "$work/pending"
     k set env "statefulset/$object" --containers=patroni PGBACKREST_TYPE- PGBACKREST_TARGET- PGBACKREST_TARGET_ACTION- PGBACKREST_TARGET_TIMELINE- PGBACKREST_REPO- PGBACKREST_SET- >/dev/null
     say "the cluster is at $target, on timeline $(ask "${pods[0]}" 'SELECT timeline_id FROM pg_control_checkpoint()'), in ${pods[0]} alone"
-    say "given up: timeline $(recorded timeline). Another moment of that history, or with --latest all of it that was archived: --timeline with this number"
-    say "now: 1. look at the data; another moment: --replace again"
+    say "given up: timeline $(recorded timeline). To restore another time on it, or all of its archive with --latest, pass this number to --timeline"
+    say "now: 1. check the data; for another target, run --replace again"
     say "     2. ${0##*/} --go-on"
 }
 
-# streaming COUNT: whether there is a leader and so many members follow it.
+# streaming COUNT: succeeds if there is a leader and COUNT members stream from it.
 streaming() {
     local list
     list=$(inside "$(primary)" patronictl list --format tsv 2>/dev/null) || return 1
@@ -452,26 +451,26 @@ await() { # COUNT
     until streaming "$1"; do
         sleep 2
         waited=$((waited + 2))
-        [ "$waited" -lt 86400 ] || fail "the members do not follow: patronictl list"
-        [ $((waited % 60)) -ne 0 ] || say "waits for $1 members to follow, for $waited s"
+        [ "$waited" -lt 86400 ] || fail "the members do not follow: check patronictl list"
+        [ $((waited % 60)) -ne 0 ] || say "still waiting for $1 members to stream after $waited s"
     done
 }
 await_job() {
     local state
     until state=$(k get job "$1" --output='jsonpath={.status.succeeded}/{.status.conditions[?(@.type=="Failed")].status}') && [ "$state" = 1/ ]; do
-        [ "${state#*/}" != True ] || { k logs "job/$1" --tail=20 >&2; fail "job $1 failed: delete it, and --go-on again"; }
+        [ "${state#*/}" != True ] || { k logs "job/$1" --tail=20 >&2; fail "job $1 failed: delete it, then run --go-on again"; }
         sleep 2
     done
 }
 
-# The first member still has the environment of the restore: its next copy of the cluster would be made by it.
+# Replace the first pod: it still has the restore settings in its environment, and its next restore would use them.
 renew_first() {
     local revision follower at leader said word
     revision=$(k get "statefulset/$object" --output='jsonpath={.status.updateRevision}')
     [ "$(k get pod "${pods[0]}" --output='jsonpath={.metadata.labels.controller-revision-hash}')" != "$revision" ] || return 0
-    leader=$(primary) || fail 'there is no primary: patronictl list'
+    leader=$(primary) || fail 'there is no primary: check patronictl list'
     if [ "$leader" = "${pods[0]}" ] && [ "$followers" -gt 0 ]; then
-        # Nobody else may take over, and while a member comes back there may be none for a moment.
+        # Only a synchronous standby may take over, and there may briefly be none while a member rejoins.
         word='Sync Standby'
         follower=
         for ((at = 0; at < 30; at++)); do
@@ -479,15 +478,15 @@ renew_first() {
             [ -z "$follower" ] || break
             sleep 2
         done
-        [ -n "$follower" ] || fail "no member is a $word: patronictl list, and --go-on again"
-        # It ends with status 0 where it is refused, too: another primary tells.
+        [ -n "$follower" ] || fail "no member is a $word: check patronictl list, then run --go-on again"
+        # patronictl exits with 0 even if it is refused, so check that the primary changed.
         said=$(inside "$leader" patronictl switchover --leader "${names[0]}" --candidate "$follower" --force 2>&1) || true
         for ((at = 0; at < 30; at++)); do
             leader=$(primary) || leader=${pods[0]}
             [ "$leader" = "${pods[0]}" ] || break
             sleep 2
         done
-        [ "$leader" != "${pods[0]}" ] || fail "could not be handed over to $follower: $said; patronictl list, and --go-on again"
+        [ "$leader" != "${pods[0]}" ] || fail "the switchover to $follower failed: $said; check patronictl list, then run --go-on again"
     fi
     k delete pod "${pods[0]}" >/dev/null
     await "$followers"
@@ -495,13 +494,13 @@ renew_first() {
 
 go_on() {
     local leader job
-    leader=$(primary) || refuse 'there is no primary: --replace first'
+    leader=$(primary) || refuse 'there is no primary: run --replace first'
     case $(inside "$leader" env) in
         *PGBACKREST_TARGET=* | *PGBACKREST_TYPE=* | *PGBACKREST_TARGET_TIMELINE=*) ;;
         *) [ -n "$(recorded timeline)" ] || refuse 'nothing was replaced' ;;
     esac
-    [ "$(recorded pending)" = no ] || refuse '--replace has not come to its end: the same command again goes on'
-    # Before the others start: they are made from the newest backup, and one from the time that was given up could not follow.
+    [ "$(recorded pending)" = no ] || refuse '--replace has not finished: repeat that command to continue'
+    # Back up before the others start. They are restored from the newest backup, and one from the abandoned history cannot follow.
     job=$full-tl$(ask "$leader" 'SELECT timeline_id FROM pg_control_checkpoint()')
     k get job "$job" >/dev/null 2>&1 || k create job "$job" --from="cronjob/$full" >/dev/null
     await_job "$job"
@@ -513,11 +512,11 @@ go_on() {
     say "all $((followers + 1)) members run"
     k scale deployment/postgres-catalog-pool --replicas=3 >/dev/null
     for job in "${jobs[@]}"; do k patch cronjob "$job" --patch '{"spec":{"suspend":false}}' >/dev/null; done
-    say 'clients and backups are back. The next apply wants --force-conflicts: this script has taken fields that the files set'
-    say 'west: it holds rows that were given up, and would miss new ones. Its copy is made anew: "west subscribes" of the page here'
+    say 'clients and backups are back. The next apply needs --force-conflicts: this script took ownership of fields that the files set'
+    say 'west: it still holds discarded rows and would miss new ones. Copy the data again: see "west subscribes" on this region'\''s page'
 }
 
-# Not in a subshell that ends early: it is needed until the end.
+# Create this in the main shell, because it is needed until the script exits.
 work=$(mktemp -d)
 trap 'rm -rf -- "$work"; [ "$borrowed" = no ] || end_look' EXIT
 case $action in

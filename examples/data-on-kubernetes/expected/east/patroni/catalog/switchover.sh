@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# switchover.sh [CANDIDATE]: hands the primary over, of cluster catalog in east, while the pool holds its clients:
-# they notice a pause, and no error.
+# switchover.sh [CANDIDATE]: switches the primary of cluster catalog in east while the pool holds its clients. They see a
+# pause instead of errors.
 #
-#   CANDIDATE is a member as patronictl list names it; without it Patroni takes the best one.
-#   Clients are held for 45 s at the most, whatever becomes of the switchover, and also when this is ended, killed or cut off.
-#   Transactions that take longer than 2 s, and sessions past the pool, are cut off by the switchover.
+#   CANDIDATE is a member name from patronictl list. By default Patroni chooses the best one.
+#   Clients are held for at most 45 s, even if the switchover fails or this script is interrupted, killed or disconnected.
+#   The switchover aborts transactions that take longer than 2 s, and sessions that bypass the pool.
 #
-# Status 1: something failed. 2: asked for in a wrong way. 3: refused, and nothing was changed.
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
 
 pods=(postgres-catalog-0 postgres-catalog-1 postgres-catalog-2 )
@@ -14,7 +14,7 @@ names=(postgres-catalog-0 postgres-catalog-1 postgres-catalog-2 )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; --help says more\n' "${0##*/}" "$*" >&2; exit 2; }
+misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 k() { kubectl --namespace store "$@"; }
 
@@ -22,15 +22,15 @@ candidate=()
 case ${1:-} in
     -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
     '') ;;
-    -*) misused "what is $1?" ;;
+    -*) misused "unknown argument $1" ;;
     *) candidate=(--candidate "$1") ;;
 esac
-[ $# -le 1 ] || misused "one argument at most"
-# It runs on the machine of whoever calls it.
+[ $# -le 1 ] || misused "expected at most one argument"
+# This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
 command -v kubectl >/dev/null || fail 'kubectl is not installed'
 
-# primary: the number of the member that writes; status 1 where there is none.
+# primary: prints the index of the primary member. Fails if there is none.
 primary() {
     local at
     for at in "${!pods[@]}"; do
@@ -42,12 +42,12 @@ primary() {
     return 1
 }
 
-old=$(primary) || refuse 'there is no primary: patronictl list'
+old=$(primary) || refuse 'there is no primary: check patronictl list'
 found=$(k get pods --selector=app.kubernetes.io/component=pool,app.kubernetes.io/instance=postgres-catalog,app.kubernetes.io/name=pgbouncer,app.kubernetes.io/part-of=store --field-selector=status.phase=Running --output='jsonpath={.items[*].metadata.name}') || fail 'the pods of the pool cannot be listed'
 read -r -a pools <<<"$found"
 
-# SIGUSR1 is PAUSE and SIGUSR2 is RESUME: a pool gives its server connections back and lets clients wait. Its own pod ends that,
-# whatever becomes of this machine.
+# SIGUSR1 is PAUSE and SIGUSR2 is RESUME: a pool releases its server connections and makes clients wait. A timer in each pod ends
+# the pause, even if this host fails.
 resume() {
     local pool bad=0
     trap - EXIT
@@ -55,7 +55,7 @@ resume() {
         # shellcheck disable=SC2016  # expanded in the pod
         k exec "$pool" --container=pgbouncer -- sh -c 'kill -USR2 1; kill "$(cat /tmp/held)" 2>/dev/null; rm -f /tmp/held' >/dev/null || bad=1
     done
-    [ "$bad" = 0 ] || say 'a pool could not be told: its clients go on by themselves, 45 s after they were held'
+    [ "$bad" = 0 ] || say 'a pool could not be resumed: its clients continue automatically 45 s after they were held'
 }
 began=$SECONDS
 trap resume EXIT
@@ -63,7 +63,7 @@ trap 'exit 130' INT TERM HUP
 for pool in "${pools[@]}"; do
     # shellcheck disable=SC2016  # expanded in the pod
     k exec "$pool" --container=pgbouncer -- sh -c '(sleep 45; kill -USR2 1) </dev/null >/dev/null 2>&1 & echo $! >/tmp/held; kill -USR1 1' ||
-        fail "$pool cannot be held"
+        fail "cannot pause $pool"
 done
 say "clients are held in ${pools[*]}"
 sleep 2
@@ -71,16 +71,16 @@ sleep 2
 said=$(k exec "${pods[old]}" --container=patroni -- patronictl switchover --leader "${names[old]}" "${candidate[@]}" --force 2>&1) ||
     fail "Patroni did not hand over: $said"
 say "$said"
-# It ends with status 0 where it is refused, too. What it did not see the end of may still come.
+# patronictl exits with 0 even if it is refused. A switchover with unknown status may still complete.
 case $said in
     *'status unknown'*) ;;
     *'failed, details: '*) fail "Patroni did not hand over: ${said##*failed, details: }" ;;
 esac
 until new=$(primary) && [ "$new" != "$old" ]; do
-    [ "$((SECONDS - began))" -lt 45 ] || fail 'no other primary: patronictl list'
+    [ "$((SECONDS - began))" -lt 45 ] || fail 'no other primary: check patronictl list'
     sleep 0.5
 done
-# Until the Service has seen it.
+# Wait until the Service has seen the new primary.
 sleep 3
 resume
 say "${names[new]} is the primary; clients were held for $((SECONDS - began)) s"

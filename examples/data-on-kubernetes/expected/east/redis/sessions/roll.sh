@@ -1,10 +1,9 @@
 #!/bin/sh
-# Brings every pod of the Redis Cluster sessions in east to what is applied, one after another: replicas first, then primaries, each
-# only when the one before has its copy. The StatefulSets are `OnDelete`: each holds one node, so nothing else would keep two
-# copies of a shard from restarting at once.
+# Restarts the outdated pods of the Redis Cluster sessions in east, one at a time: replicas first, then primaries. Each restart waits until the previous node is in sync. The StatefulSets are `OnDelete`
+# because each holds one node, so nothing else would stop two copies of a shard from restarting at once.
 #
-#   roll.sh          does it
-#   roll.sh --plan   only shows which pods are behind
+#   roll.sh          restarts them
+#   roll.sh --plan   only shows which pods are outdated
 set -eu
 
 plan=no
@@ -38,7 +37,7 @@ say "behind:$behind"
 if [ "$plan" = yes ]; then exit 0; fi
 
 synced() { kube exec "$1-0" -c redis -- sh /scripts/probe.sh synced; }
-# One node restarts only while all others have their copies. What a bad version broke is not waited for: it is restarted.
+# Restart a node only while all others are in sync. Do not wait for nodes that a bad version broke; restart them.
 broken=
 all_synced() {
   for each in redis-sessions-0 redis-sessions-1 redis-sessions-2 redis-sessions-3 redis-sessions-4 redis-sessions-5; do
@@ -62,10 +61,10 @@ restart() {
   since=$(date +%s)
   until kube wait --for=condition=Ready "pod/$1-0" --timeout=30s >/dev/null 2>&1; do
     if [ $(($(date +%s) - since)) -ge 600 ]; then
-      say "waited 600s: $1-0 is not ready; stopped here. Why:" kubectl --namespace store describe pod "$1-0" >&2
+      say "waited 600s: $1-0 is not ready; stopped here. To see why, run" kubectl --namespace store describe pod "$1-0" >&2
       exit 1
     fi
-    say "waits for $1-0"
+    say "waiting for $1-0"
     sleep 1
   done
   still=

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Makes the secret files of the Redis Cluster sessions, with random passwords: once, on a machine that you trust. hagen knows none of them.
+# Creates the secret files of the Redis Cluster sessions, with random passwords that hagen never sees. Run it once, on a trusted host.
 #
 #   secrets.sh DIRECTORY
 #
-# What is there already is left alone; users.acl is made anew from the password files, so a changed password needs only its file removed.
+# Existing passwords are kept, and users.acl is regenerated from them. To change a password, delete its file and run this again.
 set -eu
 umask 077
 usage() { echo "usage: ${0##*/} DIRECTORY"; }
@@ -26,7 +26,7 @@ directory=$1
 mkdir -p "$directory"
 cd "$directory"
 
-# password FILE: a new one where there is none.
+# password FILE: creates a password if the file has none.
 password() {
   if [ ! -s "$1" ]; then
     head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \n' >"$1.new"
@@ -43,7 +43,7 @@ user() {
   echo "user $name on #$hash $*"
 }
 
-# quoted FILE: as Redis reads a word with blanks, quotes or backslashes in it.
+# quoted FILE: quotes the content for Redis, so that it may contain spaces, quotes and backslashes.
 quoted() { printf '"%s"' "$(tr -d '\n' <"$1" | sed 's/[\\"]/\\&/g')"; }
 
 password app-password
@@ -52,7 +52,7 @@ password operator-password
 password monitor-password
 
 {
-  # Nobody is let in without a name.
+  # Disable logins without a user name.
   echo 'user default off'
   user app app-password '~* &* +@all -@admin -@dangerous +info'
   user replica replica-password '+psync +replconf +ping'

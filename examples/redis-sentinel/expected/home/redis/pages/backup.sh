@@ -1,13 +1,13 @@
 #!/bin/sh
-# Backs up Redis pages in home: a snapshot of all keys, from a replica where one is in sync, uploaded as a set whose manifest
-# comes last: a set without manifest.json is no backup.
+# Backs up Redis pages in home. Takes a snapshot of all keys, from an in-sync replica if there is one, and uploads it as
+# a set. The manifest is uploaded last, so a set without manifest.json is not a valid backup.
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# It takes no arguments: whoever gives one wants something else.
-usage() { echo "usage: ${0##*/}, without arguments: takes a backup, now"; }
+# Reject arguments, so that a mistyped call does nothing.
+usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
 case $#:${1:-} in
 0:) ;;
 1:--help | 1:-h)
@@ -35,14 +35,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -51,10 +51,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -77,7 +77,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -99,14 +99,14 @@ sentinels() {
 sentinels >"$work/sentinels"
 store=pages
 
-# watch NAME COMMAND…: one command on one sentinel.
+# watch NAME COMMAND…: runs one command on one sentinel.
 watch() {
   at=$1
   shift
   timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
 }
 
-# seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+# seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
 seen() {
   watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
 }
@@ -114,8 +114,8 @@ seen() {
 # called HOST PORT: the declared name of an address.
 called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-# look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-#   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+# look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+#   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
 #   named: sentinel epoch host port known-replicas other-sentinels
 look() {
   : >"$work/state"
@@ -145,7 +145,7 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
 primary() {
   sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
@@ -154,7 +154,7 @@ primary() {
   say "$found"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
@@ -165,11 +165,12 @@ table() {
   done <"$work/layout"
 }
 
-# snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-# because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+# snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+# read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+# either.
 snapshot() {
   why=
-  # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+  # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
   *) why='it does not begin like a snapshot' ;;
@@ -189,16 +190,16 @@ taken=$(date -u +%Y%m%dT%H%M%SZ)
 set_dir="$work/$taken"
 mkdir "$set_dir"
 
-# --- 1. who is the primary now, and which replica has all that it has
+# --- 1. Find the current primary and an in-sync replica
 look any
 owner=$(primary) || fail "the sentinels name no node of roles.md; run bootstrap.sh --plan"
 source=$owner
 awk -v name="$owner" '$1 != name && $2 == "replica" && $5 == "up" && $6 == 0 { print $1 }' "$work/state" >"$work/replicas"
 while read -r replica; do source=$replica; done <"$work/replicas"
-[ "$source" != "$owner" ] || [ "$(info "$owner" replication role)" = master ] || fail "$owner is no primary yet"
+[ "$source" != "$owner" ] || [ "$(info "$owner" replication role)" = master ] || fail "$owner is not a primary yet"
 printf '0 %s 0-16383\n' "$source" >"$work/sources"
 
-# --- 2. all shards at once
+# --- 2. Snapshot all shards at once
 dump() {
   timeout 3600 redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
     { cat "$work/dump-$1" >&2; return 1; }
@@ -220,7 +221,7 @@ for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup";
     snapshot "$file" || checked=$?
     case $checked in
     0) ;;
-    2) say "note: shard $shard: nobody here can look into the snapshot: take the programs of the server's release. $why" >&2 ;;
+    2) say "note: shard $shard: the installed tools cannot verify the snapshot: install those of the server's release. $why" >&2 ;;
     *) fail "shard $shard: not a snapshot: $why" ;;
     esac
     printf '%s\n  {"shard": %s, "slots": "%s", "node": "%s", "file": "shard-%s.rdb", "bytes": %s, "sha256": "%s"}' \
@@ -230,7 +231,7 @@ for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup";
   printf '\n]}\n'
 } >"$work/manifest.json"
 
-# --- 3. to every destination; one that fails does not keep the others from theirs
+# --- 3. Upload to every destination; one failure does not stop the others
 oldest=$(date -u -d "@$(($(date +%s) - 172800))" +%Y%m%dT%H%M%SZ)
 failed=0
 
@@ -243,7 +244,7 @@ upload_1() (
   base=/srv/redis-backup/redis/cache/home/pages
   object() {
     mkdir -p "$(dirname "$base/$2")"
-    # Under its final name only when it is whole and on disk.
+    # Rename the file only when it is complete and on disk.
     cp "$1" "$base/$2.part"
     sync "$base/$2.part"
     mv "$base/$2.part" "$base/$2"
@@ -258,9 +259,9 @@ upload_1() (
   done <"$work/sources"
   object "$work/manifest.json" "$taken/manifest.json"
   say "$to: $taken is complete"
-  # Old sets go, but never one of the newest three that are complete (R-BK-05).
+  # Delete old sets, but always keep the newest three complete ones (R-BK-05).
   sets | grep -E '^[0-9]{8}T[0-9]{6}Z$' | sort -r >"$work/sets"
-  # The new one is among them, or they could not be listed: a pipe does not tell.
+  # The list must contain the new set. If it is empty, the listing failed and the pipe hid the error.
   [ -s "$work/sets" ] || say "$to: the old sets could not be listed; none is removed" >&2
   kept=0
   while read -r each; do
@@ -272,7 +273,7 @@ upload_1() (
     fi
   done <"$work/sets"
 )
-# In the background: there an error still ends it (`f || …` would not).
+# Run it in the background, so that an error still aborts it (`f || …` would disable that).
 upload_1 &
 wait "$!" || {
   echo 'disk: FAILED' >&2

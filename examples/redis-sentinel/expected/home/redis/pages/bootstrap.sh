@@ -1,16 +1,16 @@
 #!/bin/sh
-# Looks whether Redis pages in home is what is declared (roles.md), and brings the sentinels' settings there while they run. The nodes
-# find their roles themselves (start.sh asks the sentinels), so there is nothing to form.
+# Checks that Redis pages in home is as declared (roles.md), and updates the settings of the running sentinels. It
+# assigns no roles: each node gets its role from the sentinels (start.sh).
 #
-#   bootstrap.sh          does it, shows every command that changes something
-#   bootstrap.sh --plan   only shows them
+#   bootstrap.sh          applies the changes and prints each command
+#   bootstrap.sh --plan   only prints the commands
 #   bootstrap.sh --forget-lost [--plan]
-#                         the same, after EVERY copy was lost and no node runs: the sentinels forget the replicas that they
-#                         knew, so that the node that they name starts empty. WHAT REDIS HELD IS GIVEN UP; to bring a
-#                         snapshot back, restore.sh comes next (README.md).
+#                         the same, after EVERY copy is lost and no node runs: the sentinels forget their replicas, so that their
+#                         primary can start empty. THIS ABANDONS ALL DATA IN REDIS. To restore a snapshot, run restore.sh next
+#                         (README.md).
 #
-# It may be run again at any time. It changes nothing at all when what is there is not the declared set (exit 3) or does not
-# answer (exit 1), never changes a role and never deletes a key.
+# You can run it again at any time. It never changes a role or deletes a key. It changes nothing if the running set differs from
+# the declared one (exit 3) or does not respond (exit 1).
 set -eu
 umask 077
 LC_ALL=C
@@ -44,14 +44,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -60,10 +60,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -86,7 +86,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -108,14 +108,14 @@ sentinels() {
 sentinels >"$work/sentinels"
 store=pages
 
-# watch NAME COMMAND…: one command on one sentinel.
+# watch NAME COMMAND…: runs one command on one sentinel.
 watch() {
   at=$1
   shift
   timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
 }
 
-# seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+# seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
 seen() {
   watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
 }
@@ -123,8 +123,8 @@ seen() {
 # called HOST PORT: the declared name of an address.
 called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-# look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-#   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+# look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+#   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
 #   named: sentinel epoch host port known-replicas other-sentinels
 look() {
   : >"$work/state"
@@ -154,7 +154,7 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
 primary() {
   sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
@@ -163,7 +163,7 @@ primary() {
   say "$found"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
@@ -196,7 +196,7 @@ change() {
 answers() { [ "$(on "$1" ping 2>/dev/null)" = PONG ] || { echo "$1 at $(field "$1" 2):$(field "$1" 3) does not answer"; return 1; } >&2; }
 watches() { [ "$(watch "$1" ping 2>/dev/null)" = PONG ] || { echo "sentinel $1 does not answer"; return 1; } >&2; }
 
-# --- 1. every sentinel answers, and knows this store by one of its nodes
+# --- 1. Check that every sentinel responds and monitors a declared node
 while read -r name rest; do
   until_true "sentinel $name does not answer" watches "$name"
 done <"$work/sentinels"
@@ -213,8 +213,8 @@ stop_if_refused
 
 if [ "$forget" = yes ]; then
   while read -r name rest; do
-    # Any answer counts, that of a node that loads its data or refuses the login too.
-    if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy is still there, and is taken by a failover, never by this"; fi
+    # Any response counts, even from a node that is loading its data or refuses the login.
+    if timeout 10 redis-cli -h "$(field "$name" 2)" -p "$(field "$name" 3)" --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key ping </dev/null >/dev/null 2>&1; then refuse "$name answers: a copy still exists; recover it with a failover instead"; fi
   done <"$work/layout"
   stop_if_refused
   while read -r name rest; do change "$name" sentinel reset "$store"; done <"$work/sentinels"
@@ -222,7 +222,7 @@ if [ "$forget" = yes ]; then
   exit 0
 fi
 
-# --- 2. every node answers, and belongs to this set
+# --- 2. Check that every node responds and belongs to this set
 while read -r name rest; do
   until_true "$name does not answer" answers "$name"
 done <"$work/layout"
@@ -234,12 +234,12 @@ until_true "the sentinels do not agree" agreed
 owner=$(primary) || fail "the sentinels name no node"
 while read -r name role host port rest; do
   if [ "$role" = primary ] && [ "$name" != "$owner" ]; then
-    # One that was a replica is made one again by Sentinel. What no sentinel knows is other data.
+    # Sentinel demotes a node that it knows as a replica. A node that it does not know holds unrelated data.
     watch "$(awk 'NR == 1 { print $1 }' "$work/sentinels")" sentinel replicas "$store" | tr -d '\r' >"$work/replicas"
     if ! awk -v host="$(field "$name" 2)" -v port="$(field "$name" 3)" '
       NR % 2 { key = $0; next } key == "ip" { ip = $0 } key == "port" && ip == host && $0 == port { found = 1 } END { exit !found }' "$work/replicas"; then
       keys=$(on "$name" dbsize) || fail "$name stopped answering"
-      refuse "$name is a primary of its own with $keys keys, and no replica of $owner"
+      refuse "$name is a separate primary with $keys keys, not a replica of $owner"
     fi
   elif [ "$role" = replica ] && [ -z "$(called "$host" "$port")" ]; then
     refuse "$name follows $host:$port, which is not declared"
@@ -248,7 +248,7 @@ done <"$work/state"
 if [ "$refused" = yes ]; then table >&2; fi
 stop_if_refused
 
-# --- 3. the sentinels' settings
+# --- 3. Update the settings of the sentinels
 setting() {
   now=$(seen "$1" "$2")
   [ "$now" = "$3" ] || change "$1" sentinel set "$store" "$2" "$3"
@@ -261,7 +261,7 @@ while read -r name rest; do
   known=$(seen "$name" num-slaves)
   others=$(seen "$name" num-other-sentinels)
   if [ "$known" -gt $(($(wc -l <"$work/layout") - 1)) ] || [ "$others" -gt $(($(wc -l <"$work/sentinels") - 1)) ]; then
-    say "note: $name remembers nodes or sentinels that are not declared; SENTINEL RESET $store on one sentinel after another, half a minute apart, forgets them"
+    say "note: $name remembers nodes or sentinels that are not declared; to remove them, run SENTINEL RESET $store on one sentinel at a time, half a minute apart"
   fi
 done <"$work/sentinels"
 if [ "$plan" = yes ]; then
@@ -269,14 +269,14 @@ if [ "$plan" = yes ]; then
   exit 0
 fi
 
-# --- 4. it works: one primary, every replica has its copy, every sentinel sees a quorum and all others
+# --- 4. Wait until there is one primary, every replica is in sync, and every sentinel sees a quorum and its peers
 works() {
   look all || return 1
   owner=$(primary) || return 1
   awk -v owner="$owner" -v host="$(field "$owner" 2)" -v port="$(field "$owner" 3)" '
     $1 == owner && $2 != "primary" { print owner " is not the primary yet"; exit 1 }
     $1 != owner && ($2 == "primary" || $3 != host || $4 != port) { print $1 " does not follow " owner; exit 1 }
-    $1 != owner && ($5 != "up" || $6 != 0) { print $1 " has no link to " owner " or still copies"; exit 1 }' "$work/state" >&2 || return 1
+    $1 != owner && ($5 != "up" || $6 != 0) { print $1 " has no link to " owner " or is still syncing"; exit 1 }' "$work/state" >&2 || return 1
   while read -r name _ host port known others; do
     [ "$(called "$host" "$port")" = "$owner" ] || { echo "sentinel $name does not name $owner" >&2; return 1; }
     [ "$known" -ge $(($(wc -l <"$work/layout") - 1)) ] || { echo "sentinel $name knows $known replicas" >&2; return 1; }
@@ -284,7 +284,7 @@ works() {
     watch "$name" sentinel ckquorum "$store" >"$work/quorum" 2>&1 || { echo "sentinel $name: $(cat "$work/quorum")" >&2; return 1; }
   done <"$work/named"
 }
-until_true "it does not work yet" works
+until_true "Redis is not healthy yet" works
 table
 if [ "$changes" = 0 ]; then say "nothing to do: all is as declared"; else say "done: $changes commands"; fi
 if [ "$(field "$owner" 6)" != 0 ]; then say "note: $owner is the primary since a failover; failback.sh restores the declared one"; fi

@@ -1,18 +1,18 @@
 #!/bin/sh
-# Has every node and every sentinel of Redis pages in home take the certificate, the key and the authority that lie on its host.
-# None does so by itself (F-RD-21): what was renewed is served only after this, and until then the old one, to its end.
+# Makes every node and sentinel of Redis pages in home load the certificate, key and CA on its host.
+# Redis does not reload them automatically. Until you run this, it serves the old certificate (F-RD-21).
 #
-#   certificates.sh      when the new files lie on every host
+#   certificates.sh      run it when the new files are on every host
 #
-# Nobody is cut off: what is connected stays connected. A sentinel has to start anew for it: each is told to stop, its unit starts
-# it again, and the next one follows when it sees a quorum.
+# Existing connections stay open. Sentinels must restart: the script stops one, its unit restarts it, and the next follows when
+# it sees a quorum.
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# It takes no arguments: whoever gives one wants something else.
-usage() { echo "usage: ${0##*/}, without arguments: every node takes the certificate that lies on its host"; }
+# Reject arguments, so that a mistyped call does nothing.
+usage() { echo "usage: ${0##*/}, without arguments: every node loads the certificate on its host"; }
 case $#:${1:-} in
 0:) ;;
 1:--help | 1:-h)
@@ -40,14 +40,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -56,10 +56,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -82,7 +82,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -104,14 +104,14 @@ sentinels() {
 sentinels >"$work/sentinels"
 store=pages
 
-# watch NAME COMMAND…: one command on one sentinel.
+# watch NAME COMMAND…: runs one command on one sentinel.
 watch() {
   at=$1
   shift
   timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
 }
 
-# seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+# seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
 seen() {
   watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
 }
@@ -119,8 +119,8 @@ seen() {
 # called HOST PORT: the declared name of an address.
 called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-# look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-#   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+# look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+#   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
 #   named: sentinel epoch host port known-replicas other-sentinels
 look() {
   : >"$work/state"
@@ -150,7 +150,7 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
 primary() {
   sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
@@ -159,7 +159,7 @@ primary() {
   say "$found"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
@@ -170,14 +170,14 @@ table() {
   done <"$work/layout"
 }
 
-# What does not run takes them when it starts: it keeps nobody else from them.
+# Skip nodes that are down. They load the files when they start.
 left=
 taken=no
 while read -r name rest; do
   if on "$name" config set tls-ca-cert-file /etc/redis/tls/ca.crt tls-cert-file /etc/redis/tls/tls.crt tls-key-file /etc/redis/tls/tls.key >"$work/said" 2>&1; then
-    # Redis also takes a key of another kind than its certificate's, and then has none to show.
+    # Redis accepts a key whose type does not match the certificate, and then has no certificate to serve.
     on "$name" ping >/dev/null 2>"$work/said" ||
-      fail "$name took them and lets nobody in any more: do its key and its certificate belong together? Mend the files there and restart it; the others serve what they had. $(cat "$work/said")"
+      fail "$name loaded the files and now refuses all connections: check that its key matches its certificate. Fix the files there and restart it; the other nodes are not affected. $(cat "$work/said")"
     say "$name: taken"
     taken=yes
   else
@@ -185,7 +185,7 @@ while read -r name rest; do
     left="$left $name"
   fi
 done <"$work/layout"
-[ "$taken" = yes ] || fail "no node took them: look at the files; what was served before is served still"
+[ "$taken" = yes ] || fail "no node loaded the files: check them; the old certificate is still served"
 
 run_id() { watch "$1" info server 2>/dev/null | tr -d '\r' | awk -F: '$1 == "run_id" { print $2 }'; }
 quorum() { watch "$1" sentinel ckquorum "$store" >/dev/null 2>&1; }
@@ -200,11 +200,11 @@ while read -r name rest; do
     left="$left $name"
     continue
   fi
-  quorum "$name" || fail "sentinel $name sees no quorum: it and those behind it are not stopped, and serve the old certificate"
-  # The answer to this is the end of the connection.
+  quorum "$name" || fail "sentinel $name sees no quorum: it and the remaining sentinels were not restarted, and serve the old certificate"
+  # SHUTDOWN closes the connection instead of replying.
   watch "$name" shutdown >/dev/null 2>&1 || true
-  until_true "sentinel $name is not back, or sees no quorum; those behind it were not stopped" back "$name" "$before"
-  say "sentinel $name: started anew"
+  until_true "sentinel $name is not back, or sees no quorum; the remaining sentinels were not stopped" back "$name" "$before"
+  say "sentinel $name: restarted"
 done <"$work/sentinels"
-[ -z "$left" ] || fail "without$left: what does not run takes them when it starts"
+[ -z "$left" ] || fail "not updated:$left; anything that is down loads the files when it starts"
 say "done: new connections get the new certificate"

@@ -1,12 +1,13 @@
 #!/bin/sh
 # Makes the declared node (roles.md) the primary of Redis pages in home again, without losing a write that was acknowledged.
 #
-#   failback.sh          does it
+#   failback.sh          performs the failback
 #   failback.sh --plan   only shows what it would do
 #
-# Sentinel carries the failover out; it chooses the replica with the lowest priority, so the declared one gets a lower one for that time.
-# Writes wait on the old primary until it follows the new one (CLIENT PAUSE, about 2 s, at most 5000 ms): Sentinel itself would let it take
-# writes for some ten seconds more, which would then be lost. What cannot be checked is left as it is, with exit status 1.
+# Sentinel performs the failover. It chooses the replica with the lowest priority, so the script temporarily lowers that
+# of the declared node. Writes pause on the old primary until it follows the new one (CLIENT PAUSE, about 2 s, at most 5000
+# ms). Otherwise it would accept writes for about ten more seconds, and lose them. If a check fails, the script changes
+# nothing and exits with 1.
 set -eu
 umask 077
 LC_ALL=C
@@ -37,14 +38,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -53,10 +54,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -79,7 +80,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -101,14 +102,14 @@ sentinels() {
 sentinels >"$work/sentinels"
 store=pages
 
-# watch NAME COMMAND…: one command on one sentinel.
+# watch NAME COMMAND…: runs one command on one sentinel.
 watch() {
   at=$1
   shift
   timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
 }
 
-# seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+# seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
 seen() {
   watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
 }
@@ -116,8 +117,8 @@ seen() {
 # called HOST PORT: the declared name of an address.
 called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-# look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-#   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+# look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+#   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
 #   named: sentinel epoch host port known-replicas other-sentinels
 look() {
   : >"$work/state"
@@ -147,7 +148,7 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
 primary() {
   sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
@@ -156,7 +157,7 @@ primary() {
   say "$found"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
@@ -169,11 +170,11 @@ table() {
 
 target=$(awk '$6 == 0 { print $1 }' "$work/layout")
 
-# --- 1. all of it answers and agrees: a failback that is in a hurry is a failover
+# --- 1. Check that all nodes and sentinels respond and agree; otherwise a failback is as risky as a failover
 look all || fail "not every node and sentinel answers; left as it is"
 [ "$(awk '{ print $3, $4 }' "$work/named" | sort -u | wc -l)" -eq 1 ] || fail "the sentinels name different primaries; left as it is"
 owner=$(primary) || fail "the sentinels name no node of roles.md; left as it is"
-[ "$(info "$owner" replication role)" = master ] || fail "$owner is named, and is no primary yet; left as it is"
+[ "$(info "$owner" replication role)" = master ] || fail "the sentinels name $owner, but it is not a primary yet; left as it is"
 if [ "$owner" = "$target" ]; then
   say "$target is the primary, as declared"
   exit 0
@@ -181,18 +182,18 @@ fi
 asked=$(awk 'NR == 1 { print $1 }' "$work/sentinels")
 watch "$asked" sentinel ckquorum "$store" >"$work/reply" 2>&1 || fail "$(cat "$work/reply"); left as it is"
 
-# in_sync: the declared node copies from the primary, with nothing outstanding.
+# in_sync: succeeds if the declared node replicates from the primary and has finished syncing.
 in_sync() {
   [ "$(info "$target" replication master_host):$(info "$target" replication master_port)" = "$(field "$owner" 2):$(field "$owner" 3)" ] || { echo "$target does not follow $owner" >&2; return 1; }
   [ "$(info "$target" replication master_link_status)" = up ] || { echo "$target: no link to its primary" >&2; return 1; }
-  [ "$(info "$target" replication master_sync_in_progress)" = 0 ] || { echo "$target: still copies from its primary" >&2; return 1; }
+  [ "$(info "$target" replication master_sync_in_progress)" = 0 ] || { echo "$target: still syncing from its primary" >&2; return 1; }
 }
 until_true "$target is not in sync" in_sync
 say "$target takes over from $owner"
 say "  $asked: sentinel failover $store"
 if [ "$plan" = yes ]; then exit 0; fi
 
-# --- 2. Sentinel chooses the declared node: only its priority is below the others'
+# --- 2. Give the target the lowest priority, so that Sentinel chooses it
 before=$(on "$target" config get replica-priority | tail -n 1)
 paused=no
 restore() {
@@ -211,7 +212,7 @@ preferred() {
 until_true "$target is not preferred" preferred
 in_sync || fail "$target fell behind; left as it is"
 
-# --- 3. no write between the last byte that the declared node has and its promotion
+# --- 3. Pause writes until the target has caught up and is promoted
 on "$owner" client pause 5000 write >/dev/null
 paused=yes
 level() { [ "$(info "$owner" replication master_repl_offset)" -le "$(info "$target" replication slave_repl_offset)" ]; }
@@ -226,16 +227,16 @@ is_primary() { [ "$(info "$target" replication role)" = master ]; }
 tries=0
 until is_primary; do
   tries=$((tries + 1))
-  # The others see a failover that does not end and give it up by themselves.
+  # The sentinels abort a stalled failover by themselves.
   [ "$tries" -lt 300 ] || fail "$target was not promoted"
-  # Held for as long as it takes.
+  # Renew the pause until the promotion is done.
   [ $((tries % 10)) -ne 0 ] || on "$owner" client pause 5000 write >/dev/null 2>&1 || true
   sleep 0.1
 done
 on "$owner" replicaof "$(field "$target" 2)" "$(field "$target" 3)" >/dev/null
 on "$owner" client kill type normal skipme yes >/dev/null || true
 
-# --- 4. everybody follows
+# --- 4. Wait until all nodes follow the new primary
 followed() {
   look all || return 1
   [ "$(primary)" = "$target" ] || { echo "the sentinels do not name $target yet" >&2; return 1; }

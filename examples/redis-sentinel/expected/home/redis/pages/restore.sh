@@ -1,11 +1,11 @@
 #!/bin/sh
-# Puts a snapshot into the EMPTY data directory of the node that will start as the primary of Redis pages in home: after every copy was
-# lost, or to try a backup out. On the machine of that node, before any node has started.
+# Puts a snapshot into the EMPTY data directory of the node that will start as the primary of Redis pages in home. Use it
+# after every copy is lost, or to test a backup. Run it on that node's host, before any node has started.
 #
-#   restore.sh NODE SNAPSHOT       SNAPSHOT: shard-0.rdb of a set, with its manifest.json beside it; decrypted, where the set is encrypted
+#   restore.sh NODE SNAPSHOT       SNAPSHOT: shard-0.rdb of a set, with its manifest.json next to it; decrypt it first if needed
 #
-# It refuses (exit 3) where the sentinels name another node, know replicas, or the directory holds data. Then start the nodes by their units:
-# the others copy from this one.
+# It refuses (exit 3) if the sentinels name another node or know replicas, or if the directory holds data. Afterwards, start the
+# units of the nodes. The others copy from this one.
 set -eu
 umask 077
 LC_ALL=C
@@ -32,14 +32,14 @@ fail() {
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A terminal that goes away is no reason to leave anything half-way: without these the shell would skip the line above.
+# Exit on these signals, such as a closed terminal. Otherwise the shell would skip the cleanup above.
 trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 layout >"$work/layout"
 limit=600
 if [ -n "${HAGEN_WAIT:-}" ]; then limit=$HAGEN_WAIT; fi
-# The password of the role that may change the cluster: from REDISCLI_AUTH, or from a file. It never stands on a command line.
+# Read the operator's password from REDISCLI_AUTH or a file, so that it never appears on a command line.
 if [ -z "${REDISCLI_AUTH:-}" ]; then
   password_file=/etc/redis/operator-password
   if [ -n "${HAGEN_PASSWORD_FILE:-}" ]; then password_file=$HAGEN_PASSWORD_FILE; fi
@@ -48,10 +48,10 @@ if [ -z "${REDISCLI_AUTH:-}" ]; then
 fi
 export REDISCLI_AUTH
 
-# field NAME COLUMN: one figure of the table.
+# field NAME COLUMN: prints one value from the layout.
 field() { awk -v name="$1" -v column="$2" '$1 == name { print $column }' "$work/layout"; }
 
-# on NAME COMMAND…: one command on one node, never for longer than ten seconds; an error reply is a failure.
+# on NAME COMMAND…: runs one command on one node, with a timeout of ten seconds; an error reply is a failure.
 on() {
   at=$1
   shift
@@ -74,7 +74,7 @@ address() {
   esac
 }
 
-# until_true WHAT COMMAND…: asks once a second until it is so, for at most $limit seconds.
+# until_true WHAT COMMAND…: retries once a second until the command succeeds, for at most $limit seconds.
 until_true() {
   what=$1
   shift
@@ -96,14 +96,14 @@ sentinels() {
 sentinels >"$work/sentinels"
 store=pages
 
-# watch NAME COMMAND…: one command on one sentinel.
+# watch NAME COMMAND…: runs one command on one sentinel.
 watch() {
   at=$1
   shift
   timeout 10 redis-cli -e -h "$(awk -v name="$at" '$1 == name { print $2 }' "$work/sentinels")" -p "$(awk -v name="$at" '$1 == name { print $3 }' "$work/sentinels")" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key "$@" </dev/null
 }
 
-# seen NAME KEY: what a sentinel says of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
+# seen NAME KEY: one field of a sentinel's view of the primary: `ip`, `port`, `config-epoch`, `num-slaves`.
 seen() {
   watch "$1" sentinel master "$store" | tr -d '\r' | awk -v key="$2" 'NR % 2 { name = $0; next } name == key { print }'
 }
@@ -111,8 +111,8 @@ seen() {
 # called HOST PORT: the declared name of an address.
 called() { awk -v host="$1" -v port="$2" '$2 == host && $3 == port { print $1 }' "$work/layout"; }
 
-# look all|any: asks every node and every sentinel; `all` fails at one that does not answer, `any` passes it over.
-#   state: name role host port link syncing ("-" for a primary): whom it follows, and whether it has its copy
+# look all|any: asks every node and every sentinel; if one does not respond, `all` fails and `any` skips it.
+#   state: name role host port link syncing ("-" for a primary): the node's primary and its sync state
 #   named: sentinel epoch host port known-replicas other-sentinels
 look() {
   : >"$work/state"
@@ -142,7 +142,7 @@ look() {
   done <"$work/sentinels"
 }
 
-# primary: the node that the sentinels name. The one that knows of the latest failover counts (F-RD-20).
+# primary: prints the primary according to the sentinel that knows the latest failover (F-RD-20).
 primary() {
   sort -k 2,2n "$work/named" | tail -n 1 >"$work/latest"
   read -r _ _ host port _ <"$work/latest" || return 1
@@ -151,7 +151,7 @@ primary() {
   say "$found"
 }
 
-# table: what is now, beside what is declared.
+# table: prints the current roles next to the declared ones.
 table() {
   printf '%-24s %-14s %-9s %-9s %s\n' node zone declared now address
   while read -r name host port _ _ rank _ _ zone; do
@@ -162,11 +162,12 @@ table() {
   done <"$work/layout"
 }
 
-# snapshot FILE: whether it is one, from its first byte to its last; `why` says why not. Status 2: the programs here cannot read it,
-# because they are older than the server, or Redis' own where Valkey wrote it. The server beside them could not load it either.
+# snapshot FILE: succeeds if FILE is a complete snapshot; otherwise sets `why`. Status 2 means that the installed tools cannot
+# read it: they are older than the server, or are Redis tools and Valkey wrote it. A server of their version could not load it
+# either.
 snapshot() {
   why=
-  # Valkey's begin with its own name (F-RD-22). All end with a mark and the checksum.
+  # Valkey snapshots begin with VALKEY (F-RD-22). All snapshots end with a marker and a checksum.
   case $(head -c 9 "$1" | tr -cd '[:alnum:]') in
   REDIS[0-9][0-9][0-9][0-9] | VALKEY[0-9][0-9][0-9]) ;;
   *) why='it does not begin like a snapshot' ;;
@@ -194,28 +195,28 @@ redis-2) data=/var/lib/redis ;;
 redis-3) data=/var/lib/redis ;;
 *) fail "there is no node $node (roles.md)" ;;
 esac
-# Beside it lies what backup.sh wrote of it.
+# backup.sh wrote a manifest next to the snapshot.
 manifest=$(dirname -- "$snapshot")/manifest.json
 [ -r "$snapshot" ] || fail "$snapshot cannot be read"
-[ -r "$manifest" ] || refuse "there is no manifest.json beside $snapshot: what was not completed is no backup"
+[ -r "$manifest" ] || refuse "there is no manifest.json beside $snapshot: the backup is incomplete"
 told=$(sed -n 's/.*"file": "shard-0.rdb".*"sha256": "\([0-9a-f]*\)".*/\1/p' "$manifest")
-[ "$(sha256sum <"$snapshot" | cut -d ' ' -f 1)" = "$told" ] || refuse "$snapshot is not what the manifest says (sha256); an encrypted one is decrypted first"
+[ "$(sha256sum <"$snapshot" | cut -d ' ' -f 1)" = "$told" ] || refuse "$snapshot does not match the manifest (sha256); if it is encrypted, decrypt it first"
 snapshot "$snapshot" || fail "$node could not load $snapshot: $why"
-[ -d "$data" ] || fail "there is no directory $data on this machine"
+[ -d "$data" ] || fail "there is no directory $data on this host"
 
 look any 2>/dev/null || true
-[ ! -s "$work/state" ] || refuse "$(awk 'NR == 1 { print $1 }' "$work/state") runs: stop every node first"
+[ ! -s "$work/state" ] || refuse "$(awk 'NR == 1 { print $1 }' "$work/state") is running: stop every node first"
 [ "$(wc -l <"$work/named")" -ge 2 ] || fail "fewer than 2 sentinels answer: start them first"
 owner=$(primary) || refuse "the sentinels name no node of roles.md"
-[ "$owner" = "$node" ] || refuse "the sentinels name $owner: restore on its machine"
+[ "$owner" = "$node" ] || refuse "the sentinels name $owner: restore on its host"
 known=$(awk '$5 > most { most = $5 } END { print most + 0 }' "$work/named")
-[ "$known" = 0 ] || refuse "the sentinels know $known replicas, whose data would be overwritten: bootstrap.sh --forget-lost (README.md)"
+[ "$known" = 0 ] || refuse "the sentinels know $known replicas, whose data would be overwritten: run bootstrap.sh --forget-lost (README.md)"
 for file in "$data/redis-state.conf" "$data/dump.rdb" "$data/appendonlydir"; do
   [ ! -e "$file" ] || refuse "$file exists: move it away first"
 done
-# The append-only file begins with the snapshot; a dump.rdb beside it would not be read.
+# Use the snapshot as the base of the append-only file, because Redis then ignores dump.rdb.
 mkdir "$data/appendonlydir"
 cp "$snapshot" "$data/appendonlydir/appendonly.aof.1.base.rdb"
 echo "file appendonly.aof.1.base.rdb seq 1 type b" >"$data/appendonlydir/appendonly.aof.manifest"
 if [ "$(id -u)" = 0 ]; then chown -R "$account" "$data/appendonlydir"; fi
-say "$node holds the snapshot: start it and then the others by their units; bootstrap.sh says when all is as declared"
+say "$node holds the snapshot: start its unit, then the others; run bootstrap.sh to confirm that all is as declared"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Prepares host cat-1 for cluster catalog: makes the directories and checks everything else
-# that must be there. It starts nothing, writes no secret, and may be run again. As root it also sets owners; in a test an
-# unprivileged user runs everything as himself.
+# Prepares host cat-1 for cluster catalog: creates the directories and checks all other prerequisites. It starts nothing and
+# writes no secret, and you can run it again. As root it also sets owners. For a test, run it as an unprivileged
+# user.
 set -euo pipefail
 
-# It takes no arguments: whoever gives one wants something else.
-usage() { echo "usage: ${0##*/}, without arguments: makes the directories of this host, and says what is missing"; }
+# Reject arguments, so that a mistyped call does nothing.
+usage() { echo "usage: ${0##*/}, without arguments: creates the directories of this host, and reports what is missing"; }
 case $#:${1:-} in
     0:) ;;
     1:--help | 1:-h) usage; exit 0 ;;
@@ -31,7 +31,7 @@ directory() {
             complain "there is no account $2"
             return
         fi
-        # Only the directory itself: what is above it belongs to the host.
+        # Change the owner of this directory only, not of its parents.
         mkdir -p -- "$1"
         chown "$2:" -- "$1"
     else
@@ -48,7 +48,7 @@ directory /var/lib/postgresql/16/catalog postgres 0700
 directory /var/lib/postgresql/16/catalog-spool postgres 0700
 directory /run/postgresql/pgbackrest-catalog postgres 0770
 
-# Beside the data backups are tried and old data is moved aside, by the account.
+# The account test-restores backups and moves old data aside next to the data directory.
 beside=/var/lib/postgresql/16
 if "$root" && [ "$(stat -c %U -- "$beside")" != "$account" ]; then
     complain "$beside must belong to $account"
@@ -64,10 +64,10 @@ command -v pgbackrest >/dev/null || complain 'not installed:' pgbackrest
 command -v haproxy >/dev/null || complain 'not installed:' haproxy
 command -v pgbouncer >/dev/null || complain 'not installed:' pgbouncer
 
-# What older programs do not know they refuse, or ignore in silence: both are found here.
-# version PROGRAM ARGUMENT: what it says that it is.
+# Check versions, because older programs reject or silently ignore settings that they do not know.
+# version PROGRAM ARGUMENT: prints the version that the program reports.
 version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
-# older HAS LEAST: number by number.
+# older HAS LEAST: succeeds if version HAS is older than LEAST.
 older() {
     awk -v has="$1" -v least="$2" 'BEGIN {
         split(has, h, "."); n = split(least, l, ".")
@@ -75,42 +75,42 @@ older() {
         exit 1
     }'
 }
-# at_least LEAST NAME WHY PROGRAM ARGUMENT. Whether it is installed is asked elsewhere.
+# at_least LEAST NAME WHY PROGRAM ARGUMENT: checks the version. Skips a program that is not installed.
 at_least() {
     least=$1 name=$2 why=$3
     shift 3
     command -v "$1" >/dev/null || return 0
     has=$(version "$@") || has=
     if [ -z "$has" ]; then
-        complain "$name does not say its version ($*); $least or newer is needed: $why"
+        complain "$name does not report its version ($*); $least or newer is needed: $why"
     elif older "$has" "$least"; then
         complain "$name $has is installed, and $least or newer is needed: $why"
     fi
 }
 
-at_least 3.4 etcd 'Patroni speaks the v3 API to it' etcd --version
-at_least 4.0 Patroni 'pages and alerts use its words and metrics' patroni --version
-at_least 2.37 pgBackRest 'an older one has no TLS server, by which backups read a standby' pgbackrest version
-at_least 2.3 HAProxy 'an older one cannot say when a silent connection is dead' haproxy -v
-at_least 1.21 PgBouncer 'an older one does not start with the setting for prepared statements' pgbouncer --version
+at_least 3.4 etcd 'Patroni uses its v3 API' etcd --version
+at_least 4.0 Patroni 'the runbooks and alerts use its terms and metrics' patroni --version
+at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
+at_least 2.3 HAProxy 'older versions cannot set when a silent connection counts as dead' haproxy -v
+at_least 1.21 PgBouncer 'older versions do not start with the setting for prepared statements' pgbouncer --version
 has=$(version /usr/lib/postgresql/16/bin/postgres --version) || has=
 [ -z "$has" ] || [ "${has%%.*}" = 16 ] || complain /usr/lib/postgresql/16/bin/postgres" is PostgreSQL $has, and these files are for "16
 
-# Debian's package makes and starts a cluster of its own: Patroni would take its data for a member's, or find its socket taken.
+# Debian's package starts its own cluster. Patroni would mistake that data for a member's, or find the socket in use.
 data=/var/lib/postgresql/16/catalog
 if command -v pg_lsclusters >/dev/null; then
     while read -r version name port status _ place _; do
-        remove="if nothing in it is wanted: pg_dropcluster --stop $version $name (create_main_cluster = false in /etc/postgresql-common/createcluster.conf keeps the package from making one)"
+        remove="if you do not need its data: pg_dropcluster --stop $version $name (create_main_cluster = false in /etc/postgresql-common/createcluster.conf keeps the package from making one)"
         if [ "$place" = "$data" ]; then
-            complain "$data is the cluster $version $name of the package (port $port, $status), and no member; $remove"
+            complain "$data is the cluster $version $name of the package (port $port, $status), not a member; $remove"
         elif [ "$port" = 5432 ]; then
             complain "the cluster $version $name of the package ($status) has port $port; $remove, else give it another port"
         fi
     done < <(pg_lsclusters --no-header)
 fi
-# Once this member runs it listens itself.
+# Skip this check once the member runs, because it then holds the port itself.
 if [ ! -f "$data/postmaster.pid" ] && (exec 3<>/dev/tcp/10.1.1.21/5432) 2>/dev/null; then
-    complain 'another program listens where PostgreSQL is to:' 10.1.1.21 5432
+    complain 'another program listens on the address and port for PostgreSQL:' 10.1.1.21 5432
 fi
 
 [ -r /etc/patroni/etcd.yml ] || complain 'not copied:' /etc/patroni/etcd.yml
@@ -164,15 +164,15 @@ for file in tls.crt tls.key ca.crt; do
     [ -r "$certificates/$file" ] || complain "$certificates/$file is missing"
 done
 if [ -f "$certificates/tls.key" ]; then
-    # PostgreSQL takes a key of its own with mode 0600, or one of root that a group may read.
+    # PostgreSQL accepts a key that it owns with mode 0600, or a group-readable key that root owns.
     case $(stat -c %a -- "$certificates/tls.key") in
         600 | 400 | 640 | 440) ;;
         *) complain "$certificates/tls.key must have mode 0600, or 0640 and belong to root" ;;
     esac
 fi
 
-# Members read each other's files for backups, by this name (tls-server-auth). The address is looked for among the DNS names:
-# an older pgBackRest does not read IP addresses in a certificate. Without either, backups would read the primary for ever.
+# Members authenticate with this name to read each other's files for backups (tls-server-auth). The address must be listed as a
+# DNS name, because older pgBackRest ignores IP addresses in a certificate. If either is missing, backups always read the primary.
 name=postgres-catalog
 address=10.1.1.21
 if command -v openssl >/dev/null && [ -r "$certificates/tls.crt" ]; then
@@ -182,16 +182,16 @@ if command -v openssl >/dev/null && [ -r "$certificates/tls.crt" ]; then
         complain "$certificates/tls.crt must name $address as a DNS name, too"
 fi
 
-# Once the cluster runs: a promise of no loss holds while standbys confirm commits.
+# If the cluster is running, check that enough standbys confirm commits. Zero data loss depends on that.
 if state=$(curl --silent --fail --max-time 5 --insecure https://10.1.1.21:8008/cluster 2>/dev/null); then
     wanted=1 mode=synchronous
     confirm=$({ grep -o '"role": "sync_standby"' <<<"$state" || true; } | wc -l)
     [ "$confirm" -ge "$wanted" ] ||
-        complain "$confirm standbys confirm commits, and the blueprint wants $wanted or more (replication: $mode): patronictl list; patronictl show-config has synchronous_mode"
+        complain "$confirm standbys confirm commits, and the blueprint requires $wanted or more (replication: $mode): check patronictl list, and synchronous_mode in patronictl show-config"
 fi
 
 if [ "$problems" -gt 0 ]; then
-    echo "first-boot: $problems to mend before the first start" >&2
+    echo "first-boot: $problems to fix before the first start" >&2
     exit 1
 fi
 echo 'first-boot: ready'

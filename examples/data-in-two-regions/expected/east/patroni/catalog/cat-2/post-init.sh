@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs once in the life of the cluster, on the first primary: roles, database, stanza. Patroni calls it with a connection
-# string that holds no password. Passwords come from the environment and reach the server on standard input: they stand on
-# no command line and in no log.
+# Creates the roles, the database and the stanza. Patroni runs it once per cluster, on the first primary, with a connection string
+# that has no password. Passwords come from the environment and go to the server on standard input, so they appear on no command
+# line and in no log.
 set -euo pipefail
 
 psql=/usr/lib/postgresql/16/bin/psql
@@ -33,7 +33,7 @@ SELECT format('CREATE DATABASE %I OWNER %I', :'database', :'application')
  WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'database') \gexec
 SQL
 
-# What other regions subscribe to. It carries neither DDL nor sequences: a subscriber is no standby (R-PG-28).
+# The publication for other regions. It replicates neither DDL nor sequences, so a subscriber is not a standby (R-PG-28).
 "$psql" --no-psqlrc --quiet --set=ON_ERROR_STOP=1 \
     --set=application=orders --set=replication=replicator --set=publication=hagen \
     --dbname="$1 dbname="orders <<'SQL'
@@ -45,7 +45,7 @@ SELECT format('CREATE PUBLICATION %I FOR ALL TABLES', :'publication')
  WHERE NOT EXISTS (SELECT FROM pg_publication WHERE pubname = :'publication') \gexec
 SQL
 
-# WAL is archived from now on. A store that cannot be reached must not keep the cluster from starting: an alert tells.
+# WAL archiving starts now. An unreachable store must not stop the cluster from starting; an alert reports it.
 if ! pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=catalog --no-online stanza-create; then
-    echo 'post-init: the stanza could not be created; archiving fails until backup.sh has done it' >&2
+    echo 'post-init: the stanza could not be created; archiving fails until backup.sh creates it' >&2
 fi

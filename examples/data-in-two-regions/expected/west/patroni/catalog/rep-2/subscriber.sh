@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
-# What logical replication does not carry, one step each (R-PG-28, F-PG-07). Run it on the primary member of this region, as the
-# account of PostgreSQL, with the environment file; the README beside it tells when.
+# Handles what logical replication does not copy (R-PG-28, F-PG-07). Run it on the primary member of this region, as the
+# PostgreSQL account, with the environment file. The README explains when.
 #
-#   subscriber.sh status           how far the copy is, and which tables are not copied yet
-#   subscriber.sh compare          what differs: schema (DDL is not carried), roles, large objects; tables without an identity
-#   subscriber.sh refresh          after new tables exist on both sides: their rows come, too
-#   subscriber.sh sequences        sets every sequence here to where it stands over there, plus a margin
+#   subscriber.sh status           shows the progress, and which tables are not copied yet
+#   subscriber.sh compare          reports differences in schema and roles, large objects, and tables without a replica identity
+#   subscriber.sh refresh          starts replicating new tables, after you create them on both sides
+#   subscriber.sh sequences        sets every sequence here to its value on the publisher, plus a margin
 #   subscriber.sh take-over --fenced
-#                                  ends the subscription and sets every sequence behind the highest value in its column; says that
-#                                  nobody can write in the other region any more
+#                                  drops the subscription and advances every sequence past the highest value in its column; with
+#                                  --fenced you confirm that the other region can no longer accept writes
 #
-# Status 0: all is well, or done. 1: something failed or differs. 2: asked for in a wrong way.
+# Exit status 0: healthy, or done. 1: failed, or differences found. 2: wrong usage.
 set -euo pipefail
 umask 077
-# A region that is lost does not say so: without this each connection waits for more than two minutes.
+# Without a timeout, each connection to a lost region hangs for more than two minutes.
 export PGCONNECT_TIMEOUT=10
 
 bin=/usr/lib/postgresql/16/bin
@@ -22,7 +22,7 @@ application=orders
 endpoint=catalog.east.db.example.com
 endpoint_port=5000
 subscription=hagen
-# What the other side may hand out between two looks: a sequence that is too high costs numbers, one that is too low costs rows.
+# Covers the values that the publisher may use between two runs. A sequence set too high wastes numbers; too low, it costs rows.
 margin=10000
 tls='sslmode=verify-full sslrootcert='/etc/hagen/tls/ca.crt
 
@@ -59,7 +59,7 @@ schema_of() { # here|there
 status() {
     here --set=subscription="$subscription" <<'SQL'
 SELECT format('%s: %s, received %s, %s s behind the last message', s.subname,
-              CASE WHEN NOT s.subenabled THEN 'switched off' WHEN w.pid IS NULL THEN 'not connected: the log says why' ELSE 'running' END,
+              CASE WHEN NOT s.subenabled THEN 'switched off' WHEN w.pid IS NULL THEN 'not connected: see the log' ELSE 'running' END,
               coalesce(w.received_lsn::text, 'nothing'),
               coalesce(round(extract(epoch FROM now() - w.last_msg_receipt_time))::text, '?'))
   FROM pg_subscription s LEFT JOIN pg_stat_subscription w ON w.subid = s.oid AND w.relid IS NULL
@@ -76,17 +76,17 @@ compare() {
     schema_of there > "$work/there"
     schema_of here > "$work/here"
     if ! diff --unified=1 --label there --label here "$work/there" "$work/here"; then
-        echo 'schema: differs, above. Additions HERE first, then there; removals and new constraints THERE first, then here'
+        echo 'schema: differs, see above. Make additions HERE first, then there; make removals and new constraints THERE first, then here'
         found=1
     fi
     there --command="SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1" > "$work/there"
     here --command="SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1" > "$work/here"
     if ! diff --unified=0 --label there --label here "$work/there" "$work/here"; then
-        echo 'roles: differ, above. CREATE ROLE and GRANT on both sides; passwords are not copied either'
+        echo 'roles: differ, see above. Run CREATE ROLE and GRANT on both sides; passwords are not copied either'
         found=1
     fi
     if [ "$(there --command='SELECT count(*) FROM pg_largeobject_metadata')" != 0 ]; then
-        echo 'large objects: there are some, and they are not carried. Move them into bytea columns, or copy them with pg_dump --large-objects'
+        echo 'large objects: the publisher has some, and they are not replicated. Move them into bytea columns, or copy them with pg_dump --large-objects'
         found=1
     fi
     there --command="SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -94,7 +94,7 @@ compare() {
         AND NOT EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)))" > "$work/there"
     if [ -s "$work/there" ]; then
         sed 's/^/no identity: /' "$work/there"
-        echo 'tables without a primary key: UPDATE and DELETE of them fail over there. ALTER TABLE … ADD PRIMARY KEY, or REPLICA IDENTITY FULL'
+        echo 'tables without a primary key: UPDATE and DELETE fail on the publisher. Use ALTER TABLE … ADD PRIMARY KEY, or REPLICA IDENTITY FULL'
         found=1
     fi
     [ "$found" = 1 ] || echo 'schema, roles: the same; no large objects; every table has an identity'
@@ -110,11 +110,11 @@ sequences() {
         done
 }
 
-# Behind what is in the tables: a sequence over there can no longer be asked.
+# Sets sequences from the table contents, because the publisher is no longer reachable.
 sequences_from_tables() {
-    # One that cannot be set must not keep the others from it.
+    # Continue if one sequence cannot be set.
     here --set=ON_ERROR_STOP=0 <<'SQL'
--- Behind the highest value, or the lowest one of a sequence that counts down, within its own bounds.
+-- Use the highest value (the lowest for a descending sequence), within the bounds of the sequence.
 SELECT format('SELECT format(''%%s: %%s'', %L, setval(%L::regclass, least(greatest(coalesce(%s(%I)::bigint, %s), %s), %s))) FROM %I.%I',
               s.oid::regclass, s.oid::regclass, CASE WHEN i.seqincrement < 0 THEN 'min' ELSE 'max' END, a.attname, i.seqstart, i.seqmin, i.seqmax,
               tn.nspname, t.relname)
@@ -132,14 +132,14 @@ SQL
 
 take_over() {
     if [ "$(here --command="SELECT count(*) FROM pg_subscription WHERE subname = '$subscription'")" != 0 ]; then
-        here --command="SELECT format('INCOMPLETE, its rows were still on their way: %s', srrelid::regclass) FROM pg_subscription_rel WHERE srsubstate <> 'r'"
-        # Without its slot: the region that it is kept in may be away.
+        here --command="SELECT format('INCOMPLETE, its rows were still being copied: %s', srrelid::regclass) FROM pg_subscription_rel WHERE srsubstate <> 'r'"
+        # Detach the slot first, because its region may be down.
         here --command="ALTER SUBSCRIPTION $subscription DISABLE" --command="ALTER SUBSCRIPTION $subscription SET (slot_name = NONE)" \
             --command="DROP SUBSCRIPTION $subscription"
-        echo 'the subscription has ended; its slot over there keeps WAL until somebody drops it'
+        echo 'the subscription has ended; its slot on the publisher retains WAL until you drop it'
     fi
     sequences_from_tables
-    echo 'now: what compare found the last time (roles, large objects) is missing here. Then send the services here'
+    echo 'now: add what compare last reported as missing here (roles, large objects). Then send the services here'
 }
 
 case "${1:-} ${2:-}" in

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# pgBackRest's server of this member: whoever is primary reads the files of its backups through it. It lets in whoever shows a
-# certificate of this name: postgres-catalog
+# pgBackRest server of this member. The current primary reads files for its backups through it. It accepts any client
+# certificate with this common name: postgres-catalog
 set -euo pipefail
 
-# For the connection through the socket; in the environment, not on a command line.
+# The password for the socket connection. Pass it in the environment, never on a command line.
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
 exec pgbackrest --config=/etc/patroni/pgbackrest.conf server

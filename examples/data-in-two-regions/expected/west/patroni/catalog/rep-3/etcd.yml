@@ -1,4 +1,4 @@
-# etcd, one member. It holds Patroni's leader key: without a majority of the members nobody becomes leader.
+# One etcd member. etcd holds Patroni's leader key: without a majority of etcd members, no leader can be elected.
 name: rep-3
 data-dir: /var/lib/etcd/hagen
 
@@ -7,16 +7,16 @@ listen-client-urls: https://10.2.3.21:2379
 initial-advertise-peer-urls: https://10.2.3.21:2380
 advertise-client-urls: https://10.2.3.21:2379
 
-# Read at the very first start only. The token keeps clusters apart that reach each other by mistake; it is no secret.
+# Read only at the first start. The token separates clusters that reach each other by mistake. It is not a secret.
 initial-cluster: 'rep-1=https://10.2.1.21:2380,rep-2=https://10.2.2.21:2380,rep-3=https://10.2.3.21:2380'
 initial-cluster-token: hagen-orders-catalog-west
 initial-cluster-state: new
-# Patroni speaks JSON to the v3 API. With a configuration file etcd 3.4 and 3.5 switch this off unless it is said here.
+# Patroni uses the JSON gateway of the v3 API. With a configuration file, etcd 3.4 and 3.5 disable it by default.
 enable-grpc-gateway: true
-# A change of members that would cost the quorum is refused.
+# Refuse membership changes that would lose the quorum.
 strict-reconfig-check: true
 
-# For members in zones of one region. A leader is missed after the election timeout, far below Patroni's ttl.
+# Tuned for zones of one region. etcd detects a lost leader after the election timeout, far below Patroni's ttl.
 heartbeat-interval: 100
 election-timeout: 1000
 

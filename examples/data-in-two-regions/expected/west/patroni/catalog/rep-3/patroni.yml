@@ -7,8 +7,8 @@ name: rep-3
 log:
   level: INFO
 
-# Switchover, restart and reload are asked for here: whoever may reach this port must show a password (R-PG-21).
-# PATRONI_RESTAPI_PASSWORD completes the pair.
+# This port accepts switchover, restart and reload requests, so they require a password (R-PG-21).
+# The password comes from PATRONI_RESTAPI_PASSWORD.
 restapi:
   listen: '10.2.3.21:8008'
   connect_address: '10.2.3.21:8008'
@@ -18,11 +18,11 @@ restapi:
   keyfile: /etc/hagen/tls/tls.key
   cafile: /etc/hagen/tls/ca.crt
 
-# How members and patronictl trust each other's REST API.
+# The certificate authority that members and patronictl use to verify the REST API.
 ctl:
   cacert: /etc/hagen/tls/ca.crt
 
-# The v3 API: plain `etcd` would speak v2, which current etcd does not answer (R-PG-04).
+# Use the v3 API. Plain `etcd` would use v2, which current etcd does not serve (R-PG-04).
 etcd3:
   hosts:
     - '10.2.1.21:2379'
@@ -33,7 +33,7 @@ etcd3:
   cert: /etc/hagen/tls/tls.crt
   key: /etc/hagen/tls/tls.key
 
-# Read ONCE, when the cluster is created (F-PT-11): later changes go in with `patronictl edit-config` (R-PG-34).
+# Read ONCE, when the cluster is created (F-PT-11). Apply later changes with `patronictl edit-config` (R-PG-34).
 bootstrap:
   # A new cluster starts empty; recover.sh starts one from the backups instead.
   method: initdb
@@ -45,7 +45,7 @@ bootstrap:
     command: pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=catalog --delta restore
     keep_existing_recovery_conf: true
     no_params: true
-  # Makes roles and the database, once in the life of the cluster.
+  # Creates the roles and the database, once per cluster.
   post_init: /etc/patroni/post-init.sh
   dcs:
     ttl: 20
@@ -130,7 +130,7 @@ postgresql:
   connect_address: '10.2.3.21:5432'
   data_dir: /var/lib/postgresql/16/catalog
   bin_dir: /usr/lib/postgresql/16/bin
-  # With the directory of the sockets, not below /tmp (R-PG-23).
+  # In the socket directory, not under /tmp (R-PG-23).
   pgpass: /run/postgresql/patroni-catalog.pgpass
   use_unix_socket: true
   use_unix_socket_repl: true
@@ -145,7 +145,7 @@ postgresql:
       username: rewinder
       sslmode: verify-full
       sslrootcert: /etc/hagen/tls/ca.crt
-  # Only what differs from member to member; Patroni ignores here what it controls (R-PG-03).
+  # Only per-member parameters. Patroni ignores the parameters that it controls if they are set here (R-PG-03).
   parameters:
     unix_socket_directories: /run/postgresql
     logging_collector: 'on'
@@ -159,7 +159,7 @@ postgresql:
   recovery_conf:
     # WAL that the primary no longer has comes from the archive.
     restore_command: 'pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=catalog archive-get %f "%p"'
-  # A new replica is restored from the backup, which costs the primary nothing; without a backup it is copied.
+  # Restore a new replica from the backup, to keep load off the primary. If there is no backup, use basebackup.
   create_replica_methods:
     - pgbackrest
     - basebackup
@@ -170,8 +170,8 @@ postgresql:
   basebackup:
     - checkpoint: fast
 
-# A watchdog resets a machine whose Patroni hangs before another member can be primary. Without one PostgreSQL goes on there:
-# clients therefore come through the router, which asks the REST API (R-PG-20, X-PT-4).
+# If Patroni hangs, a watchdog resets the host before another member can become primary. Without one, PostgreSQL keeps running
+# there. So clients connect through the router, which checks the REST API (R-PG-20, X-PT-4).
 watchdog:
   mode: automatic
   device: /dev/watchdog

@@ -4,14 +4,14 @@
 set -euo pipefail
 umask 077
 
-# It takes no arguments: whoever gives one wants something else.
+# Reject arguments, so that a mistyped call does nothing.
 usage() { echo "usage: ${0##*/}, without arguments: subscribes this region to the primary one"; }
 case $#:${1:-} in
     0:) ;;
     1:--help | 1:-h) usage; exit 0 ;;
     *) usage >&2; exit 2 ;;
 esac
-# A region that is lost does not say so: without this each connection waits for more than two minutes.
+# Without a timeout, each connection to a lost region hangs for more than two minutes.
 export PGCONNECT_TIMEOUT=10
 
 bin=/usr/lib/postgresql/16/bin
@@ -45,12 +45,12 @@ if [ "$(here --command="SELECT count(*) FROM pg_subscription WHERE subname = '$s
     exit 0
 fi
 
-# A first run may have ended behind the schema.
+# An earlier run may have stopped after it copied the schema.
 tables=$(here --command="SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'")
 if [ "$tables" != 0 ]; then
-    echo "there are $tables tables here already: the schema is not copied again, compare it"
+    echo "there are $tables tables here already: skipping the schema copy; compare the schemas"
 else
-    # By a file: of a dump that ends early psql would commit what it has, and the next run would take it for the schema.
+    # Use a file, not a pipe: psql would commit a truncated dump, and the next run would treat it as the whole schema.
     schema=$(mktemp)
     trap 'rm -f -- "$schema"' EXIT
     PGPASSWORD=$application_password "$bin/pg_dump" --schema-only --no-publications --no-subscriptions --file="$schema" \
@@ -59,17 +59,17 @@ else
         --host=/run/postgresql --port=5432 --username="$application" --dbname="$database"
 fi
 
-# The slot is as old as the cluster over there, and the copy of the tables is of now: what lies before it is not wanted, and a
-# table that was dropped since would stop it.
+# Advance the slot. It is as old as the publishing cluster, but the tables are copied now. Older changes are not needed, and a
+# table that was dropped since then would stop replication.
 PGPASSFILE=$passfile "$bin/psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --set=slot=subscriber_west \
     --dbname="host=$endpoint port=$endpoint_port dbname=$database user=$replication $tls" <<'SQL'
 SELECT 'reads from ' || end_lsn FROM pg_replication_slot_advance(:'slot', pg_current_wal_lsn());
 SQL
 
-# The slot is a permanent one of the primary region: it outlives a failover there (R-PG-29).
+# The slot is permanent in the primary region, so it survives a failover there (R-PG-29).
 here --set=subscription="$subscription" --set=publication=hagen --set=slot=subscriber_west \
     --set=source="host=$endpoint port=$endpoint_port dbname=$database user=$replication passfile=$passfile $tls" <<'SQL'
 CREATE SUBSCRIPTION :"subscription" CONNECTION :'source' PUBLICATION :"publication"
     WITH (create_slot = false, slot_name = :'slot');
 SQL
-echo 'subscribed; subscriber.sh status says how far it is'
+echo 'subscribed; subscriber.sh status shows the progress'

@@ -1,24 +1,24 @@
 #!/usr/bin/env bash
-# hold-clients.sh [SECONDS]: a switchover that the clients of this host's pool notice as a pause, and not as errors.
-# It waits until one is scheduled, holds the clients from 3 s before it until HAProxy here leads to the new primary, and then
-# lets them go on.
+# hold-clients.sh [SECONDS]: turns a switchover into a pause, instead of errors, for the clients of this host's pool. It
+# waits for a scheduled switchover. It holds the clients from 3 s before it until the local HAProxy routes to the new
+# primary.
 #
-#   Start it on every host of a router, as root, in a terminal of its own: "waits". Then schedule the switchover on a member, as
-#   the README says. Until then it changes nothing; it waits SECONDS for that (600; at most 3600).
-#   Clients are held for 45 s at the most, whatever becomes of the switchover, and also when this is ended or killed.
-#   Transactions that take longer than 3 s, and sessions past the pool, are cut off by the switchover.
+#   Run it as root on every router host, in a separate terminal, and expect "waits". Then schedule the switchover on a member, as
+#   the README describes. Until then it changes nothing. It waits up to SECONDS (default: 600, maximum: 3600).
+#   Clients are held for at most 45 s, even if the switchover fails or this script is interrupted or killed.
+#   The switchover aborts transactions that take longer than 3 s, and sessions that bypass the pool.
 #
-# Status 1: something failed. 2: asked for in a wrong way. 3: refused, and nothing was changed.
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
 
 socket=/run/hagen-main-haproxy/admin.sock
 pidfile=/run/postgresql/pgbouncer-main.pid
-# Where the Patroni of each member answers.
+# The Patroni REST URL of each member.
 rests=(https://10.2.1.11:8008 https://10.2.2.11:8008 https://10.2.3.11:8008 )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; --help says more\n' "${0##*/}" "$*" >&2; exit 2; }
+misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
 # ask COMMAND: HAProxy's answer.
@@ -34,10 +34,10 @@ s.sendall(sys.argv[2].encode() + b"\n")
 sys.stdout.write(s.makefile().read())' "$socket" "$1"
     }
 else
-    fail "neither socat nor python3 is installed: one of them asks HAProxy"
+    fail "neither socat nor python3 is installed: install one to query HAProxy"
 fi
 
-# up: the servers that checks have found good, a line each, as PROXY/SERVER.
+# up: prints the healthy servers, one per line, as PROXY/SERVER.
 up() {
     local table fields
     table=$(ask 'show stat -1 4 -1') || return 1
@@ -48,22 +48,22 @@ up() {
     done <<<"$table"
 }
 
-# cluster: what a member says of all of them; status 1 where none answers.
+# cluster: prints the cluster state from the first member that responds. Fails if none does.
 cluster() {
     local rest
     for rest in "${rests[@]}"; do
-        # No certificate is looked at: one that has ended must not look like nobody.
+        # Skip certificate checks, so that an expired certificate does not hide a running member.
         if curl --silent --fail --max-time 3 --insecure "$rest/cluster"; then return 0; fi
     done
     return 1
 }
 
-# scheduled CLUSTER: when a switchover is to be; empty where none is.
+# scheduled CLUSTER: prints the time of the scheduled switchover, if there is one.
 scheduled() {
     { grep -Eo '"scheduled_switchover": \{"at": "[^"]+"' <<<"$1" || true; } | cut -d '"' -f 6
 }
 
-# leads CLUSTER: whether the one server that HAProxy calls a primary is the leader.
+# leads CLUSTER: succeeds if HAProxy has exactly one primary and it is the leader.
 leads() {
     local found leader
     leader=$({ grep -Eo '"name": "[^"]+", "role": "(standby_)?leader", "state": "(running|streaming)"' <<<"$1" || true; } | cut -d '"' -f 4)
@@ -75,17 +75,17 @@ patience=600
 case ${1:-} in
     -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
     '') ;;
-    *[!0-9]* | ?????*) misused "$1: 1 to 3600 seconds" ;;
+    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
     *) patience=$((10#$1)) ;;
 esac
-[ $# -le 1 ] || misused "one argument at most"
-if [ "$patience" -lt 1 ] || [ "$patience" -gt 3600 ]; then misused "1 to 3600 seconds"; fi
+[ $# -le 1 ] || misused "expected at most one argument"
+if [ "$patience" -lt 1 ] || [ "$patience" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
 
-pid=$(cat -- "$pidfile" 2>/dev/null) || fail "$pidfile is not there: PgBouncer does not run here"
-kill -0 "$pid" 2>/dev/null || fail "PgBouncer does not run here, or this is neither root nor its account"
-[ -S "$socket" ] || fail "$socket is not there: HAProxy does not run here"
+pid=$(cat -- "$pidfile" 2>/dev/null) || fail "$pidfile does not exist: PgBouncer does not run here"
+kill -0 "$pid" 2>/dev/null || fail "PgBouncer does not run here, or you are neither root nor its account"
+[ -S "$socket" ] || fail "$socket does not exist: HAProxy does not run here"
 state=$(cluster) || refuse "no Patroni answers"
-leads "$state" || refuse "HAProxy here has no primary, or another one than Patroni: wait until it has"
+leads "$state" || refuse "HAProxy here has no primary, or a different one than Patroni: wait until they agree"
 
 say "waits for a switchover that is scheduled"
 end=$((SECONDS + patience))
@@ -96,12 +96,12 @@ until at=$(scheduled "$state") && [ -n "$at" ] && left=$(($(date -d "$at" +%s) -
 done
 [ "$left" -le 3 ] || sleep $((left - 3))
 
-# SIGUSR1 is PAUSE and SIGUSR2 is RESUME: the pool gives its server connections back and lets clients wait.
+# SIGUSR1 is PAUSE and SIGUSR2 is RESUME: the pool releases its server connections and makes clients wait.
 resume() { kill -USR2 "$pid" 2>/dev/null || true; }
 began=$SECONDS
-# A terminal that is closed ends nothing half-way.
+# Keep running if the terminal closes.
 trap '' HUP
-# Whoever kills this, also by -9, does not leave clients waiting: it reads from here, and sees the end.
+# This subshell resumes the pool when its input closes, so even kill -9 leaves no client waiting.
 exec 9> >(
     trap '' INT TERM
     read -r -t 45 || true
@@ -112,10 +112,10 @@ trap 'exit 130' INT TERM
 kill -USR1 "$pid"
 say "clients are held"
 
-# Patroni takes the schedule away when it is done, or cannot be.
+# Patroni removes the schedule when the switchover is done or impossible.
 sleep 3
 until state=$(cluster) && [ -z "$(scheduled "$state")" ] && leads "$state"; do
-    [ "$((SECONDS - began))" -lt 45 ] || fail "no primary after 45 s: clients go on, and are refused until there is one; patronictl list"
+    [ "$((SECONDS - began))" -lt 45 ] || fail "no primary after 45 s: clients go on, and are refused until there is one; check patronictl list"
     sleep 0.2
 done
 resume

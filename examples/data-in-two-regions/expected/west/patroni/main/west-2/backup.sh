@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes a backup: backup.sh full|diff|incr. Every member has the timer; only the one that is primary now works, and reads the
-# files of a standby through pgBackRest's server there: what is read and compressed costs the primary nothing. Where no standby
-# can be read it reads its own files, and says so.
+# Takes a backup: backup.sh full|diff|incr. Every member has the timer, but only the current primary takes the backup. It reads
+# a standby's files through that member's pgBackRest server, to keep reading and compression off the primary. If no standby can be
+# read, it reads its own files and reports that.
 set -euo pipefail
 umask 077
 
@@ -17,13 +17,13 @@ stanza=main
 repositories=(1 2 )
 url=https://10.2.2.11:8008/primary
 
-# Whatever ends this script, the journal says where: a program that is killed says nothing itself.
-step='before anything was asked' log='' status=0
+# Log the current step on any failure, because a killed program logs nothing itself.
+step='starting' log='' status=0
 trap 'status=$?; [ -z "$log" ] || rm -f -- "$log"; [ "$status" = 0 ] || echo "backup.sh $type: status $status: $step" >&2' EXIT
 log=$(mktemp)
 
-# Patroni answers 200 on the primary and 503 elsewhere. No answer is a failure: otherwise nobody would make the backup, and
-# nobody would say so.
+# Patroni returns 200 on the primary and 503 elsewhere. Treat no response as a failure; otherwise every member could silently skip
+# the backup.
 step='asking Patroni who is primary'
 code=$(curl --silent --show-error --output /dev/null --max-time 10 --write-out '%{http_code}' --cacert /etc/hagen/tls/ca.crt "$url") || code=none
 case $code in
@@ -32,29 +32,29 @@ case $code in
     *) echo "Patroni does not answer at $url ($code)" >&2; exit 1 ;;
 esac
 
-# For the connection through the socket; in the environment, not on a command line.
+# The password for the socket connection. Pass it in the environment, never on a command line.
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
 
-# Whether another pgBackRest holds the lock. One that this account may not write is told in the same words (F-PG-18),
-# and nobody ever gives it back: then the backup fails, and pgBackRest says above which file it is.
+# Succeeds if another pgBackRest holds the lock. An unwritable lock file gives a similar error but never clears. In that case the
+# backup fails, and pgBackRest names the file (F-PG-18).
 another_runs() { grep -q 'is another pgBackRest process running' "$log"; }
 
-# Does nothing where the stanza is there, and refuses where it is another cluster's. It asks all repositories at once: one that
-# cannot be reached must not cost the backup in the others.
-# The archiver holds the same lock for a moment with every segment.
-step='making the stanza'
+# stanza-create does nothing if the stanza exists, and refuses if it belongs to another cluster. It contacts all repositories, so
+# ignore its failure: one unreachable repository must not stop the backup to the others. Retry, because the archiver briefly holds
+# the same lock for every segment.
+step='creating the stanza'
 for try in 1 2 3 4 5 6; do
     if pgbackrest --config="$config" --stanza="$stanza" stanza-create > "$log" 2>&1; then break; fi
     if [ "$try" = 6 ] || ! another_runs; then
         cat "$log" >&2
-        echo 'the backup will tell whether the stanza is there' >&2
+        echo 'stanza-create failed; trying the backup anyway' >&2
         break
     fi
     sleep "$try"
 done
 
-# standby MEMBER: how pgBackRest reaches it, and where its files lie. Here and not in the configuration: everything else that
-# runs there is about this member alone, and a member that is away would hold it up for two minutes.
+# standby MEMBER: sets the options to reach that member and its files. They are not in the configuration file, because all other
+# commands need only this member, and an unreachable member would delay them by two minutes.
 standby() {
     case $1 in
         west-1)
@@ -69,7 +69,7 @@ standby() {
         --pg2-host-key-file=/etc/hagen/tls/tls.key --pg2-host-ca-file=/etc/hagen/tls/ca.crt)
 }
 
-# Those that stream now, first those that no commit waits for. A standby of another region streams, too: it is none of these.
+# List the streaming standbys, asynchronous ones first. Skip standbys of other regions.
 step='asking which standbys stream'
 sources=()
 streaming=$(/usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align \
@@ -77,12 +77,12 @@ streaming=$(/usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql -
 for name in $streaming; do
     if standby "$name"; then sources+=("$name"); fi
 done
-[ -n "${sources[*]}" ] || echo "no standby streams: this member's own files are read" >&2
+[ -n "${sources[*]}" ] || echo "no standby streams: reading this member's own files" >&2
 
 failed=0
 for repository in "${repositories[@]}"; do
     step="the backup in repository $repository"
-    # The last one, without a name, is this member itself.
+    # The last, empty entry means this member.
     for source in "${sources[@]}" ''; do
         options=() from='the primary'
         unset PGBACKREST_BACKUP_STANDBY
@@ -91,7 +91,7 @@ for repository in "${repositories[@]}"; do
             from="standby $source"
             export PGBACKREST_BACKUP_STANDBY=y
         fi
-        # Another backup holds the lock: a full one waits for its turn; for the others the one that runs will do.
+        # If another backup holds the lock, a full backup waits. Other types are skipped.
         while true; do
             code=0
             pgbackrest --config="$config" --stanza="$stanza" --repo="$repository" --type="$type" "${options[@]}" backup 2>&1 | tee "$log" || code=$?
@@ -108,10 +108,10 @@ for repository in "${repositories[@]}"; do
             echo "repository $repository: files read from $from"
             break
         fi
-        # Why it was says pgBackRest above; the backup itself matters more than whom it costs.
+        # pgBackRest has logged the cause. Try the next source: a backup matters more than the load that it causes.
         echo "repository $repository: pgbackrest ended with status $code, reading from $from" >&2
     done
     [ "$code" = 0 ] || failed=1
 done
-step='a repository has no new backup, or the alerts were not told; see above'
+step='a repository has no new backup, or the result could not be pushed; see above'
 exit "$failed"

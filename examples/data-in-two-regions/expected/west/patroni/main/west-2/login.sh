@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# New passwords for roles of cluster main, without a client that is refused. On the primary; "New passwords and certificates" of the page says when.
+# Changes passwords in cluster main without refusing clients. Run it on the primary; see "New passwords and certificates" in the README.
 #
-#   login.sh set ROLE <FILE        ROLE logs in with the first line of FILE from now on; who is connected stays
-#   login.sh add ROLE <FILE        a second login for the services: what ROLE makes belongs to the owner of the database, and it may do all that he may
-#   login.sh end ROLE [SECONDS]    ROLE logs in no more; refused where a connection of ROLE did anything in the last SECONDS, 60 if none
-#                                  are given. Connections that were idle for longer, such as those that a pool keeps, are closed
-#   login.sh list                  who may log in, and how many are connected as whom
+#   login.sh set ROLE <FILE        sets the password of ROLE to the first line of FILE; existing connections stay open
+#   login.sh add ROLE <FILE        adds a second login for the services: what ROLE makes belongs to the database owner, whose rights it has
+#   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
+#                                  Closes connections that were idle for longer, such as those of a pool
+#   login.sh list                  lists the roles that may log in, with their connection counts
 #
-# A password reaches the server on standard input, with the server's logging off: it stands on no command line and in no log.
+# Passwords go to the server on standard input, with server logging off, so they appear on no command line and in no log.
 set -euo pipefail
 
 psql=/usr/lib/postgresql/16/bin/psql
 database=orders
-# The members' own, and Patroni's: they end with the cluster and not before.
+# The members and Patroni use these roles, so they must never be disabled.
 keep='postgres replicator rewinder monitor'
 
 refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
@@ -29,19 +29,19 @@ case $action in
     list) [ $# = 1 ] || misused "list takes no role" ;;
     set | add | end)
         [ $# = 2 ] || { [ "$action" = end ] && [ $# = 3 ]; } || misused "$action takes one role"
-        case ${3:-60} in '' | *[!0-9]*) misused "SECONDS is a number" ;; esac
-        case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role has lower-case letters, digits and underscores" ;; esac
+        case ${3:-60} in '' | *[!0-9]*) misused "SECONDS must be a number" ;; esac
+        case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role name may contain only lower-case letters, digits and underscores" ;; esac
         ;;
     --help | -h) usage; exit 0 ;;
-    *) misused "set, add, end or list" ;;
+    *) misused "expected set, add, end or list" ;;
 esac
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
-[ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is no primary"
+[ "$(ask --command='SELECT pg_is_in_recovery()')" = f ] || refuse "this member is not the primary"
 
-# The first line of standard input, for psql to read from its own environment.
+# Reads the first line of standard input into an environment variable for psql.
 password() {
     IFS= read -r NEW_PASSWORD || [ -n "$NEW_PASSWORD" ] || misused "no password on standard input"
-    case $NEW_PASSWORD in ????????????*) ;; *) refuse "a password of fewer than 12 characters" ;; esac
+    case $NEW_PASSWORD in ????????????*) ;; *) refuse "the password has fewer than 12 characters" ;; esac
     export NEW_PASSWORD
 }
 quiet="SET log_statement = 'none'; SET log_min_duration_statement = -1; SET log_min_error_statement = 'panic'; SET password_encryption = 'scram-sha-256';"
@@ -55,10 +55,10 @@ case $action in
 $quiet
 ALTER ROLE :"role" PASSWORD :'password';
 SQL
-        echo "$role: a new connection wants the new password"
+        echo "$role: new connections need the new password"
         ;;
     add)
-        case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+        case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
         password
         ask <<SQL
 \set password \`printenv NEW_PASSWORD\`
@@ -67,7 +67,7 @@ BEGIN;
 SELECT pg_get_userbyid(datdba) AS owner FROM pg_database WHERE datname = :'database' \gset
 SELECT format('CREATE ROLE %I', :'role') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
 ALTER ROLE :"role" LOGIN PASSWORD :'password';
--- The owner himself needs no membership in himself.
+-- The owner needs no membership in its own role.
 SELECT format('GRANT %I TO %I', :'owner', :'role') WHERE :'owner' <> :'role' \gexec
 SELECT format('ALTER ROLE %I IN DATABASE %I SET role = %L', :'role', :'database', :'owner') WHERE :'owner' <> :'role' \gexec
 COMMIT;
@@ -75,10 +75,10 @@ SQL
         echo "$role: may log in"
         ;;
     end)
-        case " $keep " in *" $role "*) refuse "$role is no login of services" ;; esac
+        case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
         others=$(ask <<<"SELECT count(*) FROM pg_roles r WHERE rolcanlogin AND rolname <> :'role' AND NOT rolsuper AND pg_has_role(r.oid, (SELECT datdba FROM pg_database WHERE datname = :'database'), 'MEMBER')")
-        [ "$others" != 0 ] || refuse "nobody else could log in for the services: add first"
-        # A pool's idle connections are nobody's: whether somebody still uses the role shows in what they did last.
+        [ "$others" != 0 ] || refuse "the services have no other login: add one first"
+        # A pool keeps idle connections open, so use their last activity to decide whether the role is in use.
         used=$(ask --set=idle="${3:-60}" <<<"SELECT count(*) FROM pg_stat_activity WHERE usename = :'role' AND (state <> 'idle' OR state_change > clock_timestamp() - make_interval(secs => :idle))")
         [ "$used" = 0 ] || refuse "$used connections of $role are in use, or were in the last ${3:-60} s"
         ask >/dev/null <<'SQL'

@@ -1,23 +1,23 @@
 #!/usr/bin/env bash
-# hold.sh [SECONDS]: for work on Patroni under a PostgreSQL that runs on. HAProxy on this host goes on leading clients to
-# whoever is up now, and does not ask their Patroni meanwhile: a primary whose Patroni is away for 3 checks is
-# otherwise taken out, and its sessions end.
+# hold.sh [SECONDS]: suspends HAProxy's health checks on this host, so that you can restart Patroni while PostgreSQL keeps
+# running. HAProxy keeps routing to the servers that are up now. Otherwise it removes a primary whose Patroni misses 3
+# checks, and closes its sessions.
 #
-#   It holds until Patroni is resumed, for SECONDS (300; at most 3600), or until Ctrl-C; then the checks go on.
-#   Killed with -9 it leaves the checks off: systemctl reload hagen-main-haproxy turns them on.
-#   Refused unless Patroni is paused: nobody here would notice another primary.
-#   As root, on every host of a router, in a terminal of its own; another one is for the work.
+#   The checks restart when Patroni is resumed, after SECONDS (default: 300, maximum: 3600), or on Ctrl-C.
+#   After kill -9 the checks stay off. Turn them on with systemctl reload hagen-main-haproxy.
+#   It refuses unless Patroni is paused, because HAProxy would not notice a new primary.
+#   Run it as root on every router host, in a separate terminal.
 #
-# Status 1: something failed. 2: asked for in a wrong way. 3: refused, and nothing was changed.
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
 
 socket=/run/hagen-main-haproxy/admin.sock
-# Where the Patroni of each member answers.
+# The Patroni REST URL of each member.
 rests=(https://10.0.1.11:8008 https://10.0.2.11:8008 https://10.0.3.11:8008 )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; --help says more\n' "${0##*/}" "$*" >&2; exit 2; }
+misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
 # ask COMMAND: HAProxy's answer.
@@ -33,10 +33,10 @@ s.sendall(sys.argv[2].encode() + b"\n")
 sys.stdout.write(s.makefile().read())' "$socket" "$1"
     }
 else
-    fail "neither socat nor python3 is installed: one of them asks HAProxy"
+    fail "neither socat nor python3 is installed: install one to query HAProxy"
 fi
 
-# up: the servers that checks have found good, a line each, as PROXY/SERVER.
+# up: prints the healthy servers, one per line, as PROXY/SERVER.
 up() {
     local table fields
     table=$(ask 'show stat -1 4 -1') || return 1
@@ -47,11 +47,11 @@ up() {
     done <<<"$table"
 }
 
-# paused: 0: all that answer say so. 1: one says that it is not. 2: nobody answers.
+# paused: returns 0 if all responding members are paused, 1 if one is not, and 2 if none responds.
 paused() {
     local rest body status=2
     for rest in "${rests[@]}"; do
-        # No certificate is looked at: one that has ended must not look like nobody.
+        # Skip certificate checks, so that an expired certificate does not hide a running member.
         body=$(curl --silent --max-time 3 --insecure "$rest/patroni") || continue
         case $body in
             *'"pause": true'*) status=0 ;;
@@ -65,18 +65,18 @@ seconds=300
 case ${1:-} in
     -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
     '') ;;
-    *[!0-9]* | ?????*) misused "$1: 1 to 3600 seconds" ;;
+    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
     *) seconds=$((10#$1)) ;;
 esac
-[ $# -le 1 ] || misused "one argument at most"
-if [ "$seconds" -lt 1 ] || [ "$seconds" -gt 3600 ]; then misused "1 to 3600 seconds"; fi
+[ $# -le 1 ] || misused "expected at most one argument"
+if [ "$seconds" -lt 1 ] || [ "$seconds" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
 
-[ -S "$socket" ] || fail "$socket is not there: HAProxy does not run, or has not read this haproxy.cfg yet (systemctl reload hagen-main-haproxy)"
+[ -S "$socket" ] || fail "$socket does not exist: HAProxy does not run, or has not read this haproxy.cfg yet (systemctl reload hagen-main-haproxy)"
 state=0
 paused || state=$?
 case $state in
-    1) refuse "Patroni is not paused: patronictl pause --wait first" ;;
-    2) refuse "no Patroni answers, so that nobody knows whether it is paused" ;;
+    1) refuse "Patroni is not paused: run patronictl pause --wait first" ;;
+    2) refuse "no Patroni answers, so it is unknown whether it is paused" ;;
 esac
 found=$(up) || fail "HAProxy does not answer at $socket"
 case $found in

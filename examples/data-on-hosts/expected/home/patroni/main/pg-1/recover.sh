@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
-# Goes back to a point in time, from the backups and the archived WAL.
+# Restores to a point in time from the backups and the archived WAL.
 #
-#   recover.sh --list                        the backups, and how far their WAL reaches
-#   recover.sh TARGET [FROM] --look          beside what runs: restores here, stops at the target, and lets you read
-#   recover.sh --end-look                    ends that, and removes it
-#   recover.sh TARGET [FROM] --replace       the cluster itself; Patroni must be stopped on all members
+#   recover.sh --list                        lists the backups and the range of their WAL
+#   recover.sh TARGET [FROM] --look          restores a separate copy on this host up to the target, for you to read
+#   recover.sh --end-look                    stops and removes that copy
+#   recover.sh TARGET [FROM] --replace       restores the cluster itself; stop Patroni on all members first
 #
 # TARGET  --time 'YYYY-MM-DD HH:MM:SS+00'    the last moment that is kept
 #         --lsn LSN | --name RESTORE_POINT   the same, by position or by the name of a restore point
 #         --latest                           everything that was archived
-# FROM    --repository N                     not the first repository that has it
-#         --backup LABEL                     not the newest backup that leads to the target; needed with --name where that one is
-#                                            younger than the restore point
-#         --timeline N                       not the newest history: after a --replace, a moment that was given up by it
+# FROM    --repository N                     default: the first repository with a suitable backup
+#         --backup LABEL                     default: the newest backup that can reach the target; required with --name if that is
+#                                            newer than the restore point
+#         --timeline N                       default: the newest timeline; use it for a time that an earlier --replace abandoned
 #
-# Look before you replace: a target that is a minute too late has the damage in it. Old data is moved aside, never deleted.
-# Run it as the account of PostgreSQL, with the environment file; the README beside it tells how.
+# Use --look before --replace: a target that is a minute too late includes the damage. Old data is moved aside, never deleted.
+# Run it as the PostgreSQL account, with the environment file. The README explains how.
 set -euo pipefail
 umask 077
 
@@ -24,28 +24,28 @@ data=/var/lib/postgresql/16/main
 configuration=/etc/patroni/patroni.yml
 printf -v scope %s patroni-main
 own_rest=https://10.0.1.11:8008
-# The members of this region and where their Patroni answers.
+# The members of this region and their Patroni REST URLs.
 members=(pg-1 pg-2 pg-3 )
 rests=(https://10.0.1.11:8008 https://10.0.2.11:8008 https://10.0.3.11:8008 )
 
 say() { printf '%s\n' "$*"; }
-# Status 1: something failed. 2: asked for in a wrong way. 3: refused, and nothing was changed.
+# Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; --help says more\n' "${0##*/}" "$*" >&2; exit 2; }
+misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
-# What is in front of the first line of code is the help.
+# The comment before the first line of code is the help text.
 usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 
 ctl() { patronictl -c "$configuration" "$@"; }
 
-# Only who is there is asked in this way, so no certificate is looked at: one that has ended must not look like nobody.
-# rest URL: the HTTP status, or 000 where there is none.
+# These requests only check who is running. They skip certificate checks, so that an expired one does not hide a member.
+# rest URL: the HTTP status, or 000 if there is none.
 rest() {
     curl --silent --output /dev/null --max-time 5 --write-out '%{http_code}' --insecure "$1" || true
 }
 
-# answers URL: whether somebody is there; only a connection that is refused, or that nobody takes, is nobody.
+# answers URL: succeeds unless the name does not resolve, the connection is refused, or the request times out.
 answers() {
     local code=0
     curl --silent --output /dev/null --max-time 5 --insecure "$1" || code=$?
@@ -55,7 +55,7 @@ answers() {
     esac
 }
 
-# Nothing may run: not the Patroni or PostgreSQL of this host, and no Patroni that still has a key in the consensus store.
+# Refuses if Patroni or PostgreSQL runs on this host. With `everywhere`, also if any member runs or is in the consensus store.
 nobody_runs() {
     local at known
     if answers "$own_rest/liveness"; then refuse "Patroni runs on this host: stop it first"; fi
@@ -66,41 +66,40 @@ nobody_runs() {
     for at in "${!members[@]}"; do
         if answers "${rests[at]}/liveness"; then refuse "Patroni runs on ${members[at]}: stop it on all members first"; fi
     done
-    known=$(ctl list --format json) || fail "the consensus store does not answer: start etcd first, empty if it must be"
+    known=$(ctl list --format json) || fail "the consensus store does not answer: start etcd first, empty if necessary"
     case $known in
-        *'"Member"'*) refuse "the consensus store still knows a running member; one that was stopped a moment ago is forgotten after ttl, 20s: $known" ;;
+        *'"Member"'*) refuse "the consensus store still lists a running member; a stopped member expires after ttl, 20s: $known" ;;
     esac
 }
 
-# Old data is never deleted: somebody may want what nobody else has.
+# Move old data aside, never delete it: it may hold the only copy of some writes.
 aside() {
     place=
     if [ ! -d "$data" ] || [ -z "$(ls -A --ignore=lost+found -- "$data")" ]; then
-        say "nothing lies in $data"
+        say "there is no data in $data"
         return 0
     fi
     if [ -L "$data" ] || mountpoint -q -- "$data"; then
-        refuse "$data is a link or a mount point: what lies in it cannot be moved aside. Mount an empty volume, with a directory of its own below the mount"
+        refuse "$data is a link or a mount point, so it cannot be moved aside. Mount an empty volume, and use a directory below the mount point"
     fi
-    # A tablespace is often a volume of its own, whose content cannot be moved aside within it; which room there is elsewhere
-    # only people know.
+    # A tablespace is often a separate volume, so its content cannot be moved aside in place. You must choose where it goes.
     local tablespace
     for tablespace in "$data"/pg_tblspc/*; do
         if [ -d "$tablespace" ] && [ -n "$(ls -A --ignore=lost+found -- "$tablespace/")" ]; then
-            refuse "a tablespace holds old data: move what lies in $(readlink -- "$tablespace") to where you keep it, by hand, and leave that directory, empty"
+            refuse "a tablespace holds old data: move the content of $(readlink -- "$tablespace") to a safe place, and keep the empty directory"
         fi
     done
     place=$data.$(date -u +%Y%m%dT%H%M%SZ)
-    mv -- "$data" "$place" || fail "could not be moved: $data; the directory above it must belong to the account"
+    mv -- "$data" "$place" || fail "cannot move $data; its parent directory must belong to the account"
     mkdir -m 0700 -- "$data"
     say "moved away: $place"
 }
 
-# The keys of the cluster, so that the next start makes it anew from what patroni.yml says.
+# Deletes the cluster's keys, so that the next start recreates the cluster from patroni.yml.
 forget_cluster() {
     local left
     printf '%s\nYes I am aware\n' "$scope" | ctl remove "$scope" >/dev/null 2>&1 || true
-    ctl list >/dev/null || fail 'the consensus store does not answer any more: the keys of the cluster may be there still'
+    ctl list >/dev/null || fail 'the consensus store does not answer any more: the keys of the cluster may still exist'
     left=$(ctl show-config "$scope" 2>/dev/null) || true
     case $left in
         '' | null | '{}') say "the consensus store has forgotten $scope" ;;
@@ -119,10 +118,10 @@ user=postgres
 actions='--list --look --end-look --replace'
 restore=() action='' target='' from=()
 while [ $# -gt 0 ]; do
-    case $1 in '' | *' '*) misused "what is '$1'?" ;; esac
+    case $1 in '' | *' '*) misused "unknown argument '$1'" ;; esac
     case " $actions " in
         *" $1 "*)
-            [ -z "$action" ] || misused "both $action and $1"
+            [ -z "$action" ] || misused "$action and $1 cannot be combined"
             action=$1
             shift
             continue ;;
@@ -130,51 +129,51 @@ while [ $# -gt 0 ]; do
     case $1 in
         --help | -h) usage; exit 0 ;;
         --latest)
-            [ -z "$target" ] || misused 'two targets'
+            [ -z "$target" ] || misused 'give only one target'
             target=latest restore=() ;;
         --time | --lsn | --name)
-            [ -z "$target" ] || misused 'two targets'
-            [ $# -ge 2 ] || misused "$1 wants a value"
-            # Without a zone it would be read as the local time of this host.
-            [ "$1" != --time ] || [[ $2 =~ :[0-9][0-9](\.[0-9]+)?[+-][0-9][0-9](:?[0-9][0-9])?$ ]] || misused "--time wants a zone: '$2+00'"
+            [ -z "$target" ] || misused 'give only one target'
+            [ $# -ge 2 ] || misused "$1 needs a value"
+            # Without a time zone, the value would be read as this host's local time.
+            [ "$1" != --time ] || [[ $2 =~ :[0-9][0-9](\.[0-9]+)?[+-][0-9][0-9](:?[0-9][0-9])?$ ]] || misused "--time needs a time zone: '$2+00'"
             target=$2 restore=(PGBACKREST_TYPE="${1#--}" PGBACKREST_TARGET="$2")
             shift ;;
-        --timeline) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_TARGET_TIMELINE="$2"); shift ;;
-        --repository) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_REPO="$2"); shift ;;
-        --backup) [ $# -ge 2 ] || misused "$1 wants a value"; from+=(PGBACKREST_SET="$2"); shift ;;
-        *) misused "what is $1?" ;;
+        --timeline) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_TARGET_TIMELINE="$2"); shift ;;
+        --repository) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_REPO="$2"); shift ;;
+        --backup) [ $# -ge 2 ] || misused "$1 needs a value"; from+=(PGBACKREST_SET="$2"); shift ;;
+        *) misused "unknown argument $1" ;;
     esac
     shift
 done
 [ -n "$action" ] || { usage >&2; exit 2; }
 case $action in
-    --look | --replace) [ -n "$target" ] || misused 'a target: --time, --lsn, --name or --latest' ;;
+    --look | --replace) [ -n "$target" ] || misused 'a target is required: --time, --lsn, --name or --latest' ;;
     *) [ -z "$target${from[*]}" ] || misused "$action goes back to nothing: without --time, --lsn, --name, --latest, --timeline, --repository, --backup" ;;
 esac
 
-# known FILE: whether what pgBackRest tells of the repositories has what was asked for.
+# known FILE: checks the requested backup against the pgBackRest info in FILE, and validates the repository and timeline numbers.
 known() {
     local option
     for option in "${from[@]}"; do
         case $option in
-            PGBACKREST_SET=*) grep -q -e "backup: ${option#*=}\$" "$1" || refuse "there is no backup ${option#*=}: --list" ;;
-            PGBACKREST_REPO=*) case ${option#*=} in [1-9]) ;; *) refuse "${option#*=} is no number of a repository" ;; esac ;;
-            PGBACKREST_TARGET_TIMELINE=*) case ${option#*=} in '' | *[!0-9]*) refuse "${option#*=} is no timeline" ;; esac ;;
+            PGBACKREST_SET=*) grep -q -e "backup: ${option#*=}\$" "$1" || refuse "there is no backup ${option#*=}: see --list" ;;
+            PGBACKREST_REPO=*) case ${option#*=} in [1-9]) ;; *) refuse "${option#*=} is not a repository number" ;; esac ;;
+            PGBACKREST_TARGET_TIMELINE=*) case ${option#*=} in '' | *[!0-9]*) refuse "${option#*=} is not a timeline number" ;; esac ;;
         esac
     done
 }
 
 
-# --- Which backup
-# pgBackRest would take the newest one, of whichever history it is. PostgreSQL does not start from one that the history asked for does
-# not contain, and by then the data is moved away (F-PG-19). So it is chosen here, before anything is touched.
+# --- Choose the backup
+# pgBackRest would take the newest backup, on any timeline. PostgreSQL cannot start from a backup outside the requested history,
+# and by then the old data has been moved aside. So choose the backup here, before anything changes (F-PG-19).
 
 archives=archive/main
 
 # position X/Y: a position in WAL as a number.
 position() { printf '%d\n' "$((16#${1%/*} * 4294967296 + 16#${1#*/}))"; }
 
-# made: the backups of what pgBackRest tells as JSON, a line each: repository, archive, timeline, position and time at its end, label.
+# made: turns pgBackRest's JSON into one line per backup: repository, archive, timeline, end position, end time, label.
 made() {
     tr '{' '\n' | awk -F '"' '
         /^"id":[0-9]+,"repo-key":[0-9]+}/ {
@@ -186,14 +185,14 @@ made() {
         /^"start":"[0-9A-F]+","stop":"[0-9A-F]+"/ { timeline = substr($4, 1, 8); end = "-" }
         /"label":"/ { label = $0; sub(/.*"label":"/, "", label); sub(/".*/, "", label) }
         /^"start":"[0-9A-F]+\/[0-9A-F]+"/ { end = $8 }
-        # What is older than an upgrade to another major version is of another archive.
+        # Skip backups from before a major upgrade: they belong to another archive.
         /^"start":[0-9]+,"stop":[0-9]+}/ && id == newest[repository] {
             split($0, part, /[^0-9]+/)
             print repository, archive[repository], timeline, end, part[3], label
         }'
 }
 
-# histories REPOSITORY ARCHIVE: the numbers of its timelines but the first one.
+# histories REPOSITORY ARCHIVE: prints the numbers of all timelines except the first.
 histories() {
     local name names
     names=$(backrest --repo="$1" repo-ls --filter='^[0-9A-F]{8}[.]history$' "$archives/$2") || return 1
@@ -202,7 +201,7 @@ histories() {
     done
 }
 
-# contains TIMELINE HISTORY PARENT POSITION: whether the history of a timeline holds that position of another one, or of itself.
+# contains TIMELINE HISTORY PARENT POSITION: succeeds if the history of TIMELINE includes POSITION on timeline PARENT.
 contains() {
     local parent end
     [ "$1" != "$3" ] || return 0
@@ -212,8 +211,8 @@ contains() {
     return 1
 }
 
-# choose: adds the newest backup that leads to the target to what is restored from. The first repository that has one counts.
-# Where the target is a time or a position, `before` or `upto` holds it as a number.
+# choose: adds the newest backup that can reach the target to `from`. Uses the first repository that has one.
+# If the target is a time or a position, `before` or `upto` holds it as a number.
 choose() {
     local option asked='' only='' named='' all repository archive timeline end time label known there='' wanted history found=''
     for option in "${from[@]}"; do
@@ -228,7 +227,7 @@ choose() {
         if [ -n "$only" ] && [ "$only" != "$repository" ]; then continue; fi
         known=$(histories "$repository" "$archive") || { say "repository $repository cannot be read" >&2; continue; }
         there+=" ${known//$'\n'/ }"
-        # By itself PostgreSQL follows the newest history.
+        # By default PostgreSQL follows the newest timeline.
         wanted=${asked:-$(sort -n <<< "1"$'\n'"$known" | tail -n 1)} history=''
         if grep -qx "$wanted" <<< "$known"; then
             history=$(backrest --repo="$repository" repo-get "$archives/$archive/$(printf %08X "$wanted").history") || continue
@@ -245,22 +244,22 @@ choose() {
     done < <(cut -d ' ' -f 1,2 <<< "$all" | sort -n -u)
     case " 1$there " in
         *" ${asked:-1} "*) ;;
-        *) refuse "there is no timeline $asked; there are 1$there" ;;
+        *) refuse "there is no timeline $asked; available: 1$there" ;;
     esac
     if [ -z "$found" ]; then
-        found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list has them all"
+        found="${target/#latest/the end of the archive}${asked:+ on timeline $asked}; --list shows all backups"
         if [ -n "$named" ]; then refuse "backup $named does not lead to $found"; else refuse "no backup leads to $found"; fi
     fi
     say "from backup $found in repository $repository, along timeline $wanted"
     [ -n "$named" ] || from+=(PGBACKREST_SET="$found")
 }
 
-# aim: the target as a number that backups are held against.
+# aim: converts the target to a number, to compare backups against.
 aim() {
     case ${restore[0]:-} in
-        *=time) before=$(moment "$target") || refuse "'$target' is no time" ;;
+        *=time) before=$(moment "$target") || refuse "'$target' is not a valid time" ;;
         *=lsn)
-            [[ $target =~ ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$ ]] || refuse "'$target' is no position in WAL, such as 0/5000028"
+            [[ $target =~ ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$ ]] || refuse "'$target' is not a WAL position, such as 0/5000028"
             upto=$(position "$target") ;;
     esac
 }
@@ -276,13 +275,13 @@ end_look() {
     if [ -f "$look/postmaster.pid" ]; then
         "$bin/pg_ctl" --pgdata="$look" --mode=immediate --wait stop >/dev/null || true
     fi
-    # WAL that was on its way may still arrive for a moment.
+    # Retry once, because WAL that was being fetched may still arrive.
     rm -rf -- "${look:?}" "${look:?}.tablespaces" "${look:?}.pgbackrest" "${look_socket:?}" 2>/dev/null ||
         { sleep 5; rm -rf -- "${look:?}" "${look:?}.tablespaces" "${look:?}.pgbackrest" "${look_socket:?}"; }
 }
 
-# room DIRECTORY: whether its file system takes what is restored. What that is: the backup that was named, else the largest one,
-# since which one it will be is found by the restore. WAL comes on top of it.
+# room DIRECTORY: checks that the file system has space for the named backup, or for the largest one if none is named. WAL needs
+# additional space.
 room() {
     local backup='' option known need free
     for option in "${from[@]}"; do
@@ -291,14 +290,14 @@ room() {
     known=$("${pgbackrest[@]}" --output=json info) || fail 'the repositories cannot be read'
     need=$({ grep -o '"repository":{[^}]*},"size":[0-9]*},"label":"[^"]*"' <<< "$known" || true; } |
         sed 's/.*"size":\([0-9]*\)},"label":"\(.*\)"/\1 \2/' | awk -v backup="$backup" '(backup == "" || $2 == backup) && $1 > most { most = $1 } END { print most + 0 }')
-    # No backup, or none of this name: the restore says so.
+    # If no backup matches, the restore reports it.
     [ "$need" -gt 0 ] || return 0
     free=$(df --output=avail --block-size=1 -- "$1" | tail -n 1)
     [ "$free" -ge "$need" ] || refuse "$1 has $((free >> 20)) MiB free, and the backup has $((need >> 20)) MiB, without WAL: make room there, or mount another volume"
 }
 
 
-# checked FILE: all that can be wrong with what was asked for is found before anything is touched.
+# checked FILE: validates the request before anything changes.
 checked() {
     "${pgbackrest[@]}" info > "$1" || fail 'the repositories cannot be read'
     grep -q 'backup: ' "$1" || refuse 'there is no backup'
@@ -316,19 +315,19 @@ look() {
     end_look
     room "${look%/*}"
     mkdir -p -- "$look" "$look_socket"
-    # Its own logins are those of that moment: here only the account itself comes in, through a directory of its own.
+    # The copy has the passwords of the target time. Allow only this account, through a private socket directory.
     chmod 0700 -- "$look_socket"
     echo 'local all all trust' > "$look_socket/hba"
-    # The member that runs here archives by the lock and the queue of pgbackrest.conf. Whoever restores with the same ones, or
-    # PostgreSQL that fetches WAL with them, holds its archiving up for a minute at a time.
+    # Use separate lock and spool paths. The running member archives with those in pgbackrest.conf, and a restore or WAL fetch
+    # that shared them would block its archiving for a minute at a time.
     export PGBACKREST_LOCK_PATH="$look.pgbackrest/lock" PGBACKREST_SPOOL_PATH="$look.pgbackrest/spool" PGBACKREST_LOG_LEVEL_FILE=off
-    # Tablespaces, too: where they were, those of the member lie that runs here.
+    # Remap tablespaces too, because the running member uses their original paths.
     env "${from[@]}" "${restore[@]}" "${pause[@]}" "${pgbackrest[@]}" --pg1-path="$look" --tablespace-map-all="$look.tablespaces" --archive-mode=off restore
-    # The restored configuration is the primary's: no port, no archive, little memory, nobody to wait for, a socket of its own.
+    # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby, a private socket.
     if ! "$bin/pg_ctl" --pgdata="$look" --wait --timeout=86400 --log="$look_socket/log" \
         --options="-p $port -c listen_addresses='' -c unix_socket_directories='$look_socket' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file='$look_socket/hba' -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" start; then
         tail -n 20 -- "$look_socket/log" >&2
-        fail 'PostgreSQL does not start; "recovery ended before configured recovery target was reached" means that the archive does not reach so far'
+        fail 'PostgreSQL does not start; "recovery ended before configured recovery target was reached" means that the archive ends before the target'
     fi
     while true; do
         state=$(ask "$look_socket" "SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END") || {
@@ -353,17 +352,17 @@ replace() {
     checked "$temporary"
     # The old data stays beside it.
     if [ -d "$data" ]; then room "$data"; else room "${data%/*}"; fi
-    # The same file, but that the cluster is made from the backup and not by initdb.
+    # Use the same configuration, but bootstrap from the backup instead of initdb.
     sed 's/^  method: initdb$/  method: pgbackrest/' "$configuration" > "$temporary"
     grep -q '^  method: pgbackrest$' "$temporary" || fail "$configuration has no bootstrap.method"
-    # What was edited at run time is kept: a new cluster knows only what patroni.yml says.
-    # (There is nothing to ask where an earlier try has ended behind this point: what that one has saved counts.)
+    # Preserve the dynamic configuration, because a new cluster has only the settings from patroni.yml.
+    # (If an earlier run stopped after this point, the store is empty: use the copy that it saved.)
     ctl show-config "$scope" > "$saved.new" 2>/dev/null || true
     case $(cat -- "$saved.new") in
         '' | null | '{}') rm -f -- "$saved.new" ;;
         *) mv -- "$saved.new" "$saved" ;;
     esac
-    # In this order: an empty member with the old keys only waits, old data without keys would lead.
+    # Keep this order: an empty member with the old keys only waits, but old data without keys would become the leader.
     aside
     forget_cluster
     unset PGBACKREST_TARGET_TIMELINE PGBACKREST_TYPE PGBACKREST_TARGET PGBACKREST_TARGET_ACTION PGBACKREST_REPO PGBACKREST_SET
@@ -373,7 +372,7 @@ replace() {
     patroni=$!
     trap 'kill "$patroni" 2>/dev/null || true; wait "$patroni" || true; rm -f -- "$temporary"' EXIT
     until [ "$(rest "$own_rest/primary")" = 200 ]; do
-        kill -0 "$patroni" 2>/dev/null || fail 'Patroni ended: its log is above. The old data lies where "moved away" says'
+        kill -0 "$patroni" 2>/dev/null || fail 'Patroni ended: its log is above. The old data is at the path after "moved away"'
         sleep 2
         waited=$((waited + 2))
         [ $((waited % 60)) -ne 0 ] || say "restoring for $waited s" || true
@@ -382,22 +381,22 @@ replace() {
         if ctl edit-config "$scope" --replace "$saved" --force >/dev/null; then
             rm -f -- "$saved"
         else
-            say "the dynamic configuration of before lies in $saved: compare it with patronictl show-config"
+            say "the previous dynamic configuration is in $saved: compare it with patronictl show-config"
         fi
     fi
-    say "the cluster is at $target, on timeline $(ask "$run" 'SELECT timeline_id FROM pg_control_checkpoint()'): PostgreSQL is stopped again, for its unit to start it"
+    say "the cluster is at $target, on timeline $(ask "$run" 'SELECT timeline_id FROM pg_control_checkpoint()'): PostgreSQL is stopped again, so that its unit can start it"
     kill "$patroni"
     wait "$patroni" || true
     trap - EXIT
     rm -f -- "$temporary"
     if [ -n "$place" ]; then
-        say "given up: $place, timeline $("$bin/pg_controldata" -D "$place" | sed -n "s/^Latest checkpoint's TimeLineID: *//p"). Another moment of that history, or with --latest all of it that was archived: --timeline with this number"
+        say "given up: $place, timeline $("$bin/pg_controldata" -D "$place" | sed -n "s/^Latest checkpoint's TimeLineID: *//p"). To restore another time on it, or all of its archive with --latest, pass this number to --timeline"
     fi
     say "now: 1. here: systemctl start hagen-main-patroni"
-    say "     2. look at the data; patronictl list shows a Leader"
-    say "     3. here: systemctl start hagen-main-backup-full; the others are made from this backup, an older one leads back to what was given up"
+    say "     2. check the data, and that patronictl list shows a Leader"
+    say "     3. here: systemctl start hagen-main-backup-full; the others are restored from this backup; an older one belongs to the abandoned history"
     say "     4. on each other member: start-over.sh, then systemctl start hagen-main-patroni"
-    say "        When they follow, on each host of a router: systemctl start of HAProxy and PgBouncer, which were stopped first; clients come back"
+    say "        When they stream, start HAProxy and PgBouncer on each router host (systemctl start) to let clients back in"
 }
 
 case $action in
