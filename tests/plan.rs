@@ -5,7 +5,7 @@ use std::path::Path;
 
 use hagen::blueprint::Blueprint;
 use hagen::blueprint::explain::explain;
-use hagen::plan::{Component, Id, Kind, Maker, Plan, RegionPlan, Runs};
+use hagen::plan::{Component, Id, Kind, Maker, Plan, Program, RegionPlan, Runs};
 use hagen::render::{Artifact, ArtifactKind, Engine, Selection, render};
 use serde::Deserialize;
 use serde_json::Value;
@@ -85,7 +85,12 @@ fn compare_pods(here: &RegionPlan<'_>, files: &[&Artifact], at: &str) {
 fn compare_units(here: &RegionPlan<'_>, files: &[&Artifact], at: &str) {
     let mut planned = Vec::new();
     for component in &here.components {
-        if let Runs::Host { units, .. } = &component.runs {
+        if let Runs::Host { name, units } = &component.runs {
+            // The snapshot timer of Redis belongs to no host's directory.
+            for unit in units.iter().filter(|unit| unit.program != Program::RedisBackup) {
+                let path = format!("/{name}/{}", unit.file());
+                assert!(files.iter().any(|file| file.path.ends_with(&path)), "{at}: {path}");
+            }
             planned.extend(units.iter().map(|unit| unit.name.as_str()));
         }
     }
@@ -147,4 +152,16 @@ fn a_standby_waits_for_the_primary_region_and_a_service_for_its_stores() {
     assert_eq!(find(Kind::Secret, "postgres-main").maker, Maker::ExternalSecrets);
     assert_eq!(find(Kind::Certificate, "postgres-main-tls").maker, Maker::People);
     assert_eq!(find(Kind::Certificate, "agentic-platform-tls").maker, Maker::CertManager);
+}
+
+#[test]
+fn on_hosts_each_part_waits_for_the_one_below_it() {
+    let blueprint = blueprint("loopback-hosts");
+    let plan = Plan::new(&blueprint);
+    for (part, below) in [(Kind::Member, Kind::Etcd), (Kind::Router, Kind::Member), (Kind::Pool, Kind::Router)] {
+        let parts: Vec<_> = plan.components().filter(|component| component.id.kind == part).collect();
+        assert!(!parts.is_empty() && parts.iter().all(|one| !names(&one.after, &[below]).is_empty()), "{part:?}");
+    }
+    let mut members = plan.components().filter(|component| component.id.kind == Kind::Member);
+    assert!(members.any(|member| member.zones.len() == 1 && !names(&member.needs, &[Kind::BackupStore]).is_empty()));
 }

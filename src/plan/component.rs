@@ -120,6 +120,52 @@ pub enum Runs {
     },
 }
 
+/// The other end of a connection, as far as a firewall can know it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Peer {
+    /// The blueprint gives no address.
+    Nobody,
+    /// The pods of a service.
+    Service(String),
+    /// The pods of one part of a data store, with the name of the store's objects.
+    Store(Kind, String),
+    /// The pods of the jobs of a Redis store, with the name of the store's objects.
+    RedisJobs(String),
+    /// Every pod of a namespace; `None` is the system's own.
+    Namespace(Option<String>),
+    /// The provider's metadata server, which gives a pod its identity.
+    Metadata,
+    /// These addresses or host names.
+    Hosts(Vec<String>),
+    /// Some public address.
+    Internet,
+    /// Some private address.
+    Private,
+    /// Some address.
+    Anywhere,
+}
+
+/// Connections from or to these peers, on these TCP ports.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Flow {
+    /// The other ends.
+    pub peers: Vec<Peer>,
+    /// The ports of the end that listens.
+    pub ports: Vec<u16>,
+}
+
+/// Who reaches the pods of a component, and whom they reach. Hosts have none, because hagen renders no firewall for them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Traffic {
+    /// Who may connect to a part of a data store. The callers of a service list it under `outbound` instead.
+    pub inbound: Vec<Flow>,
+    /// What it connects to.
+    pub outbound: Vec<Flow>,
+}
+
 /// One thing that will exist.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -135,6 +181,8 @@ pub struct Component {
     pub runs: Runs,
     /// The TCP ports that it listens on.
     pub ports: Vec<u16>,
+    /// Its connections.
+    pub traffic: Traffic,
     /// What must be ready before it starts. All of it comes earlier in the plan.
     pub after: Vec<Id>,
     /// What it needs besides to do its work. It starts without these, so they may form a circle.
@@ -146,8 +194,8 @@ pub struct Component {
 impl Component {
     pub(super) fn new(region: Option<&str>, kind: Kind, name: impl Into<String>, origin: Path) -> Self {
         let id = Id { region: region.map(str::to_owned), kind, name: name.into() };
-        let (zones, ports, after, needs) = Default::default();
-        Self { id, origin, zones, runs: Runs::No, ports, after, needs, maker: Maker::Tree }
+        let (zones, ports, traffic, after, needs) = Default::default();
+        Self { id, origin, zones, runs: Runs::No, ports, traffic, after, needs, maker: Maker::Tree }
     }
 
     /// How many instances of it always run.

@@ -4,28 +4,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::calls;
-use super::component::Kind;
+use super::component::{Kind, Peer};
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, PostgresRole, Redis, Region, Service, names, raw};
-
-/// The other end of a connection, as far as a firewall can know it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Peer {
-    /// The blueprint gives no address.
-    Nobody,
-    /// The pods of a service.
-    Service(String),
-    /// The pods of one part of a data store, with the name of the store's objects.
-    Store(Kind, String),
-    /// These addresses or host names.
-    Hosts(Vec<String>),
-    /// Some public address.
-    Internet,
-    /// Some private address.
-    Private,
-    /// Some address.
-    Anywhere,
-}
 
 /// How a service reaches one thing that it needs.
 #[derive(Debug)]

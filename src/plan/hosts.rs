@@ -26,6 +26,8 @@ const fn kind_of(program: Program) -> Kind {
 struct Store<'a> {
     name: &'a str,
     programs: Vec<Installed>,
+    /// Where PostgreSQL's members archive their WAL.
+    archives: Vec<Id>,
     /// The zone of each host, where the blueprint gives one.
     zones: BTreeMap<String, String>,
     /// The data directory of each component that has one.
@@ -34,7 +36,7 @@ struct Store<'a> {
 
 impl<'a> Store<'a> {
     const fn new(name: &'a str, programs: Vec<Installed>) -> Self {
-        Self { name, programs, zones: BTreeMap::new(), data: BTreeMap::new() }
+        Self { name, programs, archives: Vec::new(), zones: BTreeMap::new(), data: BTreeMap::new() }
     }
 
     fn keeps(&mut self, kind: Kind, host: String, zone: Option<String>, data: String) {
@@ -53,6 +55,9 @@ impl<'a> Store<'a> {
             let mut component = plan.component(kind, &format!("{host}/{}", units[0].name), origin);
             component.zones.extend(self.zones.get(host).cloned());
             component.ports = together.iter().flat_map(|one| &one.ports).map(|listening| listening.port).collect();
+            if kind == Kind::Member {
+                component.needs.clone_from(&self.archives);
+            }
             component.runs = Runs::Host { name: host.clone(), units };
             if let Some(directory) = self.data.get(&(kind, host.clone())) {
                 let volume = plan.component(Kind::Volume, &format!("{host}:{directory}"), origin);
@@ -86,6 +91,7 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
     let tls = certificates(plan, &at, spec.tls.as_ref());
     let passwords = [plan.granted(Kind::Secret, &format!("{at}:passwords"), &at.key("credentials"))];
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
+    store.archives.clone_from(&stores);
     // Outside the primary region the members copy through its routers. That region itself has not offered them yet.
     let source = plan.entry(&at.to_string(), Kind::Router, &cluster.primary_region);
 

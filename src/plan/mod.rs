@@ -22,9 +22,10 @@ mod problems;
 mod region;
 mod secrets;
 mod serving;
+mod traffic;
 
 pub use crate::blueprint::programs::Program;
-pub use component::{Component, Id, Kind, Maker, Runs, Unit};
+pub use component::{Component, Flow, Id, Kind, Maker, Peer, Runs, Traffic, Unit};
 pub use prerequisites::{Layer, Prerequisite};
 pub use problems::problems;
 pub use region::RegionPlan;

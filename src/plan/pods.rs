@@ -6,6 +6,7 @@ use std::slice::from_ref;
 use super::builder::Builder;
 use super::component::{Component, Id, Kind, Maker};
 use super::ports::ETCD_METRICS;
+use super::traffic;
 use crate::blueprint::{Postgres, PostgresRole, Redis, Region, names};
 use crate::path;
 
@@ -25,11 +26,12 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
     // Outside the primary region the members copy from its endpoint. That region itself has not offered one yet.
     let source = plan.entry(&at.to_string(), Kind::Balancer, &cluster.primary_region);
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
+    let flows = traffic::OfPostgres { blueprint: plan.blueprint, region, cluster };
 
     let etcd = (cluster.etcd_count(region) > 0).then(|| {
         let set = plan.pods(Kind::Etcd, &names::postgres_etcd(name), &at.key("consensus"), cluster.etcd_count(region));
         let ports = vec![spec.consensus.ports.client, spec.consensus.ports.peer, ETCD_METRICS];
-        let set = plan.with_claims(Component { ports, ..set });
+        let set = plan.with_claims(Component { ports, traffic: flows.etcd(), ..set });
         plan.add_after(set, &[&tls])
     });
 
@@ -40,14 +42,14 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
         ports.extend(exporters.and_then(|e| e.pgbackrest.as_ref()).map(|_| names::PORT_PGBACKREST_EXPORTER));
     }
     let set = plan.pods(Kind::Member, &cluster.object(), &at, cluster.member_count(region));
-    let set = plan.with_claims(Component { ports, needs: stores.clone(), ..set });
+    let set = plan.with_claims(Component { ports, traffic: flows.members(), needs: stores.clone(), ..set });
     let members = [plan.add_after(set, &[&secrets, etcd.as_slice(), &source])];
 
     let mut front = members.clone();
     if cluster.has_router() {
         let pods = plan.pods(Kind::Router, &names::postgres_router(name), &at.key("router"), routers(region));
         let ports = vec![spec.ports.postgres, spec.router.replica_port, spec.router.metrics_port];
-        front = [plan.add_after(Component { ports, ..pods }, &[&tls, &members])];
+        front = [plan.add_after(Component { ports, traffic: flows.router(), ..pods }, &[&tls, &members])];
     }
     plan.offer(&at, Kind::front_of(cluster), &front);
     endpoint(plan, cluster, &front);
@@ -56,14 +58,15 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
         let mut pods = plan.pods(Kind::Pool, &names::postgres_pool(name), &at.key("pool"), spec.pool.replicas as usize);
         pods.ports.push(spec.pool.port);
         pods.ports.extend(exporters.and_then(|e| e.pgbouncer.as_ref()).map(|_| names::PORT_PGBOUNCER_EXPORTER));
-        let pool = plan.add_after(Component { needs: source, ..pods }, &[&secrets, &front]);
+        let pool = plan.add_after(Component { traffic: flows.pool(), needs: source, ..pods }, &[&secrets, &front]);
         plan.offer(&at, Kind::Pool, &[pool]);
     }
 
     // A standby is never restored to a point in time, so it has no job that looks at one.
     let looks = spec.backup.is_some() && cluster.role(region) != Some(PostgresRole::Standby);
     for job in cluster.backup_jobs().into_iter().chain(looks.then(|| names::postgres_backup(name, "look"))) {
-        plan.add_after(plan.pods(Kind::Job, &job, &at.key("backup"), 0), &[&secrets, &members, &stores]);
+        let pods = plan.pods(Kind::Job, &job, &at.key("backup"), 0);
+        plan.add_after(Component { traffic: flows.jobs(), ..pods }, &[&secrets, &members, &stores]);
     }
 }
 
@@ -90,18 +93,22 @@ pub(super) fn redis(plan: &mut Builder<'_>, store: &Redis) {
     let mut nodes = Vec::new();
     for node in store.nodes(plan.region) {
         let mut ports = vec![node.ports.redis, if spec.is_sentinel() { node.ports.sentinel } else { node.bus_port() }];
+        let traffic = traffic::redis_node(plan.blueprint, store, &ports);
         ports.extend(exported.then_some(node.ports.exporter));
         let set = plan.pods(Kind::RedisNode, &node.name, &at, 1);
-        let set = plan.with_claims(Component { ports, zones: vec![node.zone], ..set });
+        let set = plan.with_claims(Component { ports, traffic, zones: vec![node.zone], ..set });
         nodes.push(plan.add_after(set, &[&secrets]));
     }
     let bootstrap = plan.pods(Kind::Bootstrap, &names::redis_beside(&store.name, "bootstrap"), &at, 1);
-    let formed = plan.add_after(bootstrap, &[&secrets, &nodes]);
-    plan.add_after(plan.pods(Kind::Job, &names::redis_failback(&store.name), &at, 0), &[&secrets, from_ref(&formed)]);
+    let of_jobs = traffic::redis_jobs(plan.blueprint, store);
+    let job = |pods| Component { traffic: of_jobs.clone(), ..pods };
+    let formed = plan.add_after(job(bootstrap), &[&secrets, &nodes]);
+    let failback = plan.pods(Kind::Job, &names::redis_failback(&store.name), &at, 0);
+    plan.add_after(job(failback), &[&secrets, from_ref(&formed)]);
     if let Some(backup) = &spec.backup {
         let stores = plan.backup_stores(&backup.to);
-        let job = plan.pods(Kind::Job, &names::redis_backup(&store.name), &at.key("backup"), 0);
-        plan.add_after(job, &[&secrets, from_ref(&formed), &stores]);
+        let snapshots = plan.pods(Kind::Job, &names::redis_backup(&store.name), &at.key("backup"), 0);
+        plan.add_after(job(snapshots), &[&secrets, from_ref(&formed), &stores]);
     }
     // Ready nodes are not a store yet: clients wait for the step that joins them.
     plan.offer(&at, Kind::RedisNode, &[formed]);

@@ -20,7 +20,7 @@ pub enum Layer {
     Authority,
 }
 
-/// Something that the rendered tree takes for granted.
+/// Something that the rendered tree takes for granted on Kubernetes. What hosts need are components that people make.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Prerequisite {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rayon::prelude::*;
 
 use super::builder::{Builder, Entries};
-use super::component::{Component, Kind, Maker};
+use super::component::{Component, Kind, Maker, Traffic};
 use super::connections::Client;
 use super::secrets::{self, Key};
 use super::{calls, hosts, platform, pods, serving};
@@ -50,6 +50,11 @@ impl<'a> RegionPlan<'a> {
     /// The components that come from an item of the blueprint, such as `postgres.main`.
     pub fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
         self.components.iter().filter(move |component| component.origin.starts_with(item))
+    }
+
+    /// The traffic of one part of a data store. All components of one kind in a store have the same.
+    pub(crate) fn traffic_of(&self, store: &Path, kind: Kind) -> Traffic {
+        self.components_of(store).find(|part| part.id.kind == kind).map(|part| part.traffic.clone()).unwrap_or_default()
     }
 
     /// The Kubernetes Secrets that somebody creates, each with its keys and what they hold.

@@ -1,8 +1,8 @@
 //! The components on the way of a request: services, proxies, load balancers and DNS records.
 
 use super::builder::Builder;
-use super::component::{Component, Id, Kind, Maker, Runs};
-use super::connections::{Client, Peer};
+use super::component::{Component, Flow, Id, Kind, Maker, Peer, Runs};
+use super::connections::Client;
 use super::edge;
 use crate::blueprint::raw::Ingress;
 use crate::blueprint::{Blueprint, Region, dns, names};
@@ -30,6 +30,7 @@ pub(super) fn services(plan: &mut Builder<'_>, clients: &[Client<'_>]) {
         pods.ports = vec![service.spec.port, service.metrics_port()];
         pods.ports.dedup();
         for connection in connections {
+            pods.traffic.outbound.push(Flow { peers: vec![connection.peer.clone()], ports: connection.ports.clone() });
             let need = &connection.need;
             let target = || path![need.reference.split('.').next().unwrap_or_default(), &need.name];
             if let Some(secret) = &connection.authority {

@@ -42,7 +42,7 @@ pub fn render(
     let targets: [(Family, Target); 5] = [
         (Family::Kubernetes, kubernetes::jobs),
         (Family::Patroni, patroni::jobs),
-        (Family::Redis, |plan, jobs| redis::jobs(plan.blueprint, jobs)),
+        (Family::Redis, redis::jobs),
         (Family::Dns, |plan, jobs| dns::jobs(plan.blueprint, jobs)),
         (Family::Alerts, |plan, jobs| alerts::jobs(plan.blueprint, jobs)),
     ];

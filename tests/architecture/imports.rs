@@ -1,4 +1,4 @@
-//! Finds circles among modules with the same parent, at every depth. A module may use the types of its parent.
+//! Finds circles among modules with the same parent, at every depth. Imports between a module and its own parent do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
-use crate::plan::calls::{callers, through_pool};
+use crate::plan::calls::callers;
 
 /// The label that says which region an object is for.
 pub(crate) const REGION: &str = "hagen.dev/region";
@@ -29,6 +29,10 @@ pub(crate) const DATABASE: (&str, &str) = ("database", "postgres");
 pub(crate) const ROUTER: (&str, &str) = ("router", "haproxy");
 /// Component and name of the pods of a PostgreSQL cluster's pool.
 pub(crate) const POOL: (&str, &str) = ("pool", "pgbouncer");
+/// Component and name of the pods of a PostgreSQL cluster's etcd.
+pub(crate) const CONSENSUS: (&str, &str) = ("consensus", "etcd");
+/// Component and name of the pods of a PostgreSQL cluster's backup jobs.
+pub(crate) const BACKUP: (&str, &str) = ("job", "pgbackrest");
 /// Component and name of the pods of a Redis node.
 pub(crate) const CACHE: (&str, &str) = ("cache", "redis");
 
@@ -195,27 +199,6 @@ pub(crate) fn resolvers(region: &Region) -> Vec<Value> {
     ranges.map(|cidr| json!({"ipBlock": {"cidr": cidr}})).collect()
 }
 
-/// The ways out that backups need: to the object stores, and to the node's metadata server where GCS and Azure take a workload
-/// identity from it (988 is GKE's own port for it). S3 takes its identity from a token file. A store of one's own may have a
-/// private address.
-pub(crate) fn to_stores<'a>(destinations: impl Iterator<Item = &'a raw::Destination>) -> Vec<Value> {
-    let (mut own, mut asks) = (false, false);
-    for destination in destinations {
-        let kind = destination.kind;
-        own |= destination.endpoint.is_some();
-        asks |= destination.access_key.is_none()
-            && matches!(kind, raw::DestinationKind::Gcs | raw::DestinationKind::AzureBlob);
-    }
-    let stores = allow_to(if own { anywhere() } else { internet() }, [443]);
-    let identity = asks.then(|| allow_to(metadata(), [80, 988])).flatten();
-    stores.into_iter().chain(identity).collect()
-}
-
-/// Network peers: where a node tells a pod who it is to the provider (metadata servers of AWS, GCP and Azure).
-fn metadata() -> Vec<Value> {
-    vec![json!({"ipBlock": {"cidr": "169.254.0.0/16"}})]
-}
-
 /// Network peers: the Internet, without private ranges: those may be stores and other systems.
 pub(crate) fn internet() -> Vec<Value> {
     vec![
@@ -243,31 +226,6 @@ pub(crate) fn tcp(ports: impl IntoIterator<Item = u16>) -> Vec<Value> {
     ports.into_iter().map(|port| json!({"protocol": "TCP", "port": port})).collect()
 }
 
-/// An `ingress` rule: these peers may reach these TCP ports. Without peers or ports there is no rule: an empty list
-/// would mean everybody.
-pub(crate) fn allow_from(peers: Vec<Value>, ports: impl IntoIterator<Item = u16>) -> Option<Value> {
-    let ports = tcp(ports);
-    (!peers.is_empty() && !ports.is_empty()).then(|| json!({"from": peers, "ports": ports}))
-}
-
-/// An `egress` rule: these peers may be reached on these TCP ports. Without peers or ports there is no rule.
-pub(crate) fn allow_to(peers: Vec<Value>, ports: impl IntoIterator<Item = u16>) -> Option<Value> {
-    let ports = tcp(ports);
-    (!peers.is_empty() && !ports.is_empty()).then(|| json!({"to": peers, "ports": ports}))
-}
-
-/// The Pushgateway, if there is one: a Service in the namespace that its name says, else an address that is not known.
-pub(crate) fn to_pushgateway(blueprint: &Blueprint) -> Option<Value> {
-    let address = blueprint.spec.monitoring.as_ref()?.exporters.pushgateway.as_deref()?;
-    let (host, port) = address.rsplit_once(':')?;
-    let peers = match host.split('.').collect::<Vec<_>>().as_slice() {
-        [_, name] | [_, name, "svc", ..] => vec![namespace(name)],
-        [_] => vec![json!({"podSelector": {}})],
-        _ => hosts([host]),
-    };
-    allow_to(peers, port.parse())
-}
-
 /// A NetworkPolicy for these pods. Both directions are closed but for what is listed; DNS is open for the whole namespace.
 pub(crate) fn network_policy(
     metadata: Map<String, Value>,
@@ -293,13 +251,6 @@ pub(crate) fn network_policy(
 /// The network peers of the services that call something.
 pub(crate) fn caller_peers(blueprint: &Blueprint, reference: &str) -> Vec<Value> {
     let callers = callers(blueprint, reference).into_iter();
-    callers.map(|(service, _)| pods(&selector(blueprint, Identity::service(&service.name)))).collect()
-}
-
-/// The network peers of the services that reach a PostgreSQL cluster through its pool, or past it.
-pub(crate) fn postgres_peers(blueprint: &Blueprint, cluster: &str, pooled: bool) -> Vec<Value> {
-    let callers = callers(blueprint, &format!("postgres.{cluster}")).into_iter();
-    let callers = callers.filter(|(_, need)| through_pool(blueprint, need) == pooled);
     callers.map(|(service, _)| pods(&selector(blueprint, Identity::service(&service.name)))).collect()
 }
 

@@ -5,6 +5,7 @@
 //! one for what the mesh shares. Files that no service can be named after begin with a digit.
 
 pub(crate) mod common;
+pub(crate) mod flows;
 
 mod connections;
 mod edge;

@@ -1,15 +1,15 @@
 //! The NetworkPolicy of a service: it allows only ingress from its callers and egress to its dependencies.
 
 use serde::Serialize;
-use serde_json::Value;
 
-use super::common::{self, Identity};
+use super::common::{self};
+use super::flows::peers;
 use super::traffic::{HBONE, Rule, wire};
 use super::{edge, mesh};
 use crate::blueprint::{Blueprint, NeedTarget, Service};
-use crate::plan::Kind;
+use crate::plan::Peer;
 use crate::plan::calls;
-use crate::plan::connections::{Client, Peer};
+use crate::plan::connections::Client;
 use crate::plan::edge::has_waypoint;
 
 /// Both directions of a service.
@@ -72,26 +72,4 @@ fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
         rules.push(Rule::new("the waypoint, which applies timeouts", vec![mesh::waypoint_peer()], [HBONE]));
     }
     rules.into_iter().flatten().collect()
-}
-
-/// The other end of a connection, as a NetworkPolicy names it.
-fn peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
-    let pods = |identity| vec![common::pods(&common::selector(blueprint, identity))];
-    match peer {
-        Peer::Nobody => Vec::new(),
-        Peer::Service(name) => pods(Identity::service(name)),
-        Peer::Store(part, object) => {
-            let (component, name) = match part {
-                Kind::Pool => common::POOL,
-                Kind::Router => common::ROUTER,
-                Kind::RedisNode => common::CACHE,
-                _ => common::DATABASE,
-            };
-            pods(Identity::store(component, name, object))
-        }
-        Peer::Hosts(hosts) => common::hosts(hosts.iter().map(String::as_str)),
-        Peer::Internet => common::internet(),
-        Peer::Private => common::private(),
-        Peer::Anywhere => common::anywhere(),
-    }
 }

@@ -16,5 +16,5 @@ use crate::plan::Plan;
 /// All files of this part of the output.
 pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     hosts::jobs(plan, jobs);
-    kubernetes::jobs(plan.blueprint, jobs);
+    kubernetes::jobs(plan, jobs);
 }

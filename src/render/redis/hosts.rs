@@ -10,6 +10,7 @@ use super::{backup, scripts, sentinel};
 use crate::blueprint::placement::{Node, Sentinel, majority};
 use crate::blueprint::raw::RedisBackup;
 use crate::blueprint::{Redis, names};
+use crate::plan::Program;
 use crate::plan::address::host_port;
 use crate::render::calendar::on_calendar;
 use crate::render::{ArtifactKind, Jobs};
@@ -22,9 +23,9 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
         let files = files(redis, node);
         let conf = settings(place.blueprint, redis, node, files);
         place.push(jobs, &format!("{}/redis.conf", node.name), ArtifactKind::Redis, "redis/node.redis.tera", &conf);
-        let unit = format!("{}/{}.service", node.name, names::redis(&redis.name));
+        let unit = format!("{}/{}.service", node.name, Program::Redis.unit(&redis.name));
         place.push(jobs, &unit, ArtifactKind::Systemd, "redis/redis.service.tera", &unit_of(redis, node));
-        let unit = format!("{}/{}.service", node.name, names::redis_beside(&redis.name, "exporter"));
+        let unit = format!("{}/{}.service", node.name, Program::RedisExporter.unit(&redis.name));
         place.push(jobs, &unit, ArtifactKind::Systemd, "redis/exporter.service.tera", &exporter_of(redis, node));
     }
     let Some(first) = nodes.first() else { return };
@@ -115,7 +116,7 @@ fn exporter_of(redis: &Redis, node: &Node) -> ExporterUnit {
         cluster: redis.name.clone(),
         node: node.name.clone(),
         account: redis.spec.account.clone(),
-        unit: format!("{}.service", names::redis(&redis.name)),
+        unit: format!("{}.service", Program::Redis.unit(&redis.name)),
         listen: host_port(&address, node.ports.exporter),
         target: format!("{scheme}://{}", host_port(&address, node.ports.redis)),
         user: auth.then_some(MONITOR_USER),
@@ -139,7 +140,7 @@ struct BackupUnit {
 /// Script, unit and timer of the backup: for one machine that reaches all nodes.
 fn backup_files(place: &Place<'_>, spec: &RedisBackup, script: scripts::Script, jobs: &mut Jobs<'_>) {
     let redis = place.redis;
-    let name = names::redis_backup(&redis.name);
+    let name = Program::RedisBackup.unit(&redis.name);
     let config = redis.nodes(place.region).first().map(|node| node.config.clone()).unwrap_or_default();
     let unit = BackupUnit {
         sentinel: redis.spec.is_sentinel(),
@@ -229,8 +230,8 @@ fn readme(place: &Place<'_>, layout: &Layout, nodes: &[Node]) -> Readme {
     };
     Readme {
         layout: layout.clone(),
-        unit: format!("{}.service", names::redis(&redis.name)),
-        exporter_unit: format!("{}.service", names::redis_beside(&redis.name, "exporter")),
+        unit: format!("{}.service", Program::Redis.unit(&redis.name)),
+        exporter_unit: format!("{}.service", Program::RedisExporter.unit(&redis.name)),
         account: redis.spec.account.clone(),
         auth: redis.spec.auth.enabled,
         secrets: secrets(redis),
@@ -242,7 +243,7 @@ fn readme(place: &Place<'_>, layout: &Layout, nodes: &[Node]) -> Readme {
         persisted: restart_delay(redis).is_none(),
         majority: majority(layout.sentinels.len()),
         sentinels: redis.sentinels(place.region).into_iter().map(sentinel_of).collect(),
-        sentinel_unit: format!("{}.service", names::redis_beside(&redis.name, "sentinel")),
+        sentinel_unit: format!("{}.service", Program::Sentinel.unit(&redis.name)),
         node_timeout: redis.spec.node_timeout.to_string(),
         failover_timeout: redis.spec.sentinel.clone().unwrap_or_default().failover_timeout.to_string(),
         state: sentinel::NODE_STATE.to_owned(),

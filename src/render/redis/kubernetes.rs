@@ -25,8 +25,11 @@ use crate::blueprint::placement::Node;
 use crate::blueprint::raw::{self, DestinationKind};
 use crate::blueprint::units::{Cpu, Duration};
 use crate::blueprint::{Redis, names};
+use crate::path;
+use crate::plan::Kind;
 use crate::plan::platform;
 use crate::render::kubernetes::common::{self, Identity, Labels};
+use crate::render::kubernetes::flows;
 use crate::render::{ArtifactKind, File, Jobs, engine};
 
 /// The template of all objects of a cluster.
@@ -258,6 +261,7 @@ fn context(place: &Place<'_>, nodes: &[Node], configurations: &[(String, Setting
     let selector = common::selector(blueprint, what);
     let job_selector = common::selector(blueprint, job);
     let backup = spec.backup.as_ref().map(|b| backup_context(place, b));
+    let traffic = |kind| place.plan.traffic_of(&path!["redis", &redis.name], kind);
     let bootstrap_pod = job_pod(place, &Run::of_nodes(redis, "bootstrap.sh", "OnFailure"));
     Context {
         name: instance.clone(),
@@ -294,8 +298,8 @@ fn context(place: &Place<'_>, nodes: &[Node], configurations: &[(String, Setting
                 selector: of_shard(&selector, shard),
             })
             .collect(),
-        ingress: ingress(place, nodes, &selector, &job_selector),
-        job_egress: job_egress(place, &selector),
+        ingress: flows::ingress(blueprint, &traffic(Kind::RedisNode).inbound),
+        job_egress: flows::egress(blueprint, &traffic(Kind::Job).outbound),
         exporter: exporter(place),
         monitors: monitors(place),
         bootstrap: format!("{instance}-bootstrap-{}", bootstrap_digest(&bootstrap_pod, &job_selector, script)),
@@ -394,41 +398,6 @@ fn resources(redis: &Redis) -> (String, String, String) {
 fn storage(redis: &Redis) -> String {
     let size = Redis::volume_size(&redis.spec);
     if redis.spec.storage.is_some() { size.to_string() } else { format!("{}Mi", size.mebibytes()) }
-}
-
-fn ingress(place: &Place<'_>, nodes: &[Node], own: &Labels, jobs: &Labels) -> Vec<Value> {
-    let (blueprint, redis) = (place.blueprint, place.redis);
-    let (port, peer) = (redis.spec.ports.redis, peer(redis, nodes).port);
-    // Whoever wants the primary asks a sentinel first.
-    let asked: &[u16] = if redis.spec.is_sentinel() { &[port, peer] } else { &[port] };
-    let asked = || asked.iter().copied();
-    let mut rules = vec![
-        common::allow_from(common::caller_peers(blueprint, &format!("redis.{}", redis.name)), asked()),
-        common::allow_from(vec![common::pods(own)], [port, peer]),
-        common::allow_from(vec![common::pods(jobs)], asked()),
-    ];
-    let probes = blueprint.spec.monitoring.as_ref().is_some_and(|m| m.exporters.blackbox.is_some());
-    if probes && redis.spec.tls.is_some() {
-        // What asks for the certificate: it has no login to go further with.
-        rules.push(common::allow_from(vec![common::monitoring(blueprint)], asked()));
-    }
-    if exporter(place).is_some() {
-        rules.push(common::allow_from(vec![common::monitoring(blueprint)], [redis.spec.ports.exporter]));
-    }
-    rules.into_iter().flatten().collect()
-}
-
-/// What the jobs reach: the nodes; the object stores, whose addresses no NetworkPolicy knows; the Pushgateway.
-fn job_egress(place: &Place<'_>, own: &Labels) -> Vec<Value> {
-    let ports = place.redis.spec.ports;
-    let asked: &[u16] = if place.redis.spec.is_sentinel() { &[ports.redis, ports.sentinel] } else { &[ports.redis] };
-    let mut rules = vec![common::allow_to(vec![common::pods(own)], asked.iter().copied())];
-    if let Some(backup) = &place.redis.spec.backup {
-        let stores = super::backup::destinations(place, backup).into_iter().map(|(_, destination)| destination);
-        rules.extend(common::to_stores(stores).into_iter().map(Some));
-        rules.push(common::to_pushgateway(place.blueprint));
-    }
-    rules.into_iter().flatten().collect()
 }
 
 fn exporter(place: &Place<'_>) -> Option<Exporter> {

@@ -19,15 +19,17 @@ mod settings;
 use serde::Serialize;
 
 use super::{ArtifactKind, Jobs};
-use crate::blueprint::Blueprint;
+use crate::plan::Plan;
 use layout::Layout;
 use place::Place;
 
 /// All files of this part of the output.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
-        for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
-            let place = Place { blueprint, redis, region };
+        for here in plan.regions.iter().filter(|here| redis.in_region(here.region)) {
+            let region = here.region;
+            let place = Place { blueprint, redis, region, plan: here };
             let layout = layout::layout(blueprint, redis, region);
             roles(&place, &layout, jobs);
             if redis.on_kubernetes() {

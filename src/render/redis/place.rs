@@ -5,6 +5,7 @@ use serde::Serialize;
 use crate::blueprint::{Blueprint, Redis, Region};
 use crate::document::Path;
 use crate::path;
+use crate::plan::RegionPlan;
 use crate::render::{ArtifactKind, File, Jobs};
 
 /// One cluster in one region.
@@ -12,6 +13,7 @@ pub(super) struct Place<'a> {
     pub(super) blueprint: &'a Blueprint,
     pub(super) redis: &'a Redis,
     pub(super) region: &'a Region,
+    pub(super) plan: &'a RegionPlan<'a>,
 }
 
 impl Place<'_> {

@@ -10,8 +10,9 @@ use super::place::Place;
 use super::pods::{CERTIFICATES, RUN, SECRETS};
 use super::scripts::Script;
 use super::settings::{REPLICATION_USER, SECRETS_FILE, SENTINEL_USER, Tls, restart_delay, tls};
+use crate::blueprint::Redis;
 use crate::blueprint::placement::{Node, Sentinel, majority};
-use crate::blueprint::{Redis, names};
+use crate::plan::Program;
 use crate::render::{ArtifactKind, Jobs};
 
 /// The file that a node starts with: redis.conf and its role of now.
@@ -142,7 +143,7 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, script: &Script, jobs: &m
     }
     for sentinel in &sentinels {
         let context = context(place, layout, sentinel, &sentinels, Paths::of_host(redis, &sentinel.config));
-        let unit = format!("{}.service", names::redis_beside(&redis.name, "sentinel"));
+        let unit = format!("{}.service", Program::Sentinel.unit(&redis.name));
         for (file, kind, template) in [
             ("sentinel.conf", ArtifactKind::Redis, CONFIGURATION),
             ("sentinel-start.sh", ArtifactKind::Shell, START),

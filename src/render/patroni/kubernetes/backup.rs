@@ -10,7 +10,7 @@ use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::{BackupType, PostgresRole, names, raw};
 use crate::plan::platform;
 use crate::render::Jobs;
-use crate::render::kubernetes::common::{self, Labels};
+use crate::render::kubernetes::common::Labels;
 use crate::render::patroni::dcs;
 
 /// Where a restored copy lies while it is looked at.
@@ -106,7 +106,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         verify_mounts,
         volumes,
         verify_volumes: shared,
-        policy: policy(site, &name),
+        policy: site.policy(&name, Part::Backup),
         name,
     };
     site.push(jobs, Part::Backup, "patroni/kubernetes/backup.yaml.tera", context);
@@ -363,13 +363,6 @@ log-level-file=off
 pg1-path={RESTORED}/data
 "
     )
-}
-
-fn policy(site: &Site<'_>, name: &str) -> Value {
-    let mut egress = vec![common::allow_to(vec![site.peer(Part::Database)], [site.cluster.spec.ports.backup])];
-    egress.extend(common::to_stores(site.destinations()).into_iter().map(Some));
-    egress.push(common::to_pushgateway(site.blueprint));
-    site.policy(name, Part::Backup, Vec::new(), egress)
 }
 
 #[cfg(test)]

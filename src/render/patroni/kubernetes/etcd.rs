@@ -8,7 +8,6 @@ use crate::blueprint::units::Bytes;
 use crate::blueprint::{names, raw};
 use crate::plan::ports::ETCD_METRICS;
 use crate::render::Jobs;
-use crate::render::kubernetes::common;
 
 /// The most that etcd keeps. Patroni needs a few kilobytes.
 const QUOTA: u64 = 1 << 30;
@@ -45,18 +44,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         mounts.push(read("tls", TLS));
         volumes.push(site::secret_volume("tls", &secret));
     }
-    let policy = site.policy(
-        &etcd,
-        Part::Consensus,
-        vec![
-            common::allow_from(vec![site.peer(Part::Database)], [ports.client]),
-            // What asks for the certificate: it has none to go further with. Without TLS it would be let in.
-            site.cluster.spec.tls.as_ref().and_then(|_| common::allow_from(site.probers(), [ports.client])),
-            common::allow_from(vec![site.peer(Part::Consensus)], [ports.client, ports.peer]),
-            common::allow_from(site.scrapers(), [ETCD_METRICS]),
-        ],
-        vec![common::allow_to(vec![site.peer(Part::Consensus)], [ports.client, ports.peer])],
-    );
+    let policy = site.policy(&etcd, Part::Consensus);
     let context = Context {
         replicas: site.cluster.etcd_count(site.region),
         image: image.to_string(),

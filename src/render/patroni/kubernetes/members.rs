@@ -10,7 +10,7 @@ use super::{backup, patroni};
 use crate::blueprint::raw::CrossRegionMode;
 use crate::blueprint::{PostgresRole, names, raw};
 use crate::render::Jobs;
-use crate::render::kubernetes::common::{self, Labels};
+use crate::render::kubernetes::common::Labels;
 use crate::render::patroni::dcs;
 use crate::render::patroni::login::Login;
 use crate::render::patroni::subscriber::{Place, Subscriber};
@@ -156,7 +156,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         sidecars,
         volumes: volumes(site, requests.memory),
         claim: site::claim(storage),
-        policy: policy(site),
+        policy: site.policy(&site.object, Part::Database),
         monitor: site.monitor(&site.object, Part::Database, &metrics),
     };
     site.push(jobs, Part::Database, "patroni/kubernetes/members.yaml.tera", context);
@@ -473,43 +473,4 @@ fn sidecars(site: &Site<'_>, image: &raw::Image) -> Vec<Sidecar> {
         });
     }
     sidecars
-}
-
-fn policy(site: &Site<'_>) -> Value {
-    let spec = &site.cluster.spec;
-    let (postgres, rest) = (spec.ports.postgres, spec.ports.rest);
-    let (own, etcd) = (site.peer(Part::Database), spec.consensus.ports.client);
-    let mut clients = common::postgres_peers(site.blueprint, &site.cluster.name, false);
-    clients.extend(site.cluster.has_pool().then(|| site.peer(Part::Pool)));
-    let mut ingress = vec![common::allow_from(vec![own.clone()], [postgres, rest])];
-    if site.cluster.has_router() {
-        ingress.push(common::allow_from(vec![site.peer(Part::Router)], [postgres, rest]));
-    } else {
-        ingress.push(common::allow_from(clients, [postgres]));
-        if spec.cross_region.is_some() {
-            // Other regions come from addresses that are not known here.
-            ingress.push(common::allow_from(common::private(), [postgres]));
-        }
-    }
-    ingress.push(common::allow_from(site.scrapers(), [rest, spec.ports.exporter, names::PORT_PGBACKREST_EXPORTER]));
-    let mut egress = vec![common::allow_to(vec![own], [postgres, rest])];
-    if site.has_etcd() {
-        egress.push(common::allow_to(vec![site.peer(Part::Consensus)], [etcd]));
-    } else {
-        // The API server has no labels: it is reached on one of these two ports.
-        egress.push(common::allow_to(common::anywhere(), [443, 6443]));
-    }
-    // What it streams from, or subscribes to.
-    if site.role != PostgresRole::Primary
-        && let Some(endpoint) = site.cluster.endpoint(&site.cluster.primary_region)
-    {
-        egress.push(common::allow_to(common::hosts([endpoint.as_str()]), [postgres]));
-    }
-    if spec.backup.is_some() {
-        ingress.push(common::allow_from(vec![site.peer(Part::Backup)], [spec.ports.backup]));
-        // What asks for the certificate; it has none to go further with.
-        ingress.push(common::allow_from(site.probers(), [spec.ports.backup]));
-        egress.extend(common::to_stores(site.destinations()).into_iter().map(Some));
-    }
-    site.policy(&site.object, Part::Database, ingress, egress)
 }

@@ -17,14 +17,15 @@ mod site;
 mod switchover;
 
 use super::Jobs;
-use crate::blueprint::Blueprint;
+use crate::plan::Plan;
 use site::Site;
 
 /// All files of clusters with `platform: kubernetes`.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
     for cluster in blueprint.postgres_in_pods() {
-        for region in &blueprint.regions {
-            let Some(site) = Site::new(blueprint, cluster, region) else { continue };
+        for here in &plan.regions {
+            let Some(site) = Site::new(blueprint, cluster, here) else { continue };
             members::job(&site, jobs);
             etcd::job(&site, jobs);
             router::job(&site, jobs);

@@ -79,7 +79,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         resources: site::resources(&spec.pool.resources),
         mounts,
         volumes,
-        policy: policy(site, &pool),
+        policy: site.policy(&pool, Part::Pool),
         monitor: site.monitor(&pool, Part::Pool, metrics),
         exporter,
         pool,
@@ -109,24 +109,6 @@ fn exporter(site: &Site<'_>, image: &raw::Image) -> Exporter {
         env: vec![site::secret("PGPASSWORD", &site.cluster.credentials.monitoring)],
         port: names::PORT_PGBOUNCER_EXPORTER,
     }
-}
-
-fn policy(site: &Site<'_>, pool: &str) -> Value {
-    let spec = &site.cluster.spec;
-    let ports = [spec.ports.postgres, spec.router.replica_port];
-    let ports = if site.cluster.has_router() { &ports[..] } else { &ports[..1] };
-    site.policy(
-        pool,
-        Part::Pool,
-        vec![
-            common::allow_from(common::postgres_peers(site.blueprint, &site.cluster.name, true), [spec.pool.port]),
-            common::allow_from(site.scrapers(), [names::PORT_PGBOUNCER_EXPORTER]),
-        ],
-        vec![
-            common::allow_to(vec![site.peer(site.front())], ports.iter().copied()),
-            elsewhere(site).and_then(|host| common::allow_to(common::hosts([host.as_str()]), [spec.ports.postgres])),
-        ],
-    )
 }
 
 /// Where the writer is, when it is in another region.

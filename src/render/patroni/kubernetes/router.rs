@@ -60,31 +60,11 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         spread: site.free_spread(Part::Router),
         mounts,
         volumes,
-        policy: policy(site, &router),
+        policy: site.policy(&router, Part::Router),
         monitor: site.monitor(&router, Part::Router, &[("metrics", false)]),
         router,
     };
     site.push(jobs, Part::Router, "patroni/kubernetes/router.yaml.tera", context);
-}
-
-fn policy(site: &Site<'_>, router: &str) -> Value {
-    let spec = &site.cluster.spec;
-    let clients = [spec.ports.postgres, spec.router.replica_port];
-    let mut callers = common::postgres_peers(site.blueprint, &site.cluster.name, false);
-    callers.extend(site.cluster.has_pool().then(|| site.peer(Part::Pool)));
-    // Another region streams from here, and its pools write here, through the internal balancer: from addresses of one's own
-    // networks that are not known here. Who may log in is decided by certificates and passwords.
-    let outside = if spec.cross_region.is_some() { common::private() } else { Vec::new() };
-    site.policy(
-        router,
-        Part::Router,
-        vec![
-            common::allow_from(callers, clients),
-            common::allow_from(outside, [spec.ports.postgres]),
-            common::allow_from(site.scrapers(), [spec.router.metrics_port]),
-        ],
-        vec![common::allow_to(vec![site.peer(Part::Database)], [spec.ports.postgres, spec.ports.rest])],
-    )
 }
 
 /// haproxy.cfg. Every word in it is a number, a name of the blueprint (letters, digits, `-`) or a constant.

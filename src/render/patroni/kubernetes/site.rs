@@ -7,7 +7,9 @@ use crate::blueprint::{Blueprint, Postgres, PostgresRole, Region, names, raw};
 use crate::document::Path;
 use crate::path;
 use crate::plan::platform;
+use crate::plan::{Kind, RegionPlan};
 use crate::render::kubernetes::common::{self, Identity, Labels};
+use crate::render::kubernetes::flows;
 use crate::render::patroni::repository::{self, Repository};
 use crate::render::{ArtifactKind, File, Jobs};
 
@@ -27,6 +29,7 @@ pub(super) struct Site<'a> {
     pub(super) blueprint: &'a Blueprint,
     pub(super) cluster: &'a Postgres,
     pub(super) region: &'a Region,
+    plan: &'a RegionPlan<'a>,
     pub(super) role: PostgresRole,
     /// The name of the StatefulSet and of the Service of the primary.
     pub(super) object: String,
@@ -62,19 +65,20 @@ pub(super) enum Part {
 impl Part {
     const fn parts(self) -> (&'static str, &'static str) {
         match self {
-            Self::Database => ("database", "postgres"),
-            Self::Consensus => ("consensus", "etcd"),
-            Self::Router => ("router", "haproxy"),
-            Self::Pool => ("pool", "pgbouncer"),
-            Self::Backup => ("job", "pgbackrest"),
+            Self::Database => common::DATABASE,
+            Self::Consensus => common::CONSENSUS,
+            Self::Router => common::ROUTER,
+            Self::Pool => common::POOL,
+            Self::Backup => common::BACKUP,
         }
     }
 }
 
 impl<'a> Site<'a> {
-    pub(super) fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, region: &'a Region) -> Option<Self> {
+    pub(super) fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, plan: &'a RegionPlan<'a>) -> Option<Self> {
+        let region = plan.region;
         let role = cluster.role(region)?;
-        Some(Self { blueprint, cluster, region, role, object: cluster.object() })
+        Some(Self { blueprint, cluster, region, plan, role, object: cluster.object() })
     }
 
     fn identity(&self, part: Part) -> Identity<'_> {
@@ -90,11 +94,6 @@ impl<'a> Site<'a> {
     /// What selects the pods of a part.
     pub(super) fn selector(&self, part: Part) -> Labels {
         common::selector(self.blueprint, self.identity(part))
-    }
-
-    /// The network peers that the pods of a part are.
-    pub(super) fn peer(&self, part: Part) -> Value {
-        common::pods(&self.selector(part))
     }
 
     /// What every file sees, for a part.
@@ -175,32 +174,23 @@ impl<'a> Site<'a> {
         format!("/usr/lib/postgresql/{}/bin", self.cluster.spec.version)
     }
 
-    /// The peers that scrape metrics, where there is monitoring.
-    pub(super) fn scrapers(&self) -> Vec<Value> {
-        self.blueprint.spec.monitoring.iter().map(|_| common::monitoring(self.blueprint)).collect()
-    }
-
-    /// The peers that ask for certificates, where blackbox_exporter does.
-    pub(super) fn probers(&self) -> Vec<Value> {
-        let probes = self.exporters().is_some_and(|e| e.blackbox.is_some());
-        if probes { self.scrapers() } else { Vec::new() }
-    }
-
     /// Images of exporters.
     pub(super) fn exporters(&self) -> Option<&'a raw::Exporters> {
         self.blueprint.spec.monitoring.as_ref().map(|m| &m.exporters)
     }
 
-    /// A NetworkPolicy of a part, without what is empty.
-    pub(super) fn policy(
-        &self,
-        name: &str,
-        part: Part,
-        ingress: Vec<Option<Value>>,
-        egress: Vec<Option<Value>>,
-    ) -> Value {
-        let (ingress, egress) =
-            (ingress.into_iter().flatten().collect::<Vec<_>>(), egress.into_iter().flatten().collect::<Vec<_>>());
+    /// The NetworkPolicy of a part: it admits what the plan lists.
+    pub(super) fn policy(&self, name: &str, part: Part) -> Value {
+        let kind = match part {
+            Part::Database => Kind::Member,
+            Part::Consensus => Kind::Etcd,
+            Part::Router => Kind::Router,
+            Part::Pool => Kind::Pool,
+            Part::Backup => Kind::Job,
+        };
+        let traffic = self.plan.traffic_of(&path!["postgres", &self.cluster.name], kind);
+        let ingress = flows::ingress(self.blueprint, &traffic.inbound);
+        let egress = flows::egress(self.blueprint, &traffic.outbound);
         common::network_policy(self.metadata(name, part), &self.selector(part), &ingress, &egress)
     }
 

@@ -1,0 +1,183 @@
+//! Who reaches the pods of a data store, and whom they reach.
+
+use super::calls;
+use super::component::{Flow, Kind, Peer, Traffic};
+use super::ports::ETCD_METRICS;
+use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, names, raw};
+
+fn flow(peers: impl IntoIterator<Item = Peer>, ports: &[u16]) -> Flow {
+    Flow { peers: peers.into_iter().collect(), ports: ports.to_vec() }
+}
+
+/// These flows, without those that have no peer.
+fn traffic(mut inbound: Vec<Flow>, mut outbound: Vec<Flow>) -> Traffic {
+    inbound.retain(|flow| !flow.peers.is_empty());
+    outbound.retain(|flow| !flow.peers.is_empty());
+    Traffic { inbound, outbound }
+}
+
+/// The namespace of the monitoring, if there is one and it has the exporter.
+fn monitoring(blueprint: &Blueprint, has: fn(&raw::Exporters) -> bool) -> Option<Peer> {
+    let namespace = blueprint.spec.platform.monitoring.namespace.to_string();
+    blueprint.spec.monitoring.as_ref().filter(|m| has(&m.exporters)).map(|_| Peer::Namespace(Some(namespace)))
+}
+
+/// blackbox_exporter reads certificates. It has no credentials, so it gets no further than the handshake.
+fn prober(blueprint: &Blueprint) -> Option<Peer> {
+    monitoring(blueprint, |exporters| exporters.blackbox.is_some())
+}
+
+fn callers(blueprint: &Blueprint, reference: &str, picks: impl Fn(&Need) -> bool) -> Vec<Peer> {
+    let all = calls::callers(blueprint, reference).into_iter();
+    all.filter(|(_, need)| picks(need)).map(|(service, _)| Peer::Service(service.name.clone())).collect()
+}
+
+/// The object stores of a backup. A self-hosted one may have a private address. GCS and Azure take a workload identity from the
+/// metadata server (988 is GKE's port for it); S3 takes it from a token file.
+fn to_stores(blueprint: &Blueprint, to: &[raw::Reference]) -> [Flow; 2] {
+    let destinations = || to.iter().filter_map(|reference| blueprint.spec.backup.get(reference.parts().1));
+    let own = destinations().any(|destination| destination.endpoint.is_some());
+    let asks = destinations().any(|destination| {
+        destination.access_key.is_none()
+            && matches!(destination.kind, raw::DestinationKind::Gcs | raw::DestinationKind::AzureBlob)
+    });
+    [
+        flow([if own { Peer::Anywhere } else { Peer::Internet }], &[443]),
+        flow(asks.then_some(Peer::Metadata), &[80, 988]),
+    ]
+}
+
+/// The Pushgateway: a Service in the namespace that its name gives, or else a host.
+fn to_pushgateway(blueprint: &Blueprint) -> Option<Flow> {
+    let (host, port) = blueprint.spec.monitoring.as_ref()?.exporters.pushgateway.as_deref()?.rsplit_once(':')?;
+    let peer = match host.split('.').collect::<Vec<_>>().as_slice() {
+        [_, name] | [_, name, "svc", ..] => Peer::Namespace(Some((*name).to_owned())),
+        [_] => Peer::Namespace(None),
+        _ => Peer::Hosts(vec![host.to_owned()]),
+    };
+    Some(flow([peer], &[port.parse().ok()?]))
+}
+
+/// The traffic of the parts of a PostgreSQL cluster in a region.
+pub struct OfPostgres<'a> {
+    pub blueprint: &'a Blueprint,
+    pub region: &'a Region,
+    pub cluster: &'a Postgres,
+}
+
+impl OfPostgres<'_> {
+    fn part(&self, kind: Kind) -> [Peer; 1] {
+        [Peer::Store(kind, self.cluster.object())]
+    }
+
+    fn scraped(&self, ports: &[u16]) -> Flow {
+        flow(monitoring(self.blueprint, |_| true), ports)
+    }
+
+    fn callers(&self, pooled: bool) -> Vec<Peer> {
+        let reference = format!("postgres.{}", self.cluster.name);
+        callers(self.blueprint, &reference, |need| calls::through_pool(self.blueprint, need) == pooled)
+    }
+
+    /// Who connects past the pool: some services, the pool itself, and other regions. Those come from private addresses that the
+    /// blueprint does not give; certificates and passwords decide who logs in.
+    fn clients(&self, ports: &[u16]) -> [Flow; 2] {
+        let (spec, mut local) = (&self.cluster.spec, self.callers(false));
+        if self.cluster.has_pool() {
+            local.extend(self.part(Kind::Pool));
+        }
+        [flow(local, ports), flow(spec.cross_region.as_ref().map(|_| Peer::Private), &[spec.ports.postgres])]
+    }
+
+    fn to_primary_region(&self) -> Flow {
+        let endpoint = self.cluster.endpoint(&self.cluster.primary_region).filter(|_| !self.region.is_primary());
+        flow(endpoint.map(|host| Peer::Hosts(vec![host])), &[self.cluster.spec.ports.postgres])
+    }
+
+    pub fn etcd(&self) -> Traffic {
+        let ports = self.cluster.spec.consensus.ports;
+        let peers = flow(self.part(Kind::Etcd), &[ports.client, ports.peer]);
+        // Without TLS, the prober could read and write keys.
+        let probed = flow(self.cluster.spec.tls.as_ref().and(prober(self.blueprint)), &[ports.client]);
+        let inbound =
+            vec![flow(self.part(Kind::Member), &[ports.client]), probed, peers.clone(), self.scraped(&[ETCD_METRICS])];
+        traffic(inbound, vec![peers])
+    }
+
+    pub fn members(&self) -> Traffic {
+        let (spec, ports) = (&self.cluster.spec, self.cluster.spec.ports);
+        let peers = flow(self.part(Kind::Member), &[ports.postgres, ports.rest]);
+        let mut inbound = vec![peers.clone()];
+        if self.cluster.has_router() {
+            inbound.push(flow(self.part(Kind::Router), &peers.ports));
+        } else {
+            inbound.extend(self.clients(&[ports.postgres]));
+        }
+        inbound.push(self.scraped(&[ports.rest, ports.exporter, names::PORT_PGBACKREST_EXPORTER]));
+        let consensus = match spec.consensus.kind {
+            raw::ConsensusKind::Etcd => flow(self.part(Kind::Etcd), &[spec.consensus.ports.client]),
+            // The API server has no labels, and listens on one of these ports.
+            raw::ConsensusKind::Kubernetes => flow([Peer::Anywhere], &[443, 6443]),
+        };
+        let mut outbound = vec![peers, consensus, self.to_primary_region()];
+        if let Some(backup) = &spec.backup {
+            inbound
+                .extend([flow(self.part(Kind::Job), &[ports.backup]), flow(prober(self.blueprint), &[ports.backup])]);
+            outbound.extend(to_stores(self.blueprint, &backup.to));
+        }
+        traffic(inbound, outbound)
+    }
+
+    pub fn router(&self) -> Traffic {
+        let spec = &self.cluster.spec;
+        let mut inbound = self.clients(&[spec.ports.postgres, spec.router.replica_port]).to_vec();
+        inbound.push(self.scraped(&[spec.router.metrics_port]));
+        traffic(inbound, vec![flow(self.part(Kind::Member), &[spec.ports.postgres, spec.ports.rest])])
+    }
+
+    pub fn pool(&self) -> Traffic {
+        let spec = &self.cluster.spec;
+        let mut front = flow(self.part(Kind::front_of(self.cluster)), &[spec.ports.postgres]);
+        front.ports.extend(self.cluster.has_router().then_some(spec.router.replica_port));
+        let inbound =
+            vec![flow(self.callers(true), &[spec.pool.port]), self.scraped(&[names::PORT_PGBOUNCER_EXPORTER])];
+        traffic(inbound, vec![front, self.to_primary_region()])
+    }
+
+    pub fn jobs(&self) -> Traffic {
+        let spec = &self.cluster.spec;
+        let mut outbound = vec![flow(self.part(Kind::Member), &[spec.ports.backup])];
+        outbound.extend(spec.backup.iter().flat_map(|backup| to_stores(self.blueprint, &backup.to)));
+        outbound.extend(to_pushgateway(self.blueprint));
+        traffic(Vec::new(), outbound)
+    }
+}
+
+/// The ports that a client of Redis uses. Under Sentinel it first asks a sentinel for the primary.
+fn client_ports(store: &Redis) -> Vec<u16> {
+    let ports = store.spec.ports;
+    if store.spec.is_sentinel() { vec![ports.redis, ports.sentinel] } else { vec![ports.redis] }
+}
+
+/// The traffic of a Redis node, which reaches the other nodes on these ports.
+pub fn redis_node(blueprint: &Blueprint, store: &Redis, between: &[u16]) -> Traffic {
+    let (ports, peers) = (client_ports(store), flow([Peer::Store(Kind::RedisNode, store.object())], between));
+    let inbound = vec![
+        flow(callers(blueprint, &format!("redis.{}", store.name), |_| true), &ports),
+        peers.clone(),
+        flow([Peer::RedisJobs(store.object())], &ports),
+        flow(store.spec.tls.as_ref().and(prober(blueprint)), &ports),
+        flow(monitoring(blueprint, |exporters| exporters.redis.is_some()), &[store.spec.ports.exporter]),
+    ];
+    traffic(inbound, vec![peers])
+}
+
+/// The traffic of the jobs of a Redis store.
+pub fn redis_jobs(blueprint: &Blueprint, store: &Redis) -> Traffic {
+    let mut outbound = vec![flow([Peer::Store(Kind::RedisNode, store.object())], &client_ports(store))];
+    if let Some(backup) = &store.spec.backup {
+        outbound.extend(to_stores(blueprint, &backup.to));
+        outbound.extend(to_pushgateway(blueprint));
+    }
+    traffic(Vec::new(), outbound)
+}
