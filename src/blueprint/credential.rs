@@ -135,6 +135,9 @@ pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
 
 /// What a line holds that can only be a real key, token or password, if it does.
 pub fn key_material(line: &str) -> Option<&'static str> {
+    if MARKED.as_ref().is_some_and(|marked| !marked.is_match(line)) {
+        return None;
+    }
     let run = |prefix: &str, least: usize, dashes: bool| {
         line.match_indices(prefix).any(|(at, _)| {
             let before = line[..at].chars().next_back().is_none_or(|c| !c.is_ascii_alphanumeric());
