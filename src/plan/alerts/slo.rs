@@ -10,6 +10,7 @@ use super::context::Context;
 use super::model::{Alert, Series, grows};
 use super::promql::{Labels, Scope, copy_label, labels, quote};
 use crate::blueprint::Service;
+use crate::blueprint::names;
 use crate::blueprint::raw::{DataPlane, Severity};
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::plan::calls;
@@ -238,16 +239,22 @@ fn record(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &Co
         // The mean of the recorded ratio: weighing each minute alike is what a budget in minutes means.
         let window = context.monitoring.slo.window.go();
         let budget = exact_decimal(objective.complement_micro(), 100_000_000);
-        let mean = format!("avg_over_time({RATIO}5m{{service=~{}}}[{window}])", quote(&batch.pattern()));
+        let mean = format!("avg_over_time({RATIO}5m{{{}}}[{window}])", recorded(context, batch));
         records.push(rule(LEFT.to_owned(), format!("1 - {mean} / {budget}")));
     }
     records
 }
 
+/// Selects what a batch has recorded. A series of another region, such as this one under a former name, would get the same
+/// labels as the service's own and fail the rule for the whole batch.
+fn recorded(context: &Context<'_>, batch: &Batch) -> String {
+    format!("{}={},service=~{}", names::REGION_LABEL, quote(&context.region.name), quote(&batch.pattern()))
+}
+
 fn burning(context: &Context<'_>, batch: &Batch, objective: Percent, counter: &Counter<'_>, burn: &Burn) -> Alert {
     let parts = burn.threshold(objective);
     let threshold = exact_decimal(parts, WHOLE);
-    let which = format!("service=~{}", quote(&batch.pattern()));
+    let which = recorded(context, batch);
     let over = |window: &str| format!("{RATIO}{window}{{{which}}} > {threshold}");
     let window = context.monitoring.slo.window;
     let gone =
