@@ -113,3 +113,11 @@ fn the_alert_asks_redis_in_pods_which_certificate_it_serves() {
     let alerts = shell.read("out/home/kubernetes/40-alerts.yaml");
     in_order(&alerts, &["alert: StoreCertificateExpiresSoon", "probe_ssl_earliest_cert_expiry{", "probe=\"redis\""]);
 }
+
+#[test]
+fn the_authority_of_a_managed_database_is_among_the_secrets_to_create() {
+    let needs = MINIMAL.replace("    needs:\n", "    needs:\n      postgres.billing: {}\n");
+    let text = needs
+        .replace("\npostgres:\n", "\npostgres:\n  billing: {manager: rds, version: 16, tls: {secret: billing-ca}}\n");
+    assert!(rendered(&text).read("out/README.md").contains("| `billing-ca` | `ca.crt` |"));
+}

@@ -1,5 +1,7 @@
 //! The Secrets that the pods of a region read, and who makes each. No value is ever known here.
 
+use std::collections::BTreeSet;
+
 use super::component::{Kind, Maker};
 use super::connections::Client;
 use super::{edge, platform};
@@ -38,10 +40,18 @@ pub fn keys(blueprint: &Blueprint, region: &Region, clients: &[Client<'_>]) -> V
     let mut keys = Keys { blueprint, user: Path::root(), all: Vec::new() };
     blueprint.postgres_in(region).for_each(|cluster| keys.postgres(cluster));
     blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).for_each(|store| keys.redis(store));
+    let of_stores: BTreeSet<String> =
+        keys.all.iter().filter(|key| key.kind == Kind::Certificate).map(|key| key.secret.clone()).collect();
     for client in clients {
         keys.user = path!["services", &client.service.name];
         for (variable, reference) in client.secrets() {
             keys.value(&reference, format!("{variable} of {}", client.service.name));
+        }
+        // A service also mounts the authority of a store that has no pods here.
+        for connection in &client.connections {
+            if let Some(secret) = connection.authority.as_ref().filter(|secret| !of_stores.contains(*secret)) {
+                keys.certificate(secret, &TLS[2..], &connection.need.reference, Maker::People);
+            }
         }
     }
     // An ALB finds its certificate in ACM.
