@@ -57,4 +57,5 @@ family! {
     "synchronous-standby-may-not-lead.rs" => synchronous_standby_may_not_lead,
     "consensus-host-stands-twice.rs" => consensus_host_stands_twice,
     "archive-queue-larger-than-the-volume.rs" => archive_queue_larger_than_the_volume,
+    "member-advertises-a-wildcard.rs" => member_advertises_a_wildcard,
 }
