@@ -130,7 +130,7 @@ fn replicas_beside_an_autoscaler_block_no_demonstration() {
     let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
                   spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
     for (name, pods, level) in
-        [("a.yaml", 3, Level::Error), ("labs/a.yaml", 3, Level::Warning), ("a.yaml", 1, Level::Warning)]
+        [("a.yaml", 3, Level::Error), ("labs/a.yaml", 3, Level::Info), ("a.yaml", 1, Level::Warning)]
     {
         assert_eq!(levels("K8010", &[(name, &(web(pods, "", "") + scaler))]), [level], "{name} {pods}");
     }
@@ -390,10 +390,11 @@ fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
     for (name, head, title, expected) in [
         ("a.yaml", "", "# shop.example.com", [Warning, Error, Error]),
         ("democracy/a.yaml", "", "", [Warning, Error, Error]),
-        ("Chapter07/a.yaml", "", "", [Info, Warning, Error]),
+        ("Chapter07/a.yaml", "", "", [Info, Info, Error]),
+        ("disk-benchmark/a.yaml", "", "", [Info, Info, Error]),
         ("shop-minikube.yaml", "", "", [Info, Warning, Error]),
         ("dev/a.yaml", "", "", [Info, Warning, Error]),
-        ("a.yaml", "", "# A tutorial", [Info, Warning, Error]),
+        ("a.yaml", "", "# A tutorial", [Info, Info, Error]),
         ("prod/a.yaml", "", "# A tutorial", [Warning, Error, Error]),
         ("a.yaml", "# Do not edit.\n", "", [Info, Error, Error]),
         ("a.yaml", extension, "", [Info, Error, Error]),
@@ -405,6 +406,7 @@ fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
     }
     let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
     assert_eq!(levels("PG021", &[("fixtures/a.yml", patroni)]), [Info]);
+    assert_eq!(levels("PG021", &[("test/a.yml", patroni)]), [Warning]);
 }
 
 #[test]
@@ -592,5 +594,117 @@ fn an_ignored_parameter_is_a_warning_if_the_server_lacks_its_value() {
         let shared = "bootstrap: {dcs: {postgresql: {parameters: {max_connections: 200}}}}";
         let text = format!("{shared}\npostgresql: {{parameters: {{{own}}}}}\n");
         assert_eq!(levels("PG003", &[("a.yml", &text)]), [level], "{own}");
+    }
+}
+
+#[test]
+fn grouped_lessons_and_numbered_units_are_courses() {
+    let text = web(2, "resources: {}", "");
+    let grouped = "a/pods a/jobs a/daemonsets b/nodeport b/headless c/probes c/secrets c/hpa";
+    for directories in [grouped, "day0 day1 Day-2 day_03-volumes"] {
+        let names: Vec<String> = directories.split(' ').map(|name| format!("{name}/a.yaml")).collect();
+        let files: Vec<(&str, &str)> = names.iter().map(|name| (&**name, &*text)).collect();
+        assert_eq!(levels("K8103", &files), vec![Level::Info; files.len()]);
+        assert_eq!(levels("K8103", &files[1..]), vec![Level::Warning; files.len() - 1]);
+    }
+}
+
+#[test]
+fn a_cluster_on_one_machine_is_a_demonstration() {
+    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
+    for (name, second, level) in [
+        ("db/a.yml", "{image: patroni}", Level::Info),
+        ("prod/a.yml", "{image: patroni}", Level::Warning),
+        ("db/a.yml", "{image: etcd}", Level::Warning),
+        ("demo/a.yml", "{image: etcd}", Level::Info),
+        ("db/a.yml", "{image: patroni, deploy: {placement: {}}}", Level::Warning),
+    ] {
+        let compose = format!("services: {{a: {{image: patroni}}, b: {second}}}\n");
+        assert_eq!(levels("PG021", &[(name, patroni), ("compose.yaml", &compose)]), [level], "{name} {second}");
+    }
+}
+
+#[test]
+fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
+    use Level::{Error, Info, Warning};
+    let long = format!("  a: 'one\n{}  end'\n", "  more\n".repeat(40));
+    for (name, data, expected) in [
+        ("a.yaml", &*long, None),
+        ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Warning)),
+        ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
+        ("a.yaml", "  a: x\n  a: x\n", Some(Warning)),
+        ("a.yaml", "kind: ConfigMap\n", Some(Error)),
+        ("built.yaml", "  a: x\n  a: x\n", Some(Error)),
+        ("a.yaml", "  a: x\n  a: z\n", Some(Error)),
+        ("deprecated/a.yaml", "  a: x\n  a: z\n", Some(Info)),
+        ("deprecated/a.yaml", "  a: [\n", Some(Info)),
+    ] {
+        let text = format!("---\napiVersion: v1\nkind: ConfigMap\ndata:\n{data}").repeat(2);
+        let files = [(format!("./{name}"), text), ("./kustomization.yaml".into(), "resources: [built.yaml]\n".into())];
+        let estate = Estate::read(files).below(&[".".to_owned()]);
+        assert_eq!(estate.problems.first().map(|problem| problem.level), expected, "{name} {data}");
+    }
+}
+
+#[test]
+fn a_file_with_sections_is_no_postgresql_conf() {
+    for (head, count) in [("", 1), ("[database]\n", 0)] {
+        let text = format!("{head}wal_level=replica\nmax_replication_slots=4\n");
+        assert_eq!(Estate::read([("setup.env".to_owned(), text)]).files.len(), count);
+    }
+}
+
+#[test]
+fn a_webhook_that_is_no_url_is_no_secret() {
+    for (field, count) in [
+        ("slack_api_url: Adresse_eintragen", 0),
+        ("smtp_auth_password: senha-aqui", 0),
+        ("slack_api_url: 'https://chat.invalid/h/q7Zk2'", 1),
+    ] {
+        let text = format!("global: {{{field}}}\nroute: {{receiver: a}}\nreceivers: [{{name: a}}]\n");
+        assert_eq!(levels("PG022", &[("a.yml", &text)]).len(), count, "{field}");
+    }
+}
+
+#[test]
+fn advice_on_idle_and_small_workloads_is_an_info() {
+    use Level::{Info, Warning};
+    let live = |delay: u32| format!("livenessProbe: {{exec: {{command: [ok]}}, initialDelaySeconds: {delay}}}");
+    let moving = |pods| {
+        web(pods, &format!("resources: {{requests: {{cpu: 1}}}}, {}", live(0)), "").replace("web:1", "web:latest")
+    };
+    let database = |delay, image| web(1, &live(delay), "").replace("shop/web", image);
+    let probed = |pods| web(pods, &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"), "");
+    let job = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  suspend: true\n  \
+               jobTemplate: {spec: {template: {spec: {containers: [{image: images.shop.org/job}]}}}}\n";
+    for (id, name, text, level) in [
+        ("K8002", "a.yaml", moving(1), Info),
+        ("K8002", "prod.yaml", moving(1), Warning),
+        ("K8002", "prod.yaml", moving(0), Info),
+        ("K8002", "a.yaml", job.to_owned(), Info),
+        ("K8002", "a.yaml", job.replace("true", "false"), Warning),
+        ("K8016", "a.yaml", probed(1), Info),
+        ("K8016", "a.yaml", probed(2), Warning),
+        ("K8017", "a.yaml", database(59, "postgres"), Warning),
+        ("K8017", "a.yaml", database(60, "postgres"), Info),
+        ("K8017", "prod.yaml", database(60, "postgres"), Warning),
+        ("K8017", "a.yaml", database(60, "elasticsearch"), Warning),
+    ] {
+        assert_eq!(levels(id, &[(name, &text)]), [level], "{id} {name} {text}");
+    }
+}
+
+#[test]
+fn deletion_protection_matters_in_production_with_fixed_records() {
+    for (metadata, level) in [
+        ("namespace: products", Level::Info),
+        ("namespace: shop-prod", Level::Warning),
+        ("labels: {stage: production}", Level::Warning),
+        ("namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}", Level::Info),
+    ] {
+        let text = format!(
+            "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{{metadata}}}\nspec: {{ingressClassName: alb}}\n"
+        );
+        assert_eq!(levels("LB004", &[("a.yaml", &text)]), [level], "{metadata}");
     }
 }

@@ -21,8 +21,14 @@ const DEPTH: usize = 64;
 /// The most nodes that aliases may add; a text counts once more for each so many bytes.
 const ALIASED: usize = 100_000;
 const LONG: usize = 64;
-/// So many lines of quoted values are joined in a file of others.
-const JOINED: usize = 16;
+/// The most bytes that are read again to join the lines of quoted values.
+const REREAD: usize = 16 << 20;
+/// How the reader's error ends if a quoted value continues too far to the left.
+const UNDER_INDENTED: &str = "multiline quoted scalar";
+/// The label of a duplicate key whose two values are equal.
+pub(crate) const SAME_VALUE: &str = "with the same value";
+/// How the title of a syntax error begins.
+pub(crate) const NOT_YAML: &str = "this is not YAML: ";
 
 /// What a reader puts up with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,26 +42,29 @@ enum Manner {
 /// Reads a file of others: all of its documents, as far as they can be read, and what is wrong with it as YAML. Of a key that
 /// appears twice the first one counts, and it is said.
 pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>) {
-    let mut found = read(&source.text, file, Manner::Foreign);
-    let mut text = None;
-    for _ in 0..JOINED {
-        let Some(joined) = joined(text.as_deref().unwrap_or(&source.text), &found.1) else { break };
-        found = read(&joined, file, Manner::Foreign);
-        text = Some(joined);
+    let found = read(&source.text, file, Manner::Foreign);
+    if found.1.last().is_some_and(|problem| problem.title.ends_with(UNDER_INDENTED)) {
+        return read(&joined(&source.text), file, Manner::Foreign);
     }
     found
 }
 
-/// A text whose next line is joined to a quoted value that goes on there too far to the left, which other readers put up with. All
-/// places stay what they are.
-fn joined(text: &str, problems: &[Diagnostic]) -> Option<String> {
-    let problem = problems.last().filter(|problem| problem.title.ends_with("multiline quoted scalar"))?;
-    let Place::Span(span) = problem.primary.place else { return None };
-    let end = text.get(..span.start as usize)?.rfind('\n')?;
-    let start = if text.get(..end)?.ends_with('\r') { end - 1 } else { end };
-    let mut joined = text.to_owned();
-    joined.replace_range(start..=end, &" ".repeat(end + 1 - start));
-    Some(joined)
+/// Joins each under-indented line of a quoted value to the line above, because libyaml accepts such lines. No offset changes.
+fn joined(text: &str) -> String {
+    let (mut text, mut from, mut spent) = (text.to_owned(), 0, 0);
+    while spent < REREAD {
+        let error = parser(&text[from..]).find_map(Result::err).filter(|error| error.info().ends_with(UNDER_INDENTED));
+        let Some(at) = error.and_then(|error| error.marker().byte_offset()) else { break };
+        let Some(end) = text.get(from..from + at).and_then(|read| read.rfind('\n')).map(|end| from + end) else {
+            break;
+        };
+        let start = end - usize::from(text[..end].ends_with('\r'));
+        // Only the current document is read again.
+        from += ["\n---\n", "\n---\r\n"].iter().find_map(|line| text[from..end].rfind(line)).unwrap_or(0);
+        text.replace_range(start..=end, &" ".repeat(end + 1 - start));
+        spent += at;
+    }
+    text
 }
 
 /// Reads a file: its tree, as far as there is one, and what is wrong with it as YAML. With a duplicate key the first one
@@ -194,7 +203,7 @@ fn syntax_error(info: &str, span: Span) -> Diagnostic {
     } else {
         "check quotes, brackets and indentation on this line and the one above"
     };
-    Diagnostic::error("BP001", Place::Span(span), format!("this is not YAML: {info}")).fix(hint)
+    Diagnostic::error("BP001", Place::Span(span), format!("{NOT_YAML}{info}")).fix(hint)
 }
 
 enum Frame {
@@ -390,7 +399,12 @@ impl Builder {
                         (begun.start, *seen) = (key_span.start, Seen::default());
                         entries.push(Entry { key: name, key_span, key_plain, value: node });
                     } else {
-                        self.problems.push(twice(&name, key_span, entries));
+                        // At the top level, a repeated key may be the remains of another object.
+                        let is_same = self.manner == Manner::Foreign
+                            && !whole
+                            && entries.iter().any(|first| first.key == name && first.value.same(&node));
+                        let problem = twice(&name, key_span, entries);
+                        self.problems.push(if is_same { problem.label(SAME_VALUE) } else { problem });
                     }
                 }
             },

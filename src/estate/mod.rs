@@ -6,6 +6,7 @@
 //! its name where the content leaves it open.
 
 mod clusters;
+mod compose;
 mod directives;
 mod embedded;
 mod jinja;
@@ -25,6 +26,7 @@ pub(crate) mod scripts;
 pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
+mod syntax;
 mod terminal;
 pub(crate) mod workloads;
 
@@ -93,6 +95,7 @@ impl Estate {
     }
 
     /// Says which files and directories were named to read these: what those are called says nothing of the files below them.
+    /// The purpose of each file is then known, so this also lowers the problems that stop no deployment.
     #[must_use]
     pub fn below(mut self, roots: &[String]) -> Self {
         let parts = |name: &str| name.trim_end_matches('/').split('/').map(str::to_owned).collect::<Vec<_>>();
@@ -103,6 +106,9 @@ impl Estate {
             above.unwrap_or_default().min(name.len() - 1)
         };
         self.named = Arc::new(self.sources.iter().map(depth).collect());
+        let mut problems = std::mem::take(&mut self.problems);
+        syntax::weigh(&self, &mut problems);
+        self.problems = problems;
         self
     }
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Estate;
-use super::objects::{Object, list_at, objects, text_at};
+use super::objects::{Object, at, list_at, objects, text_at, texts};
 use super::places::Places;
+use super::{Estate, compose};
 
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,8 +13,12 @@ pub enum Purpose {
     Input,
     /// It was put aside.
     Retired,
-    /// Its path, or the names of the workloads beside it, call it an example.
+    /// Its path calls it an example.
     Example,
+    /// Its path calls it a test, or the workloads beside it are named like examples. It may still hold data.
+    Trial,
+    /// It configures a cluster that Docker Compose runs on one machine.
+    SingleHost,
     /// The title of a README above it calls it an example.
     Described,
     /// It is part of a collection of exercises.
@@ -26,7 +30,8 @@ pub enum Purpose {
 }
 
 /// Words that mark an example, anywhere in a name or a title.
-const EXAMPLE: &str = "chapter demo demos example examples exercise exercises lesson lessons playground quickstart \
+const EXAMPLE: &str = "benchmark benchmarks chapter cka ckad \
+                       demo demos example examples exercise exercises lesson lessons playground quickstart \
                        sample samples tutorial tutorials workshop";
 /// Words that mark a developer's setup, anywhere in a name.
 const LOCAL: &str = "fake k3d minikube mock";
@@ -43,6 +48,15 @@ const TOPICS: &str = "affinity autoscaling configmap hpa ingress initcontainer l
                       pod probe rbac replicaset secret service sidecar storage storageclass taint volume";
 /// So many topics make a course. A system may well run something in `ingress`, `services` and `storage`.
 const COURSE: usize = 4;
+/// More features. They count only towards a syllabus, because a system may sort its workloads by kind.
+const MORE_TOPICS: &str = "clusterip cronjob daemonset deployment emptydir headless hostpath job limitrange loadbalancer \
+                           nodeaffinity nodeport nodeselector podaffinity resourcequota statefulset";
+/// So many features make a course, at whatever depth their directories are.
+const SYLLABUS: usize = 8;
+/// Words that number the units of a course: `day03`, `lab-2-volumes`.
+const UNITS: &str = "ch class day lab lecture module section session week";
+/// Words that mark production.
+const PRODUCTION: &str = "prd prod production";
 
 /// The purposes of the files of an estate.
 pub struct Purposes<'a> {
@@ -53,6 +67,7 @@ pub struct Purposes<'a> {
     /// The files that install an extension of Kubernetes.
     bundles: BTreeSet<u32>,
     exercises: BTreeSet<u32>,
+    single_host: BTreeSet<u32>,
 }
 
 impl<'a> Purposes<'a> {
@@ -72,7 +87,8 @@ impl<'a> Purposes<'a> {
             |file: u32| estate.sources.get(file as usize).is_some_and(|own| own.text.starts_with("---\n# Source: "));
         let bundles = bundles.filter(|file| !is_chart(*file));
         let (described, bundles) = (described.collect(), bundles.collect());
-        Self { estate, places, described, bundles, exercises: &variations(estate, places) | &lessons(estate, places) }
+        let exercises = [variations, lessons, syllabus, units].iter().flat_map(|find| find(estate, places)).collect();
+        Self { estate, places, described, bundles, exercises, single_host: compose::single_host_files(estate) }
     }
 
     /// The purpose of a file; none where it may be in service.
@@ -86,10 +102,12 @@ impl<'a> Purposes<'a> {
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
             () if is_copy || marked == Some(Purpose::Retired) => Some(Purpose::Retired),
-            () if says("prd prod production") => None,
-            () if self.places.is_sample(file) || says(EXAMPLE) => Some(Purpose::Example),
+            () if says(PRODUCTION) => None,
+            () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
             () if self.exercises.contains(&file) => Some(Purpose::Exercise),
+            () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
+            () if self.places.is_sample(file) => Some(Purpose::Trial),
             () if says(LOCAL) => Some(Purpose::Development),
             () if self.bundles.contains(&file) || name.starts_with("upstream.") || is_generated(&source.text) => {
                 Some(Purpose::Vendored)
@@ -97,6 +115,15 @@ impl<'a> Purposes<'a> {
             () => marked,
         }
     }
+}
+
+/// Whether the path, name, namespace, labels or annotations of an object mention production.
+pub fn is_production(estate: &Estate, object: Object<'_>) -> bool {
+    let path = estate.sources.get(object.node.span.file as usize).map_or("", |source| &source.name);
+    let mut marks =
+        ["labels", "annotations"].into_iter().flat_map(|key| texts(at(object.node, &["metadata", key])).into_values());
+    marks.any(|text| has_word(text, PRODUCTION))
+        || [path, object.name(), object.namespace()].iter().any(|text| has_word(text, PRODUCTION))
 }
 
 /// The directory of a file with its final `/`, and its name.
@@ -126,10 +153,7 @@ fn lessons(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     let mut topics: BTreeMap<&[String], (BTreeSet<&str>, bool)> = BTreeMap::new();
     for object in loose().filter(|object| object.template().is_some()) {
         let Some((name, parent)) = places.own(object.node.span.file).split_last() else { continue };
-        // Only the first word counts: `billing-service` is no lesson.
-        let word = name.split(|c: char| !c.is_ascii_alphabetic()).find(|word| !word.is_empty()).unwrap_or_default();
-        let is_it = |topic: &&str| is_among(word, topic) || is_among(word.trim_end_matches('s'), topic);
-        if let Some(topic) = TOPICS.split(' ').find(is_it) {
+        if let Some(topic) = topic(name, TOPICS) {
             let (seen, is_homeless) = topics.entry(parent).or_default();
             seen.insert(topic);
             *is_homeless |= object.namespace() == "default";
@@ -138,6 +162,47 @@ fn lessons(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     topics.retain(|_, (seen, is_homeless)| *is_homeless && seen.len() >= COURSE);
     let files = loose().map(|object| object.node.span.file);
     files.filter(|file| topics.keys().any(|parent| places.own(*file).starts_with(parent))).collect()
+}
+
+/// The feature among these that a directory is named after. Only the first word counts: `billing-service` is no lesson.
+fn topic(name: &str, topics: &'static str) -> Option<&'static str> {
+    let word = name.split(|c: char| !c.is_ascii_alphabetic()).find(|word| !word.is_empty())?;
+    topics.split(' ').find(|topic| is_among(word, topic) || is_among(word.trim_end_matches('s'), topic))
+}
+
+/// The files of a course that groups its lessons: everything in the directory that holds all of them. A lesson is a workload without
+/// a namespace in a directory named after a feature.
+fn syllabus(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let loose = || objects(estate).filter(|object| !places.is_built(object.node.span.file));
+    let (mut seen, mut root) = (BTreeSet::new(), None::<&[String]>);
+    for object in loose().filter(|object| object.template().is_some() && object.namespace() == "default") {
+        let file = object.node.span.file;
+        let Some((name, parent)) = places.own(file).split_last().filter(|_| !places.is_marked_sample(file)) else {
+            continue;
+        };
+        let Some(topic) = topic(name, TOPICS).or_else(|| topic(name, MORE_TOPICS)) else { continue };
+        seen.insert(topic);
+        let shared = root.unwrap_or(parent).iter().zip(parent).take_while(|(one, other)| one == other).count();
+        root = parent.get(..shared);
+    }
+    let Some(root) = root.filter(|_| seen.len() >= SYLLABUS) else { return BTreeSet::new() };
+    loose().map(|object| object.node.span.file).filter(|file| places.own(*file).starts_with(root)).collect()
+}
+
+/// The files in the numbered units of a course. Three units are too few: operators speak of day 0, day 1 and day 2.
+fn units(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let is_unit = |name: &String| {
+        name.split_once(|c: char| c.is_ascii_digit())
+            .is_some_and(|(word, _)| is_among(word.trim_end_matches(['-', '_', ' ']), UNITS))
+    };
+    let mut courses: BTreeMap<&[String], BTreeMap<&str, Vec<u32>>> = BTreeMap::new();
+    for file in &estate.files {
+        let path = places.own(file.index);
+        if let Some(depth) = path.iter().position(is_unit) {
+            courses.entry(&path[..depth]).or_default().entry(&path[depth]).or_default().push(file.index);
+        }
+    }
+    courses.into_values().filter(|units| units.len() >= COURSE).flat_map(BTreeMap::into_values).flatten().collect()
 }
 
 /// The files without a namespace in a collection of exercises. There, most workloads have neither a namespace nor resources, and

@@ -203,10 +203,13 @@ fn by_lines(text: &str) -> Option<Kind> {
         (Kind::Haproxy, &["backend ", "frontend ", "listen ", "defaults", "global"]),
     ];
     let lines = || text.lines().map(str::trim_start);
+    let has_sections = lines().any(|line| line.starts_with('[') && line.trim_end().ends_with(']'));
     let count = |kind: Kind, words: &[&str]| {
         let begins = |line: &&str| words.iter().any(|word| line.starts_with(word));
         let is_one = |line: &&str| match kind {
             Kind::Pgbackrest => begins(line) || is_numbered(line),
+            // postgresql.conf has no sections.
+            Kind::Postgres => begins(line) && !has_sections,
             Kind::PgHba => begins(line) && is_rule(line),
             // `port = 80` is of another language.
             Kind::Redis | Kind::Haproxy => begins(line) && line.split_whitespace().nth(1) != Some("="),

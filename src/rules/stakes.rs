@@ -16,6 +16,9 @@ const ADVICE: [&str; 24] = [
 /// Rules about load, data and access, which an example does not have to protect.
 const RISKS: [&str; 7] = ["K8008", "K8010", "K8101", "K8102", "PG101", "PG105", "RD102"];
 
+/// Rules about operating PostgreSQL over time, which a demonstration does not do.
+const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];
+
 /// Lowers the findings in these files by the purpose of each file.
 pub(super) fn weigh(estate: &Estate, findings: &mut [Diagnostic]) {
     if findings.iter().all(|found| found.level == Level::Info) {
@@ -50,6 +53,12 @@ fn highest(id: &str, purpose: Purpose) -> Level {
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
+        Purpose::Example | Purpose::Described | Purpose::Exercise
+            if RISKS.contains(&id) || OPERATIONS.contains(&id) =>
+        {
+            Level::Info
+        }
+        Purpose::SingleHost if OPERATIONS.contains(&id) => Level::Info,
         _ if RISKS.contains(&id) => Level::Warning,
         _ => Level::Error,
     }
@@ -59,7 +68,9 @@ const fn reason(purpose: Purpose) -> &'static str {
     match purpose {
         Purpose::Input => "the file is test data",
         Purpose::Retired => "the path marks the file as no longer used",
-        Purpose::Example => "the path or the workloads' names mark the file as an example",
+        Purpose::Example => "the path marks the file as an example",
+        Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",
+        Purpose::SingleHost => "a Compose file runs several members of the cluster on one machine",
         Purpose::Described => "the title of a README marks the directory as an example",
         Purpose::Exercise => "the files look like a collection of exercises",
         Purpose::Development => "the path marks the file as one for development or documentation",

@@ -5,6 +5,9 @@
 //! `deletion_protection.enabled=true`. The rule checks the Ingresses of a group together. It assumes that placeholders, and class
 //! parameters outside the files, are correct.
 //!
+//! In hand-written files, the finding is an info unless the object's path or metadata has the word `prod`, `prd` or `production`.
+//! It is also an info if the object has the `hostname` annotation of external-dns, which updates the DNS record.
+//!
 //! # Why it matters
 //! The load balancer is deleted with its object, for example when you delete a namespace, remove a chart or change a name. Its
 //! replacement has a different name, which breaks every DNS record and allowlist that refers to the old one.
@@ -22,7 +25,9 @@
 //! # Source
 //! R-LB-04, F-LB-05.
 
-use super::balancers::balancers;
+use super::balancers::{balancers, own};
+use crate::estate::objects::Object;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -39,8 +44,8 @@ const ATTRIBUTE: &str = "deletion_protection.enabled";
 
 fn find_missing_deletion_protection(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for balancer in balancers(estate).iter().filter(|balancer| balancer.has(ATTRIBUTE, "true") == Some(false)) {
-        findings.push(
-            RULE.finding(
+        let mut found = RULE
+            .finding(
                 balancer.place(),
                 format!(
                     "the {} of `{}` can be deleted by accident",
@@ -53,7 +58,13 @@ fn find_missing_deletion_protection(estate: &View<'_>, findings: &mut Vec<Diagno
                 "deletion protection is off by default; a new load balancer gets a different name, and DNS still \
                  points to the old one (F-LB-05, R-LB-04)",
             )
-            .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key())),
-        );
+            .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key()));
+        let is_followed = |member: &Object<'_>| own(*member, "external-dns.alpha.kubernetes.io/hostname").is_some();
+        if !estate.is_whole() && balancer.members.iter().all(is_followed) {
+            lower(&mut found, Level::Info, "external-dns updates the record for a new load balancer");
+        } else if !estate.is_whole() && !balancer.members.iter().any(|member| is_production(estate, *member)) {
+            lower(&mut found, Level::Info, "nothing marks this load balancer as production");
+        }
+        findings.push(found);
     }
 }

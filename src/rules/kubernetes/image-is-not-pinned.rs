@@ -11,7 +11,8 @@
 //! official image, because a tool replaces the others.
 //! The finding is an info for an admin console, and for a workload that keeps no data and shows fewer than two signs of being in
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
-//! An image from a private registry is a sufficient sign.
+//! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
+//! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -36,6 +37,7 @@ use super::objects::{Object, at, list_at, objects, of_kind, text_at, texts};
 use super::volumes::{is_console, keeps_data};
 use super::workloads::{Workload, containers, shown, workloads};
 use crate::document::Node;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -63,10 +65,10 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let pulled = pulled.filter(|container| estate.is_whole() || !only_waits(container));
         for image in pulled.filter_map(|container| container.get("image")) {
             let Some(mut found) = fault(object, image, &replaced, estate.is_whole()) else { continue };
-            if !estate.is_whole()
-                && !is_private(image)
-                && !is_in_service(estate, object, known.get(&start(object)).copied())
-            {
+            let workload = known.get(&start(object)).copied();
+            if !estate.is_whole() && is_switched_off(object, workload) {
+                lower(&mut found, Level::Info, "the workload is switched off");
+            } else if !estate.is_whole() && !is_private(image) && !is_in_service(estate, object, workload) {
                 lower(&mut found, Level::Info, "nothing shows that users or data depend on this workload");
             } else if !estate.is_whole() && !said.insert((image.span.file, text_at(image, &[]))) {
                 found.level = Level::Info;
@@ -74,6 +76,12 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             findings.push(found);
         }
     }
+}
+
+/// Whether an object starts no pods. KEDA can scale a workload up from zero.
+fn is_switched_off(object: Object<'_>, workload: Option<&Workload<'_>>) -> bool {
+    text_at(object.node, &["spec", "suspend"]) == Some("true")
+        || workload.filter(|own| own.scaler.is_none()).and_then(Workload::most).is_some_and(|most| most.count == 0)
 }
 
 /// Whether all that a container does is `kubectl wait`, which any version can.
@@ -218,7 +226,9 @@ fn is_in_service(estate: &View<'_>, object: Object<'_>, workload: Option<&Worklo
         has("readinessProbe") || has("livenessProbe"),
         workload.is_some_and(|workload| workload.most().is_none_or(|most| most.count > 1)),
     ];
-    !workload.is_some_and(is_console) && signs.into_iter().filter(|sign| *sign).count() >= 2
+    let is_single = workload.and_then(Workload::most).is_some_and(|most| most.count == 1);
+    let needed = if is_single && !is_production(estate, object) { 3 } else { 2 };
+    !workload.is_some_and(is_console) && signs.into_iter().filter(|sign| *sign).count() >= needed
 }
 
 /// Whether an image comes from a registry other than the large public ones.

@@ -6,7 +6,8 @@
 //!
 //! In files, the startup time is unknown. The rule reports a container without a startup probe whose liveness probe gives up
 //! after 15 s or less (`initialDelaySeconds + failures × period`). A database needs five minutes, because it replays its log
-//! after a crash. Jenkins and Keycloak have no such log and need two minutes.
+//! after a crash. Jenkins and Keycloak have no such log and need two minutes. The finding is an info if a database already gets
+//! 90 s, unless it is known to start slowly, as Elasticsearch is, or its path or metadata mentions production.
 //!
 //! TCP probes are exempt, because most programs open their port first. So are load balancers and caches, which start at once. The
 //! rule skips examples, tests and fields that a kustomize patch in the files may change.
@@ -34,6 +35,7 @@ use super::probes::Probe;
 use super::volumes::{Store, keeps_own_data, runs_slowly, starts_at_once};
 use super::workloads::{containers, running, shown_container};
 use crate::blueprint::service::STARTUP;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -90,6 +92,9 @@ const QUICK: i64 = 15;
 /// Seconds in which a large Java program starts that has no data to go through.
 const SLOW: i64 = 120;
 
+/// Seconds in which a small database recovers.
+const SMALL_RECOVERY: i64 = 90;
+
 fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let enough = i64::from(STARTUP.period) * i64::from(STARTUP.failures);
     for (object, template) in running(estate, &["livenessProbe", "readinessProbe", "startupProbe"]) {
@@ -119,15 +124,17 @@ fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diag
                 ),
                 None => "startup is slower when the whole node starts, and each kill increases the back-off".to_owned(),
             };
-            findings.push(
-                RULE.finding(live.place(), format!("`{whose}` may be killed during startup"))
+            let mut found = RULE.finding(live.place(), format!("`{whose}` may be killed during startup"))
                     .label(format!("gives up after {patience} s, and there is no startup probe"))
                     .because(format!("{delay} s + {failures} × {period} s = {patience} s; {why} (X-K8-1)"))
                     .fix(format!(
                         "write a `startupProbe` with `periodSeconds: {}` and `failureThreshold: {}`: it costs nothing if startup is fast",
                         STARTUP.period, STARTUP.failures
-                    )),
-            );
+                    ));
+            if patience >= SMALL_RECOVERY && !slow && !is_production(estate, object) {
+                lower(&mut found, Level::Info, "this is enough for a small database");
+            }
+            findings.push(found);
         }
     }
 }

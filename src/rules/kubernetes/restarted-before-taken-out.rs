@@ -8,7 +8,8 @@
 //! In files, both probes must be present. Omitted fields have the Kubernetes defaults: a period of 10 s, a timeout of 1 s and 3
 //! failures. The rule reports only if liveness always fails first: its latest time is before the earliest time of readiness. A
 //! liveness probe with its own `terminationGracePeriodSeconds` is exempt, because it fences a process that must stop. The rule
-//! skips examples, tests and fields that a kustomize patch in the files may change.
+//! skips examples, tests and fields that a kustomize patch in the files may change. The finding is an info for a workload with
+//! at most one pod, because no other pod can take its requests.
 //!
 //! # Why it matters
 //! A slow pod needs less load, and a failed readiness probe gives it that. A restart discards its work and caches and moves its
@@ -31,7 +32,7 @@
 
 use super::probes::Probe;
 use super::times::Times;
-use super::workloads::{containers, running, shown_container};
+use super::workloads::{Workload, containers, running, shown_container, workloads};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -93,7 +94,12 @@ fn find_early_restarts_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic
             if live.written("terminationGracePeriodSeconds").is_some() {
                 continue;
             }
-            findings.extend(pair(&shown_container(object, container), ready, live));
+            let Some(mut found) = pair(&shown_container(object, container), ready, live) else { continue };
+            let workload = workloads(estate).iter().find(|workload| std::ptr::eq(workload.template, template));
+            if workload.and_then(Workload::most).is_some_and(|most| most.count <= 1) {
+                lower(&mut found, Level::Info, "no other pod can take the requests");
+            }
+            findings.push(found);
         }
     }
 }

@@ -10,6 +10,7 @@
 //! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it.
+//! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
@@ -150,7 +151,8 @@ fn secret(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str> {
         Kind::Redis | Kind::Sentinel => is_password(key, text).then_some("a password"),
         Kind::Alertmanager => {
             let address = key == "api_url" && section == "slack_configs";
-            ((ALERTMANAGER.contains(&key) || address) && is_literal(text)).then_some("a receiver's secret")
+            let fits = !key.ends_with("_url") || text.contains('/');
+            ((ALERTMANAGER.contains(&key) || address) && fits && is_literal(text)).then_some("a receiver's secret")
         }
         _ => {
             // A connection string: `host=… password='…'`.
@@ -188,17 +190,21 @@ fn is_literal(text: &str) -> bool {
 
 /// Whether a text asks to be replaced: `SLACK_URL_HERE`, `replace-me`, `https://hooks.example.org/<id>`.
 fn is_to_be_written(text: &str) -> bool {
-    const ASKS: [&str; 12] = [
+    const ASKS: [&str; 16] = [
+        "aqui",
         "change",
         "changeit",
         "changeme",
         "dummy",
+        "insert",
         "masked",
+        "paste",
         "placeholder",
         "redacted",
         "replace",
         "replaceme",
         "todo",
+        "votre",
         "xxx",
         "your",
     ];

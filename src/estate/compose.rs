@@ -1,0 +1,48 @@
+//! Finds PostgreSQL clusters that Docker Compose runs on one machine. Such a cluster demonstrates failover and survives no lost host.
+
+use std::collections::BTreeSet;
+
+use super::objects::{at, text_at};
+use super::{Estate, Kind};
+use crate::document::{Node, Source, yaml};
+
+/// The Patroni and PostgreSQL files beside such a Compose file, or up to two directories below it.
+pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
+    let mut files: BTreeSet<u32> =
+        estate.of(Kind::Patroni).chain(estate.of(Kind::Postgres)).map(|tree| tree.span.file).collect();
+    for object in estate.of(Kind::Kubernetes) {
+        files.remove(&object.span.file);
+    }
+    if files.is_empty() {
+        return files;
+    }
+    let directories: Vec<&str> = estate.sources.iter().filter_map(directory_of_cluster).collect();
+    files.retain(|file| {
+        let name = estate.sources.get(*file as usize).map_or("", |source| &source.name);
+        let mut below = directories.iter().filter_map(|directory| name.strip_prefix(directory));
+        // Compose renders no Jinja templates.
+        !name.ends_with(".j2") && below.any(|rest| rest.matches('/').count() <= 2)
+    });
+    files
+}
+
+/// The directory of a Compose file that runs a cluster, with its final `/`.
+fn directory_of_cluster(source: &Source) -> Option<&str> {
+    let names = ["docker-compose.yml", "docker-compose.yaml", "compose.yml", "compose.yaml"];
+    let directory = names.iter().find_map(|name| source.name.strip_suffix(name))?;
+    let is_default = directory.is_empty() || directory.ends_with('/');
+    (is_default && yaml::parse_foreign(source, 0).0.iter().any(runs_two_members)).then_some(directory)
+}
+
+/// Whether two services share an image and are members of one cluster. Swarm may place them on several hosts.
+fn runs_two_members(compose: &Node) -> bool {
+    let services = compose.get("services").and_then(Node::map).unwrap_or_default();
+    let mut seen = BTreeSet::new();
+    services.iter().filter(|service| at(&service.value, &["deploy", "placement"]).is_none()).any(|service| {
+        let paths: [&[&str]; 3] = [&["image"], &["build"], &["build", "context"]];
+        let Some(image) = paths.iter().find_map(|path| text_at(&service.value, path)) else { return false };
+        let has = |words: &[&str]| words.iter().any(|word| image.contains(word) || service.key.contains(word));
+        let is_member = has(&["patroni", "spilo"]) || has(&["postgres"]) && has(&["replica", "slave", "standby"]);
+        !has(&["etcd", "exporter", "haproxy"]) && !seen.insert(image) && is_member
+    })
+}

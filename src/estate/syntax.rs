@@ -1,0 +1,48 @@
+//! Lowers the YAML problems of hand-written files that stop no deployment.
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use super::places::Places;
+use super::purpose::{Purpose, Purposes};
+use super::{Estate, Kind};
+use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::document::yaml::{NOT_YAML, SAME_VALUE};
+
+/// Sets the level of each problem by its file's purpose and by the program that reads the file.
+pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
+    if problems.is_empty() {
+        return;
+    }
+    let places = Places::of(estate);
+    let purposes = Purposes::of(estate, &places);
+    // Kustomize, Prometheus and Alertmanager reject every duplicate key.
+    let lenient = estate.of(Kind::Kubernetes).chain(estate.of(Kind::Patroni)).map(|tree| tree.span.file);
+    let lenient: BTreeSet<u32> = lenient.filter(|file| !places.is_built(*file)).collect();
+    for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
+        let Place::Span(span) = problem.primary.place else { continue };
+        let Some(source) = estate.sources.get(span.file as usize) else { continue };
+        let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
+            (Level::Info, "the path marks the file as no longer used")
+        } else if problem.primary.text == SAME_VALUE && lenient.contains(&span.file) {
+            (Level::Warning, "both values are equal; a strict reader still rejects the file")
+        } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
+            && !["nest", "limit"].iter().any(|word| fault.contains(word))
+            && libyaml_accepts(&source.text)
+        {
+            problem.title = format!("this document and the rest of the file are not checked: {fault}");
+            (Level::Warning, "libyaml accepts the file")
+        } else {
+            continue;
+        };
+        problem.level = level;
+        problem.why = Some(format!("lowered to {} because {reason}", level.name()));
+    }
+}
+
+/// Whether libyaml reads every document. The YAML reader of kubectl is a port of it.
+fn libyaml_accepts(text: &str) -> bool {
+    serde_yaml::Deserializer::from_str(text).all(|document| IgnoredAny::deserialize(document).is_ok())
+}
