@@ -1,21 +1,21 @@
 # The GitHub action. github.yml shows its use, and README.md is its manual.
 name: hagen
-description: Checks a blueprint and hand-written files, keeps the committed tree in step, and says what a pull request changes.
+description: Checks a blueprint and hand-written files, keeps the committed tree up to date, and reports what a pull request changes.
 inputs:
   releases:
-    description: The address that has vVERSION/FILE below it. Without it, the releases of this action's repository.
+    description: The base URL of the releases, followed by vVERSION/FILE for a download. Defaults to the releases of this action's repository.
     default: ""
   releases-token:
     description: A token that may read private releases.
     default: ""
   version:
-    description: The exact version of hagen. Without it, .hagen.yaml names it.
+    description: The exact version of hagen. Defaults to the version in .hagen.yaml.
     default: ""
   sha256:
     description: The checksum of the release's SHA256SUMS, which pins the binaries of all platforms.
     default: ""
   directory:
-    description: The folder that hagen runs in. All other paths begin there.
+    description: The folder that hagen runs in. All other paths are relative to it.
     default: "."
   blueprint:
     description: The blueprint and its overlays, one on each line.
@@ -30,7 +30,7 @@ inputs:
     description: More arguments of `hagen check`, one on each line.
     default: ""
   since:
-    description: Fail only on findings that the change brought.
+    description: Fail only on findings that the change introduced.
     default: "false"
   comment:
     description: Keep one comment on the pull request.
@@ -39,7 +39,7 @@ inputs:
     description: The accounts whose branches are rendered again, one on each line.
     default: ""
   name:
-    description: Tells this use from others in the same repository.
+    description: A name that distinguishes this use of the action from others in the same repository.
     default: hagen
   sarif:
     description: Upload the findings to code scanning.
@@ -48,10 +48,10 @@ inputs:
     description: The token that writes the comment.
     default: ${{ github.token }}
   comment-author:
-    description: The account of `token`, where that is the token of an app.
+    description: The account of `token`, if it is an app token.
     default: github-actions[bot]
   push-token:
-    description: The token that pushes to the branch of a bot. GITHUB_TOKEN will not do, because its push starts no run.
+    description: The token that pushes to the branch of a bot. GITHUB_TOKEN does not work, because its pushes do not start workflows.
     default: ""
 outputs:
   reports:

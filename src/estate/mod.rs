@@ -210,7 +210,7 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
         own if own == first => Some(
             Diagnostic::error("BP002", problem.primary.place, "two documents are glued together")
                 .label("another object begins here")
-                .because("without `---` between them they are one object, in which keys stand twice")
+                .because("without `---` between them they form one object with duplicate keys")
                 .fix("write `---` on a line of its own before this object"),
         ),
         Some(_) => None,

@@ -1,4 +1,4 @@
-# Images: where they come from, and that nobody can change what a tag means. Written for conftest; it runs here unchanged.
+# Images must come from a known registry and be pinned by digest. Written for conftest; it runs here unchanged.
 package main
 
 import rego.v1
@@ -22,7 +22,7 @@ violation_digest contains {"msg": msg, "fix": "write `IMAGE:TAG@sha256:DIGEST`",
 	msg := sprintf("`%s` runs an image without a digest", [container.name])
 }
 
-# The pods of data stores have agents of their vendor in them.
+# Database pods may use other registries, because they run their vendor's agents.
 exception contains rules if {
 	input.metadata.labels["app.kubernetes.io/component"] == "database"
 	rules := ["registry"]

@@ -1,4 +1,4 @@
-# Requests: what the scheduler places by. In the syntax of Rego v0, as many policies still are.
+# Checks memory requests, which the scheduler uses to place pods. Written in Rego v0, like many existing policies.
 package requests
 
 containers[container] {

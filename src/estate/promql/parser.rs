@@ -29,7 +29,7 @@ pub fn read(text: &str) -> Result<Expression, String> {
 /// Reads an expression; without the parser none is read.
 #[cfg(not(feature = "promql"))]
 pub fn read(_: &str) -> Result<Expression, String> {
-    Err("this build of hagen has no reader of PromQL".to_owned())
+    Err("this build of hagen has no PromQL parser".to_owned())
 }
 
 /// Whether an expression is PromQL; otherwise why not. Without the parser all are taken for it.
@@ -85,7 +85,7 @@ fn bounded(text: &str) -> Result<(), String> {
         deepest = deepest.max(depth);
     }
     if deepest > DEPTH {
-        return Err(format!("brackets stand more than {DEPTH} deep in each other"));
+        return Err(format!("brackets are nested more than {DEPTH} levels deep"));
     }
     if operators > OPERATORS {
         return Err(format!("it has more than {OPERATORS} operators"));

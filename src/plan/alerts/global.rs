@@ -106,7 +106,7 @@ fn silent(region: &Region, scope: &Scope) -> Alert {
         .minutes(2)
         .says(
             format!("The dead-man's switch of {} is silent", region.name),
-            "The region's Prometheus is down or evaluates no rules, so none of its alerts can fire. Only the global Prometheus sends its switch to the external monitor, so that one region cannot hide the silence of another (R-AL-12).",
+            "The region's Prometheus is down or evaluates no rules, so none of its alerts can fire. Only the global Prometheus sends its Watchdog to the external monitor, so that one region cannot hide the silence of another (R-AL-12).",
         )
         .because("it fires at all times")
         .federated()

@@ -83,7 +83,7 @@ fn streaming(cluster: &Cluster<'_>, standbys: u64) -> Alert {
             "The leader has too few replication connections. A standby is down, or is cut off even if it reports that it streams. The cluster tolerates one failure fewer (R-AL-20).",
         )
         .because(format!(
-            "{} further members and {} standby regions are declared",
+            "declared standbys: {} in this region, {} in other regions",
             cluster.members - 1,
             regions(cluster).count()
         ))

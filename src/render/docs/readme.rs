@@ -143,7 +143,7 @@ mod tests {
     #[test]
     fn hosts_alone_get_no_step_of_kubernetes() {
         let page = page(include_str!("../../../blueprints/loopback-hosts.yaml"));
-        assert!(!page.contains("kubectl") && !page.contains("What must be there before"));
+        assert!(!page.contains("kubectl") && !page.contains("Prerequisites"));
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub struct Needed {
 pub fn patroni(cluster: &Postgres) -> Needed {
     let because = match cluster.spec.replication {
         Replication::Quorum => "older versions silently treat quorum as asynchronous replication",
-        _ => "the runbooks and alerts use its terms and metrics",
+        _ => "older versions lack terms and metrics that the runbooks and alerts use",
     };
     Needed { name: "Patroni", program: "patroni", argument: "--version", least: "4.0", because }
 }

@@ -1,11 +1,11 @@
-# The blueprint itself: what no single rendered object shows. Packages below `hagen` are judged over the resolved blueprint.
+# Rules for the blueprint as a whole. Packages below `hagen` run on the resolved blueprint.
 package hagen.services
 
 import rego.v1
 
 services := object.get(input.blueprint, "services", {})
 
-# A service that is public has somebody who is called at night.
+# A public service needs an on-call contact.
 deny_contact contains {"msg": msg, "path": ["services", name, "exposure"], "fix": fix} if {
 	some name, service in services
 	service.exposure == "public"

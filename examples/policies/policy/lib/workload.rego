@@ -1,4 +1,4 @@
-# What the other policies share. It has no rule of its own.
+# Helpers for the other policies. This package has no rule of its own.
 package lib.workload
 
 import rego.v1

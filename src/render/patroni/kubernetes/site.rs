@@ -358,7 +358,7 @@ pub(super) fn secret_volume(name: &str, secret: &str) -> Value {
 ///
 /// This text is part of the members' pod template. Any edit, even to its comment, makes the PostgreSQL pods outdated.
 const TOLD: &str = "\
-# Renewed certificates are taken without a hand, at this signal.
+# Send this signal when the certificates change, so that the program reloads them.
 known=$(cat \"$0\"/* | cksum)
 while sleep 20; do
   now=$(cat \"$0\"/* | cksum)
