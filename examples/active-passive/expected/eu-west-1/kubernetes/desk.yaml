@@ -164,7 +164,7 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
-  # Stay in the zone, so that a lost zone affects no other.
+  # Keep traffic in its zone, so that a lost zone affects no other.
   trafficDistribution: PreferSameZone
   ports:
     - name: http

@@ -99,7 +99,7 @@ spec:
           type: RuntimeDefault
       terminationGracePeriodSeconds: 30
       # `minDomains` waits for a zone whose nodes start late (F-K8-18). `Ignore` keeps the member of a lost zone out of the other
-      # zones. Without either, one zone would hold the quorum for as long as the volumes exist.
+      # zones. If either is missing, one zone could hold the quorum for as long as the volumes exist.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone

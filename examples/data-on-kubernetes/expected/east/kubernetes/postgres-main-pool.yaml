@@ -203,7 +203,7 @@ spec:
             - /bin/sh
             - '-c'
             - |
-              # Renewed certificates are taken without a hand, at this signal.
+              # Send this signal when the certificates change, so that the program reloads them.
               known=$(cat "$0"/* | cksum)
               while sleep 20; do
                 now=$(cat "$0"/* | cksum)

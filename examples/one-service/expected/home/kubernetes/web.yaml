@@ -167,7 +167,7 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: web
     app.kubernetes.io/part-of: shop
-  # Stay in the zone, so that a lost zone affects no other.
+  # Keep traffic in its zone, so that a lost zone affects no other.
   trafficDistribution: PreferSameZone
   ports:
     - name: http

@@ -89,7 +89,7 @@ at_least() {
 }
 
 at_least 3.4 etcd 'Patroni uses its v3 API' etcd --version
-at_least 4.0 Patroni 'the runbooks and alerts use its terms and metrics' patroni --version
+at_least 4.0 Patroni 'older versions lack terms and metrics that the runbooks and alerts use' patroni --version
 at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
 at_least 2.3 HAProxy 'older versions cannot set when a silent connection counts as dead' haproxy -v
 at_least 1.21 PgBouncer 'older versions do not start with the setting for prepared statements' pgbouncer --version

@@ -135,8 +135,8 @@ choose() {
     [ -n "$named" ] || from+=(PGBACKREST_SET="$found")
 }
 
-# sound REPOSITORY: succeeds if all backup files and all WAL are intact. `verify` exits with 0 either way, so check its output
-# (F-PG-18). It tries twice: a file that a running backup expires fails only the first try, but a damaged file fails both.
+# sound REPOSITORY: succeeds if all backup files and all WAL are intact. `verify` exits with 0 either way, so check its
+# output (F-PG-18). Try twice: a file that a running backup removes fails only the first try, but a damaged file fails both.
 sound() {
     local said try
     for try in 1 2; do

@@ -2,7 +2,7 @@
 # Changes passwords in cluster main without refusing clients. Run it on the primary; see "New passwords and certificates" in the README.
 #
 #   login.sh set ROLE <FILE        sets the password of ROLE to the first line of FILE; existing connections stay open
-#   login.sh add ROLE <FILE        adds a second login for the services: what ROLE makes belongs to the database owner, whose rights it has
+#   login.sh add ROLE <FILE        adds a second login for the services: ROLE acts as the database owner, who owns the objects that it creates
 #   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
 #                                  Closes connections that were idle for longer, such as those of a pool
 #   login.sh list                  lists the roles that may log in, with their connection counts
