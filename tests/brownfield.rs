@@ -708,3 +708,51 @@ fn deletion_protection_matters_in_production_with_fixed_records() {
         assert_eq!(levels("LB004", &[("a.yaml", &text)]), [level], "{metadata}");
     }
 }
+
+#[test]
+fn an_error_needs_more_than_a_small_risk() {
+    use Level::{Error, Info, Warning};
+    let scaled = |most: u32| {
+        let target = "{apiVersion: apps/v1, kind: Deployment, name: web}";
+        let spec = format!("{{scaleTargetRef: {target}, maxReplicas: {most}}}");
+        web(2, "", "")
+            + &format!(
+                "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: web}}\nspec: {spec}\n"
+            )
+    };
+    let old = "apiVersion: batch/v1beta1\nkind: CronJob\nmetadata: {name: a}\nspec: {schedule: '@daily'}\n";
+    for (id, name, text, level) in [
+        ("K8010", "a.yaml", scaled(3).as_str(), Warning),
+        ("K8010", "a.yaml", scaled(4).as_str(), Error),
+        ("PG105", "pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
+        ("PG105", "pg_hba.conf", "host all all fd00::/32 trust\n", Error),
+        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 +get\n", Info),
+        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n", Error),
+        ("K8109", "archive/shop/a.yaml", old, Info),
+        ("K8109", "archive/a.yaml", old, Error),
+    ] {
+        assert_eq!(levels(id, &[(name, text), ("notes.yaml", "a: 1\n")]), [level], "{id} {name} {text}");
+    }
+}
+
+#[test]
+fn a_client_is_no_database_and_a_server_template_is_a_server() {
+    let restore = |line: &str| {
+        let pod = format!(
+            "{{metadata: {{labels: {{a: b}}}}, spec: {{containers: [{{name: a, image: 'postgres:17', command: [sh, -c, '{line}']}}]}}}}"
+        );
+        let text = format!(
+            "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: ledger}}\nspec: {{selector: {{matchLabels: {{a: b}}}}, template: {pod}}}\n"
+        );
+        levels("K8104", &[("a.yaml", &text)])
+    };
+    assert_eq!(restore("psql -f all.sql"), [Level::Info]);
+    assert_eq!(restore("psql -f all.sql; exec postgres"), [Level::Warning]);
+
+    let patroni = "scope: main\nname: one\nrestapi: {listen: '10.0.0.1:8008'}\npostgresql: {data_dir: /data}\n";
+    let routed = |check: &str| {
+        let proxy = format!("listen main\n  bind :5000\n  option httpchk\n  server-template pg 3 db:5432 {check}\n");
+        levels("PG024", &[("patroni.yml", patroni), ("haproxy.cfg", &proxy)]).is_empty()
+    };
+    assert!(routed("check port 8008") && !routed(""));
+}

@@ -31,7 +31,7 @@ pub enum Purpose {
 
 /// Words that mark an example, anywhere in a name or a title.
 const EXAMPLE: &str = "benchmark benchmarks chapter cka ckad \
-                       demo demos example examples exercise exercises lesson lessons playground quickstart \
+                       demo demos example examples exercise exercises lesson lessons playground poc quickstart \
                        sample samples tutorial tutorials workshop";
 /// Words that mark a developer's setup, anywhere in a name.
 const LOCAL: &str = "fake k3d minikube mock";
@@ -98,10 +98,14 @@ impl<'a> Purposes<'a> {
         let says = |words| directories.iter().map(String::as_str).chain([name]).any(|part| has_word(part, words));
         let marked = DIRECTORIES.iter().find(|(_, names)| directories.iter().any(|own| is_among(own, names)));
         let marked = marked.map(|(purpose, _)| *purpose);
+        // A directory `archive` that holds files itself may be an application of that name.
+        let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive"));
         let is_copy = [".bak", ".disabled", ".old", ".orig"].iter().any(|end| name.ends_with(end));
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
-            () if is_copy || marked == Some(Purpose::Retired) => Some(Purpose::Retired),
+            () if is_copy || is_archived && !says(PRODUCTION) || marked == Some(Purpose::Retired) => {
+                Some(Purpose::Retired)
+            }
             () if says(PRODUCTION) => None,
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),

@@ -5,8 +5,8 @@
 //! Zero disables autoscaling and may be intended. K8102 covers workloads that must not scale because their pods share a
 //! single-node volume.
 //!
-//! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization). The rule
-//! skips fields that a kustomize patch in the files may change.
+//! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
+//! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
 //! A deployment at peak load scales the service back to the count in the manifest. The extra pods stop at once, and the
@@ -65,7 +65,8 @@ fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             )
             .label("regardless of the load");
         let homeless = text_at(workload.object.node, &["metadata", "namespace"]).is_none_or(|name| name == "default");
-        if sample || replicas == 1 && homeless && !estate.places().is_built(node.span.file) {
+        let is_close = scaler.most().is_some_and(|(most, _)| most <= replicas + 1);
+        if sample || is_close || replicas == 1 && homeless && !estate.places().is_built(node.span.file) {
             found.level = Level::Warning;
         }
         if let Some((most, place)) = scaler.most() {

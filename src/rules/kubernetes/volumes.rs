@@ -98,7 +98,7 @@ impl Store {
     /// The database that a container runs.
     pub fn of(container: &Node) -> Option<&'static Self> {
         let image = image(container);
-        STORES.iter().find(|store| store.images.contains(&image))
+        STORES.iter().find(|store| store.images.contains(&image)).filter(|_| !is_client(container))
     }
 
     /// The volume that holds its data, by the mounts of its container: the one that is mounted nearest to them.
@@ -238,4 +238,12 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
 pub(super) fn may_be_a_store(workload: &Workload<'_>) -> bool {
     let quorum = workload.object.kind() == "StatefulSet" && workload.most().is_some_and(|most| most.count <= 7);
     quorum || workload.has_own_volumes() || is_store(workload)
+}
+
+/// Whether a container uses the PostgreSQL image only for its client programs: its command runs one, and starts no server.
+fn is_client(container: &Node) -> bool {
+    let texts = ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]));
+    let words: Vec<&str> = texts.filter_map(|text| text_at(text, &[])).flat_map(str::split_whitespace).collect();
+    let serves = |word: &&str| ["postgres", "pg_ctl", "patroni", ".sh"].iter().any(|end| word.ends_with(end));
+    words.iter().any(|word| matches!(*word, "psql" | "pg_dump" | "pg_restore")) && !words.iter().any(serves)
 }

@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A line of pg_hba.conf, or of `pg_hba` in a patroni.yml, with the method `trust` for addresses that are not loopback. Lines for
-//! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported.
+//! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported. The finding is a warning if the line
+//! trusts a single address, because only that host can use it.
 //!
 //! # Why it matters
 //! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete
@@ -40,21 +41,23 @@ const PATRONI: [&[&str]; 3] =
 fn find_remote_trust_logins(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for entry in estate.of(Kind::PgHba).flat_map(|tree| tree.map().unwrap_or_default()) {
         let Some(rest) = entry.value.scalar() else { continue };
-        if lets_in(&format!("{} {}", entry.key, rest.text)) {
-            findings.push(found(&entry.value));
-        }
+        findings.extend(found(&entry.value, &format!("{} {}", entry.key, rest.text)));
     }
     for tree in estate.of(Kind::Patroni) {
         let lines = PATRONI.iter().filter_map(|path| at(tree, path)).flat_map(list);
-        findings.extend(lines.filter(|line| line.scalar().is_some_and(|line| lets_in(&line.text))).map(found));
+        findings.extend(lines.filter_map(|line| found(line, &line.scalar()?.text)));
     }
 }
 
-fn found(line: &Node) -> Diagnostic {
-    RULE.finding(Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
-        .label("`trust` asks for no password")
-        .because("a client can log in as any user, including `postgres`")
-        .fix("write `scram-sha-256` instead of `trust`")
+fn found(line: &Node, text: &str) -> Option<Diagnostic> {
+    let is_one_host = |address: &String| address.ends_with(if address.contains(':') { "/128" } else { "/32" });
+    let level = if words(text).get(3).is_some_and(is_one_host) { Level::Warning } else { RULE.level };
+    lets_in(text).then(|| {
+        RULE.finding_as(level, Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
+            .label("`trust` asks for no password")
+            .because("a client can log in as any user, including `postgres`")
+            .fix("write `scram-sha-256` instead of `trust`")
+    })
 }
 
 /// Whether a line trusts whoever comes from another host.

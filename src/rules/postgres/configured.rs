@@ -211,7 +211,10 @@ impl<'a> Section<'a> {
             let elsewhere =
                 self.lines("http-check").any(|line| word_after(text(line), "uri").is_some_and(|uri| path(uri) != "/"));
             let http = self.lines("mode").next().is_some_and(|mode| text(mode).trim() == "http");
-            let own_port = self.own("server").any(|server| self.value(server, "port").is_some());
+            let own_port = self
+                .own("server")
+                .chain(self.own("server-template"))
+                .any(|server| self.value(server, "port").is_some());
             (root && !elsewhere && !http && own_port).then_some(asks)
         })
     }

@@ -8,6 +8,7 @@
 //!
 //! The rule reports nothing about a region with one zone (nothing is left to fail over to), about the Kubernetes API as consensus
 //! (its own etcd is not visible to hagen), or about a zone that holds all PostgreSQL members anyway.
+//! In an etcd configuration file the finding is a warning, because no target says that a failover must work.
 //!
 //! In a configuration of etcd: an `initial-cluster` of fewer than three members, or of an even number. Files do not show their
 //! zones.
@@ -149,7 +150,7 @@ fn find_fragile_etcd_quorums_in_files(estate: &View<'_>, findings: &mut Vec<Diag
             continue;
         }
         findings.push(
-            RULE.finding(Place::Span(node.span), "the majority of etcd is lost too easily")
+            RULE.finding_as(Level::Warning, Place::Span(node.span), "etcd loses its quorum too easily")
                 .label(format!("{n} members"))
                 .because(format!(
                     "{n} / 2 + 1 = {majority} must be there: {} may be away, as with {} (R-PG-05)",

@@ -222,7 +222,7 @@ fn is_to_be_written(text: &str) -> bool {
 }
 
 /// What the passwords of laboratories are made of: defaults, and what they are for.
-const PLAIN: &str = "abc abcd abcde abcdef admin app asdf auth backup bouncer cache cluster db default demo dev example foobared local master minio my pass \
+const PLAIN: &str = "abc abcd abcde abcdef admin app asdf auth backup bouncer cache cluster db default demo dev example foobared local login master minio my pass \
     passw0rd passwd password patroni pg postgres pwd qwerty redis rep repl replica replication replicator rewind root secret \
     secure sentinel slave snakeoil some standby strong super test user vagrant zalando _ -";
 
@@ -241,17 +241,24 @@ fn is_made_up(text: &str) -> bool {
 
 /// How much it weighs that a secret is known: little where everybody tries it first.
 fn level(text: &str) -> Level {
+    // A Redis `user` line marks each of its passwords with `>`.
+    let of_user = text.split_whitespace().skip(1).filter_map(|rule| rule.strip_prefix('>'));
+    of_user.map(level_of_one).min().unwrap_or_else(|| level_of_one(text))
+}
+
+fn level_of_one(text: &str) -> Level {
     // Of a connection string or a line of a sentinel only the password counts.
     let own = match text.split_once("password=") {
         Some((_, behind)) => behind.split_whitespace().next(),
-        None => text.split_whitespace().take_while(|word| *word != "#").last().filter(|_| !text.contains('>')),
+        None => text.split_whitespace().take_while(|word| *word != "#").last(),
     };
     let own = own.unwrap_or(text).trim_matches(['"', '\'']);
     // Digits that count up may stand in front as well: `123abc`.
     let counted = own.bytes().zip(*b"1234567890").take_while(|(one, other)| one == other).count();
     let stem = own.trim_end_matches(|c: char| c.is_ascii_digit() || matches!(c, '!' | '_' | '-' | '@'));
     let end = own[stem.len()..].trim_start_matches(['_', '-']);
-    let counts = "1234567890".starts_with(end) || end.len() == 1 && end.parse::<u8>().is_ok();
+    let counts =
+        "1234567890".starts_with(end) || "987654321".ends_with(end) || end.len() == 1 && end.parse::<u8>().is_ok();
     let mixed = stem.contains(char::is_uppercase) && stem.contains(char::is_lowercase);
     let plain = is_plain(&stem.get(counted..).unwrap_or(stem).to_ascii_lowercase());
     match () {

@@ -100,7 +100,7 @@ fn find_unprotected_redis_in_files(estate: &View<'_>, findings: &mut Vec<Diagnos
             ),
             (None, Some((entry, _))) => (
                 entry,
-                "protected mode is on and rejects other hosts, so the cluster cannot form; if you turn it off, anyone who \
+                "a cluster needs protected mode off to reach its other nodes, and then anyone who \
                  reaches the port can read and delete everything (R-RD-18)",
             ),
             (None, None) => continue,
