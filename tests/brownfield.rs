@@ -198,6 +198,10 @@ fn other_languages_and_recorded_terminals_are_no_configuration() {
     let files =
         [("haproxy.tf", "a = 1\n"), ("ports", "port = 1\nport = 2\n"), ("typed", "\u{1b}[m\nfrontend a\nfrontend b\n")];
     assert!(Estate::read(files.map(|(name, text)| (name.to_owned(), text.to_owned()))).files.is_empty());
+    let settings =
+        "wal_level = replica\nmax_wal_senders = 5\nshared_buffers = 1GB\nhot_standby = on\nmax_connections = 9\n";
+    let is_read = |name: &str| !Estate::read([(name.to_owned(), settings.to_owned())]).files.is_empty();
+    assert!(is_read("tuning.conf") && !["Setup.pm", "manual.sgml", "query.out"].into_iter().any(is_read));
 }
 
 #[test]

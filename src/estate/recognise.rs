@@ -98,7 +98,9 @@ pub(super) fn of(source: &Source) -> Form {
         () if (has("redis") || has("valkey")) && has(".conf") => Some(Kind::Redis),
         () => None,
     };
-    match named.or_else(|| by_lines(&source.text)) {
+    // Saved output and patches may hold objects, but a few lines in them make no configuration file.
+    let quotes = [".diff", ".out", ".patch", ".spec"].iter().any(|end| name.ends_with(end));
+    match named.or_else(|| by_lines(&source.text).filter(|_| !quotes)) {
         Some(kind) => Form::Lines(kind),
         None if looks_like_tree(&source.text) => Form::Yaml,
         None => Form::Unknown,
@@ -107,15 +109,13 @@ pub(super) fn of(source: &Source) -> Form {
 
 /// Whether a file is a program or a text for people, in which words of any configuration may stand.
 fn is_program(name: &str, text: &str) -> bool {
-    const ENDS: [&str; 34] = [
-        "adoc", "bash", "c", "cs", "css", "cue", "go", "h", "hcl", "html", "java", "js", "jsonnet", "jsx", "kt", "log",
-        "lua", "md", "nix", "php", "pl", "ps1", "py", "rb", "rs", "rst", "service", "sh", "sql", "tf", "tfvars", "ts",
-        "tsx", "xml",
-    ];
+    const ENDS: &str = "adoc awk bash bat c cc clj cpp cs css csv cue dart erl ex exs go gradle groovy h hcl hpp hs htm html \
+                        java js jsonnet jsx kt l log lua m4 md mdx mk nix php pl pm po pp proto ps1 py r rb rs rst \
+                        scala service sgml sh source sql svg swift t tcl tex tf tfvars ts tsx vue xml y";
     // Escapes are those of a recorded terminal.
     text.starts_with("#!")
         || text.contains('\u{1b}')
-        || name.rsplit_once('.').is_some_and(|(_, end)| ENDS.contains(&end))
+        || name.rsplit_once('.').is_some_and(|(_, end)| ENDS.split(' ').any(|known| known == end))
 }
 
 /// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what this reader
