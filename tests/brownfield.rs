@@ -81,14 +81,14 @@ fn advice_on_an_alertmanager_that_is_yet_to_be_filled_in_is_an_info() {
 }
 
 /// The levels of what a rule finds in some files.
-fn levels(id: &str, files: &[(&str, &str)]) -> Vec<Level> {
+pub fn levels(id: &str, files: &[(&str, &str)]) -> Vec<Level> {
     let estate = Estate::read(files.iter().map(|(name, text)| (format!("./{name}"), (*text).to_owned())));
     assert!(estate.problems.is_empty(), "{:?}", estate.problems);
     rules::check_files(&estate).iter().filter(|found| found.id == id).map(|found| found.level).collect()
 }
 
 /// A Deployment behind a load balancer, with more fields of its container and of its pod.
-fn web(replicas: u32, container: &str, pod: &str) -> String {
+pub fn web(replicas: u32, container: &str, pod: &str) -> String {
     format!(
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: web}}\nspec:\n  replicas: {replicas}\n  \
          selector: {{matchLabels: {{app: web}}}}\n  template:\n    metadata: {{labels: {{app: web}}}}\n    \
@@ -96,17 +96,6 @@ fn web(replicas: u32, container: &str, pod: &str) -> String {
          apiVersion: v1\nkind: Service\nmetadata: {{name: web}}\n\
          spec: {{type: LoadBalancer, selector: {{app: web}}, ports: [{{port: 80}}]}}\n"
     )
-}
-
-#[test]
-fn advice_on_staying_up_is_a_warning_where_somebody_tries_to() {
-    let cared = "resources: {requests: {cpu: 1}}";
-    for id in ["K8007", "K8020"] {
-        assert_eq!(levels(id, &[("a.yaml", &web(2, cared, ""))]), [Level::Warning], "{id}");
-        assert_eq!(levels(id, &[("a.yaml", &web(2, "resources: {}", ""))]), [Level::Info], "{id}");
-    }
-    assert_eq!(levels("K8103", &[("a.yaml", &web(2, "", ""))]), [Level::Warning]);
-    assert_eq!(levels("K8103", &[("a.yaml", &web(1, "", ""))]), [Level::Info]);
 }
 
 #[test]
@@ -123,17 +112,6 @@ fn a_volume_for_one_node_weighs_by_its_class_and_its_node() {
     assert_eq!(of("K8102", "nfs", ""), [Level::Info]);
     assert_eq!(of("K8102", "gp3", "nodeName: a"), []);
     assert_eq!(of("K8105", "gp3", "nodeName: a"), [Level::Info]);
-}
-
-#[test]
-fn replicas_beside_an_autoscaler_block_no_demonstration() {
-    let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
-                  spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
-    for (name, pods, level) in
-        [("a.yaml", 3, Level::Error), ("labs/a.yaml", 3, Level::Info), ("a.yaml", 1, Level::Warning)]
-    {
-        assert_eq!(levels("K8010", &[(name, &(web(pods, "", "") + scaler))]), [level], "{name} {pods}");
-    }
 }
 
 #[test]
@@ -366,13 +344,6 @@ fn servers_that_are_filled_in_later_may_lead_to_the_leader() {
 }
 
 #[test]
-fn every_rule_takes_the_same_directories_for_examples() {
-    let of = |name: &str| levels("PG022", &[(name, "port 6379\nrequirepass 80417753\n"), ("notes.txt", "")]);
-    assert_eq!(of("spec/fixtures/redis.conf"), []);
-    assert_eq!(of("spec/live/redis.conf"), [Level::Error]);
-}
-
-#[test]
 fn an_assumption_is_no_error() {
     assert_eq!(
         levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail.yaml"))]).iter().min(),
@@ -382,45 +353,8 @@ fn an_assumption_is_no_error() {
 }
 
 /// An object of a version that Kubernetes 1.25 removed.
-const OLD: &str =
+pub const OLD: &str =
     "apiVersion: policy/v1beta1\nkind: PodDisruptionBudget\nmetadata: {name: a}\nspec: {minAvailable: 1}\n";
-
-#[test]
-fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
-    use Level::{Error, Info, Warning};
-    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
-    let extension = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition}\n---\n";
-    let chart = format!("---\n# Source: a\n{extension}");
-    for (name, head, title, expected) in [
-        ("a.yaml", "", "# shop.example.com", [Warning, Error, Error]),
-        ("democracy/a.yaml", "", "", [Warning, Error, Error]),
-        ("Chapter07/a.yaml", "", "", [Info, Info, Error]),
-        ("disk-benchmark/a.yaml", "", "", [Info, Info, Error]),
-        ("shop-minikube.yaml", "", "", [Info, Warning, Error]),
-        ("dev/a.yaml", "", "", [Info, Warning, Error]),
-        ("a.yaml", "", "# A tutorial", [Info, Info, Error]),
-        ("prod/a.yaml", "", "# A tutorial", [Warning, Error, Error]),
-        ("a.yaml", "# Do not edit.\n", "", [Info, Error, Error]),
-        ("a.yaml", extension, "", [Info, Error, Error]),
-        ("a.yaml", &*chart, "", [Warning, Error, Error]),
-        ("a.yaml.bak", "", "", [Info, Info, Info]),
-    ] {
-        let files = [(name, &*format!("{head}{text}")), ("README.md", title)];
-        assert_eq!(["K8103", "K8101", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {head} {title}");
-    }
-    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
-    assert_eq!(levels("PG021", &[("fixtures/a.yml", patroni)]), [Info]);
-    assert_eq!(levels("PG021", &[("test/a.yml", patroni)]), [Warning]);
-}
-
-#[test]
-fn variations_of_one_workload_are_exercises_and_different_services_are_not() {
-    let names = ["a/w.yaml", "b/w.yaml", "c/w.yaml", "d/w.yaml", "e/w.yaml"];
-    let text = web(2, "", "");
-    assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [Level::Info; 5]);
-    let texts = names.map(|name| text.replace("web", &name[..1]));
-    assert_eq!(levels("K8103", &[0, 1, 2, 3, 4].map(|at| (names[at], &*texts[at]))), [Level::Warning; 5]);
-}
 
 #[test]
 fn saved_terminal_output_is_named_and_does_not_block() {
@@ -461,17 +395,6 @@ fn a_removed_version_blocks_unless_it_is_intended_or_replaced() {
         );
         assert_eq!(levels("K8109", &[("a.yaml", OLD), ("kustomization.yaml", &overlay)]), [level]);
     }
-}
-
-#[test]
-fn a_moving_tag_is_a_warning_in_service() {
-    let of = |pods| web(pods, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
-    assert_eq!(levels("K8002", &[("a.yaml", &of(1))]), [Level::Info]);
-    assert_eq!(levels("K8002", &[("a.yaml", &of(2))]), [Level::Warning]);
-    assert_eq!(levels("K8002", &[("a.yaml", &of(1).replace("shop/", "images.shop.org/"))]), [Level::Warning]);
-    let updater = "apiVersion: argoproj.io/v1alpha1\nkind: Application\n\
-                   metadata: {annotations: {argocd-image-updater.argoproj.io/image-list: 'a=shop/a, b=shop/web:1.x'}}\n";
-    assert_eq!(levels("K8002", &[("a.yaml", &of(2)), ("b.yaml", updater)]), []);
 }
 
 #[test]
@@ -579,15 +502,6 @@ fn a_batch_that_creates_records_is_one_warning() {
 }
 
 #[test]
-fn workloads_in_directories_named_after_features_are_lessons() {
-    let text = web(2, "", "");
-    for (last, level) in [("04-Probes/a.yaml", Level::Info), ("billing/a.yaml", Level::Warning)] {
-        let names = ["ingress/a.yaml", "services/a.yaml", "storage/a.yaml", last];
-        assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [level; 4]);
-    }
-}
-
-#[test]
 fn an_ignored_parameter_is_a_warning_if_the_server_lacks_its_value() {
     for (own, level) in [
         ("hot_standby: 'on', max_wal_senders: 5, max_connections: 200", Level::Info),
@@ -598,55 +512,6 @@ fn an_ignored_parameter_is_a_warning_if_the_server_lacks_its_value() {
         let shared = "bootstrap: {dcs: {postgresql: {parameters: {max_connections: 200}}}}";
         let text = format!("{shared}\npostgresql: {{parameters: {{{own}}}}}\n");
         assert_eq!(levels("PG003", &[("a.yml", &text)]), [level], "{own}");
-    }
-}
-
-#[test]
-fn grouped_lessons_and_numbered_units_are_courses() {
-    let text = web(2, "resources: {}", "");
-    let grouped = "a/pods a/jobs a/daemonsets b/nodeport b/headless c/probes c/secrets c/hpa";
-    for directories in [grouped, "day0 day1 Day-2 day_03-volumes"] {
-        let names: Vec<String> = directories.split(' ').map(|name| format!("{name}/a.yaml")).collect();
-        let files: Vec<(&str, &str)> = names.iter().map(|name| (&**name, &*text)).collect();
-        assert_eq!(levels("K8103", &files), vec![Level::Info; files.len()]);
-        assert_eq!(levels("K8103", &files[1..]), vec![Level::Warning; files.len() - 1]);
-    }
-}
-
-#[test]
-fn a_cluster_on_one_machine_is_a_demonstration() {
-    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
-    for (name, second, level) in [
-        ("db/a.yml", "{image: patroni}", Level::Info),
-        ("prod/a.yml", "{image: patroni}", Level::Warning),
-        ("db/a.yml", "{image: etcd}", Level::Warning),
-        ("demo/a.yml", "{image: etcd}", Level::Info),
-        ("db/a.yml", "{image: patroni, deploy: {placement: {}}}", Level::Warning),
-    ] {
-        let compose = format!("services: {{a: {{image: patroni}}, b: {second}}}\n");
-        assert_eq!(levels("PG021", &[(name, patroni), ("compose.yaml", &compose)]), [level], "{name} {second}");
-    }
-}
-
-#[test]
-fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
-    use Level::{Error, Info, Warning};
-    let long = format!("  a: 'one\n{}  end'\n", "  more\n".repeat(40));
-    for (name, data, expected) in [
-        ("a.yaml", &*long, None),
-        ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Warning)),
-        ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
-        ("a.yaml", "  a: x\n  a: x\n", Some(Warning)),
-        ("a.yaml", "kind: ConfigMap\n", Some(Error)),
-        ("built.yaml", "  a: x\n  a: x\n", Some(Error)),
-        ("a.yaml", "  a: x\n  a: z\n", Some(Error)),
-        ("deprecated/a.yaml", "  a: x\n  a: z\n", Some(Info)),
-        ("deprecated/a.yaml", "  a: [\n", Some(Info)),
-    ] {
-        let text = format!("---\napiVersion: v1\nkind: ConfigMap\ndata:\n{data}").repeat(2);
-        let files = [(format!("./{name}"), text), ("./kustomization.yaml".into(), "resources: [built.yaml]\n".into())];
-        let estate = Estate::read(files).below(&[".".to_owned()]);
-        assert_eq!(estate.problems.first().map(|problem| problem.level), expected, "{name} {data}");
     }
 }
 
@@ -667,75 +532,6 @@ fn a_webhook_that_is_no_url_is_no_secret() {
     ] {
         let text = format!("global: {{{field}}}\nroute: {{receiver: a}}\nreceivers: [{{name: a}}]\n");
         assert_eq!(levels("PG022", &[("a.yml", &text)]).len(), count, "{field}");
-    }
-}
-
-#[test]
-fn advice_on_idle_and_small_workloads_is_an_info() {
-    use Level::{Info, Warning};
-    let live = |delay: u32| format!("livenessProbe: {{exec: {{command: [ok]}}, initialDelaySeconds: {delay}}}");
-    let moving = |pods| {
-        web(pods, &format!("resources: {{requests: {{cpu: 1}}}}, {}", live(0)), "").replace("web:1", "web:latest")
-    };
-    let database = |delay, image| web(1, &live(delay), "").replace("shop/web", image);
-    let probed = |pods| web(pods, &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"), "");
-    let job = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  suspend: true\n  \
-               jobTemplate: {spec: {template: {spec: {containers: [{image: images.shop.org/job}]}}}}\n";
-    for (id, name, text, level) in [
-        ("K8002", "a.yaml", moving(1), Info),
-        ("K8002", "prod.yaml", moving(1), Warning),
-        ("K8002", "prod.yaml", moving(0), Info),
-        ("K8002", "a.yaml", job.to_owned(), Info),
-        ("K8002", "a.yaml", job.replace("true", "false"), Warning),
-        ("K8016", "a.yaml", probed(1), Info),
-        ("K8016", "a.yaml", probed(2), Warning),
-        ("K8017", "a.yaml", database(59, "postgres"), Warning),
-        ("K8017", "a.yaml", database(60, "postgres"), Info),
-        ("K8017", "prod.yaml", database(60, "postgres"), Warning),
-        ("K8017", "a.yaml", database(60, "elasticsearch"), Warning),
-    ] {
-        assert_eq!(levels(id, &[(name, &text)]), [level], "{id} {name} {text}");
-    }
-}
-
-#[test]
-fn deletion_protection_matters_in_production_with_fixed_records() {
-    for (metadata, level) in [
-        ("namespace: products", Level::Info),
-        ("namespace: shop-prod", Level::Warning),
-        ("labels: {stage: production}", Level::Warning),
-        ("namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}", Level::Info),
-    ] {
-        let text = format!(
-            "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{{metadata}}}\nspec: {{ingressClassName: alb}}\n"
-        );
-        assert_eq!(levels("LB004", &[("a.yaml", &text)]), [level], "{metadata}");
-    }
-}
-
-#[test]
-fn an_error_needs_more_than_a_small_risk() {
-    use Level::{Error, Info, Warning};
-    let scaled = |most: u32| {
-        let target = "{apiVersion: apps/v1, kind: Deployment, name: web}";
-        let spec = format!("{{scaleTargetRef: {target}, maxReplicas: {most}}}");
-        web(2, "", "")
-            + &format!(
-                "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: web}}\nspec: {spec}\n"
-            )
-    };
-    let old = "apiVersion: batch/v1beta1\nkind: CronJob\nmetadata: {name: a}\nspec: {schedule: '@daily'}\n";
-    for (id, name, text, level) in [
-        ("K8010", "a.yaml", scaled(3).as_str(), Warning),
-        ("K8010", "a.yaml", scaled(4).as_str(), Error),
-        ("PG105", "pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
-        ("PG105", "pg_hba.conf", "host all all fd00::/32 trust\n", Error),
-        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 +get\n", Info),
-        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n", Error),
-        ("K8109", "archive/shop/a.yaml", old, Info),
-        ("K8109", "archive/a.yaml", old, Error),
-    ] {
-        assert_eq!(levels(id, &[(name, text), ("notes.yaml", "a: 1\n")]), [level], "{id} {name} {text}");
     }
 }
 

@@ -30,6 +30,7 @@ mod released;
 mod reports;
 mod rules;
 mod scripts;
+mod stakes;
 mod support;
 mod verify;
 mod write;

@@ -14,6 +14,7 @@ mod operations;
 mod postgres;
 mod redis;
 mod region;
+mod resources;
 mod service;
 mod text;
 
@@ -32,6 +33,7 @@ pub use operations::*;
 pub use postgres::*;
 pub use redis::*;
 pub use region::*;
+pub use resources::*;
 pub use service::*;
 pub use text::*;
 

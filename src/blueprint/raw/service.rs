@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{AbsolutePath, DomainName, EnvName, Image, Name, Reference, SecretRef, UrlPath};
-use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate};
+use super::{AbsolutePath, DomainName, EnvName, Image, Name, Reference, Resources, SecretRef, UrlPath};
+use crate::blueprint::units::{Duration, Percent, Rate};
 
 /// A stateless service.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -180,94 +180,6 @@ fn default_scale_down() -> Duration {
 
 fn default_scale_up() -> Duration {
     Duration::from_secs(0)
-}
-
-/// CPU and memory of one pod.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("examples" = [{"requests": {"cpu": "250m", "memory": "256Mi"}}]))]
-pub struct Resources {
-    /// The resource requests of one pod.
-    #[serde(default)]
-    pub requests: PodRequests,
-    /// The resource limits of one pod.
-    #[serde(default)]
-    pub limits: Limits,
-}
-
-/// The resource requests of one pod.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("examples" = [{"cpu": "250m", "memory": "256Mi"}]))]
-pub struct PodRequests {
-    /// The CPU request. Default: 100m, or the limit if that is lower.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["250m"]))]
-    pub cpu: Option<Cpu>,
-    /// The memory request, which is also the default limit. If neither is set, the pod requests 128Mi and has no limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["256Mi"]))]
-    pub memory: Option<Bytes>,
-}
-
-impl Resources {
-    /// The CPU that is reserved.
-    pub fn cpu(&self) -> Cpu {
-        let default = default_cpu();
-        self.requests.cpu.unwrap_or_else(|| self.limits.cpu.map_or(default, |limit| limit.min(default)))
-    }
-
-    /// The memory that is reserved.
-    pub fn memory(&self) -> Bytes {
-        let default = default_memory();
-        self.requests.memory.unwrap_or_else(|| self.limits.memory.map_or(default, |limit| limit.min(default)))
-    }
-
-    /// The memory that may not be exceeded: what somebody wrote, as the limit or as what is reserved. A limit that nobody chose
-    /// would end a pod that needs more, and nobody would know why.
-    pub fn memory_limit(&self) -> Option<Bytes> {
-        self.limits.memory.or(self.requests.memory)
-    }
-}
-
-/// The resource requests of a data store's pod.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Requests {
-    /// The CPU request.
-    #[serde(default = "default_cpu")]
-    pub cpu: Cpu,
-    /// The memory request.
-    #[serde(default = "default_memory")]
-    pub memory: Bytes,
-}
-
-fn default_cpu() -> Cpu {
-    Cpu::from_millis(100)
-}
-
-fn default_memory() -> Bytes {
-    Bytes::new(128 << 20)
-}
-
-impl Default for Requests {
-    fn default() -> Self {
-        Self { cpu: default_cpu(), memory: default_memory() }
-    }
-}
-
-/// The resource limits of one pod.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[schemars(extend("examples" = [{"memory": "256Mi"}]))]
-pub struct Limits {
-    /// The CPU limit. Prefer to leave it out: a limit throttles the pod even if the node is idle.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["2"]))]
-    pub cpu: Option<Cpu>,
-    /// The memory limit. Default: the value in `requests`, or no limit if that is not set either.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub memory: Option<Bytes>,
 }
 
 /// The readiness, liveness and startup probes.

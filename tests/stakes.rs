@@ -1,0 +1,210 @@
+//! The purpose of a file, and what is at stake in it, set the level of a finding.
+
+use hagen::diagnostics::Level;
+use hagen::estate::Estate;
+
+use crate::brownfield::{OLD, levels, web};
+
+#[test]
+fn every_rule_takes_the_same_directories_for_examples() {
+    let of = |name: &str| levels("PG022", &[(name, "port 6379\nrequirepass 80417753\n"), ("notes.txt", "")]);
+    assert_eq!(of("spec/fixtures/redis.conf"), []);
+    assert_eq!(of("spec/live/redis.conf"), [Level::Error]);
+}
+
+#[test]
+fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
+    use Level::{Error, Info, Warning};
+    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
+    let extension = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition}\n---\n";
+    let chart = format!("---\n# Source: a\n{extension}");
+    for (name, head, title, expected) in [
+        ("a.yaml", "", "# shop.example.com", [Warning, Error, Error]),
+        ("democracy/a.yaml", "", "", [Warning, Error, Error]),
+        ("Chapter07/a.yaml", "", "", [Info, Info, Error]),
+        ("disk-benchmark/a.yaml", "", "", [Info, Info, Error]),
+        ("shop-minikube.yaml", "", "", [Info, Warning, Error]),
+        ("dev/a.yaml", "", "", [Info, Warning, Error]),
+        ("a.yaml", "", "# A tutorial", [Info, Info, Error]),
+        ("prod/a.yaml", "", "# A tutorial", [Warning, Error, Error]),
+        ("a.yaml", "# Do not edit.\n", "", [Info, Error, Error]),
+        ("a.yaml", extension, "", [Info, Error, Error]),
+        ("a.yaml", &*chart, "", [Warning, Error, Error]),
+        ("a.yaml.bak", "", "", [Info, Info, Info]),
+    ] {
+        let files = [(name, &*format!("{head}{text}")), ("README.md", title)];
+        assert_eq!(["K8103", "K8101", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {head} {title}");
+    }
+    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
+    assert_eq!(levels("PG021", &[("fixtures/a.yml", patroni)]), [Info]);
+    assert_eq!(levels("PG021", &[("test/a.yml", patroni)]), [Warning]);
+}
+
+#[test]
+fn variations_of_one_workload_are_exercises_and_different_services_are_not() {
+    let names = ["a/w.yaml", "b/w.yaml", "c/w.yaml", "d/w.yaml", "e/w.yaml"];
+    let text = web(2, "", "");
+    assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [Level::Info; 5]);
+    let texts = names.map(|name| text.replace("web", &name[..1]));
+    assert_eq!(levels("K8103", &[0, 1, 2, 3, 4].map(|at| (names[at], &*texts[at]))), [Level::Warning; 5]);
+}
+
+#[test]
+fn a_moving_tag_is_a_warning_in_service() {
+    let of = |pods| web(pods, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    assert_eq!(levels("K8002", &[("a.yaml", &of(1))]), [Level::Info]);
+    assert_eq!(levels("K8002", &[("a.yaml", &of(2))]), [Level::Warning]);
+    assert_eq!(levels("K8002", &[("a.yaml", &of(1).replace("shop/", "images.shop.org/"))]), [Level::Warning]);
+    let updater = "apiVersion: argoproj.io/v1alpha1\nkind: Application\n\
+                   metadata: {annotations: {argocd-image-updater.argoproj.io/image-list: 'a=shop/a, b=shop/web:1.x'}}\n";
+    assert_eq!(levels("K8002", &[("a.yaml", &of(2)), ("b.yaml", updater)]), []);
+}
+
+#[test]
+fn workloads_in_directories_named_after_features_are_lessons() {
+    let text = web(2, "", "");
+    for (last, level) in [("04-Probes/a.yaml", Level::Info), ("billing/a.yaml", Level::Warning)] {
+        let names = ["ingress/a.yaml", "services/a.yaml", "storage/a.yaml", last];
+        assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [level; 4]);
+    }
+}
+
+#[test]
+fn grouped_lessons_and_numbered_units_are_courses() {
+    let text = web(2, "resources: {}", "");
+    let grouped = "a/pods a/jobs a/daemonsets b/nodeport b/headless c/probes c/secrets c/hpa";
+    for directories in [grouped, "day0 day1 Day-2 day_03-volumes"] {
+        let names: Vec<String> = directories.split(' ').map(|name| format!("{name}/a.yaml")).collect();
+        let files: Vec<(&str, &str)> = names.iter().map(|name| (&**name, &*text)).collect();
+        assert_eq!(levels("K8103", &files), vec![Level::Info; files.len()]);
+        assert_eq!(levels("K8103", &files[1..]), vec![Level::Warning; files.len() - 1]);
+    }
+}
+
+#[test]
+fn a_cluster_on_one_machine_is_a_demonstration() {
+    let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
+    for (name, second, level) in [
+        ("db/a.yml", "{image: patroni}", Level::Info),
+        ("prod/a.yml", "{image: patroni}", Level::Warning),
+        ("db/a.yml", "{image: etcd}", Level::Warning),
+        ("demo/a.yml", "{image: etcd}", Level::Info),
+        ("db/a.yml", "{image: patroni, deploy: {placement: {}}}", Level::Warning),
+    ] {
+        let compose = format!("services: {{a: {{image: patroni}}, b: {second}}}\n");
+        assert_eq!(levels("PG021", &[(name, patroni), ("compose.yaml", &compose)]), [level], "{name} {second}");
+    }
+}
+
+#[test]
+fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
+    use Level::{Error, Info, Warning};
+    let long = format!("  a: 'one\n{}  end'\n", "  more\n".repeat(40));
+    for (name, data, expected) in [
+        ("a.yaml", &*long, None),
+        ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Warning)),
+        ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
+        ("a.yaml", "  a: x\n  a: x\n", Some(Warning)),
+        ("a.yaml", "kind: ConfigMap\n", Some(Error)),
+        ("built.yaml", "  a: x\n  a: x\n", Some(Error)),
+        ("a.yaml", "  a: x\n  a: z\n", Some(Error)),
+        ("deprecated/a.yaml", "  a: x\n  a: z\n", Some(Info)),
+        ("deprecated/a.yaml", "  a: [\n", Some(Info)),
+    ] {
+        let text = format!("---\napiVersion: v1\nkind: ConfigMap\ndata:\n{data}").repeat(2);
+        let files = [(format!("./{name}"), text), ("./kustomization.yaml".into(), "resources: [built.yaml]\n".into())];
+        let estate = Estate::read(files).below(&[".".to_owned()]);
+        assert_eq!(estate.problems.first().map(|problem| problem.level), expected, "{name} {data}");
+    }
+}
+
+#[test]
+fn advice_on_idle_and_small_workloads_is_an_info() {
+    use Level::{Info, Warning};
+    let live = |delay: u32| format!("livenessProbe: {{exec: {{command: [ok]}}, initialDelaySeconds: {delay}}}");
+    let moving = |pods| {
+        web(pods, &format!("resources: {{requests: {{cpu: 1}}}}, {}", live(0)), "").replace("web:1", "web:latest")
+    };
+    let database = |delay, image| web(1, &live(delay), "").replace("shop/web", image);
+    let probed = |pods| web(pods, &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"), "");
+    let job = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  suspend: true\n  \
+               jobTemplate: {spec: {template: {spec: {containers: [{image: images.shop.org/job}]}}}}\n";
+    for (id, name, text, level) in [
+        ("K8002", "a.yaml", moving(1), Info),
+        ("K8002", "prod.yaml", moving(1), Warning),
+        ("K8002", "prod.yaml", moving(0), Info),
+        ("K8002", "a.yaml", job.to_owned(), Info),
+        ("K8002", "a.yaml", job.replace("true", "false"), Warning),
+        ("K8016", "a.yaml", probed(1), Info),
+        ("K8016", "a.yaml", probed(2), Warning),
+        ("K8017", "a.yaml", database(59, "postgres"), Warning),
+        ("K8017", "a.yaml", database(60, "postgres"), Info),
+        ("K8017", "prod.yaml", database(60, "postgres"), Warning),
+        ("K8017", "a.yaml", database(60, "elasticsearch"), Warning),
+    ] {
+        assert_eq!(levels(id, &[(name, &text)]), [level], "{id} {name} {text}");
+    }
+}
+
+#[test]
+fn deletion_protection_matters_in_production_with_fixed_records() {
+    for (metadata, level) in [
+        ("namespace: products", Level::Info),
+        ("namespace: shop-prod", Level::Warning),
+        ("labels: {stage: production}", Level::Warning),
+        ("namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}", Level::Info),
+    ] {
+        let text = format!(
+            "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{{metadata}}}\nspec: {{ingressClassName: alb}}\n"
+        );
+        assert_eq!(levels("LB004", &[("a.yaml", &text)]), [level], "{metadata}");
+    }
+}
+
+#[test]
+fn an_error_needs_more_than_a_small_risk() {
+    use Level::{Error, Info, Warning};
+    let scaled = |most: u32| {
+        let target = "{apiVersion: apps/v1, kind: Deployment, name: web}";
+        let spec = format!("{{scaleTargetRef: {target}, maxReplicas: {most}}}");
+        web(2, "", "")
+            + &format!(
+                "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: web}}\nspec: {spec}\n"
+            )
+    };
+    let old = "apiVersion: batch/v1beta1\nkind: CronJob\nmetadata: {name: a}\nspec: {schedule: '@daily'}\n";
+    for (id, name, text, level) in [
+        ("K8010", "a.yaml", scaled(3).as_str(), Warning),
+        ("K8010", "a.yaml", scaled(4).as_str(), Error),
+        ("PG105", "pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
+        ("PG105", "pg_hba.conf", "host all all fd00::/32 trust\n", Error),
+        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 +get\n", Info),
+        ("PG022", "redis.conf", "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n", Error),
+        ("K8109", "archive/shop/a.yaml", old, Info),
+        ("K8109", "archive/a.yaml", old, Error),
+    ] {
+        assert_eq!(levels(id, &[(name, text), ("notes.yaml", "a: 1\n")]), [level], "{id} {name} {text}");
+    }
+}
+
+#[test]
+fn replicas_beside_an_autoscaler_block_no_demonstration() {
+    let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
+                  spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
+    for (name, pods, level) in
+        [("a.yaml", 3, Level::Error), ("labs/a.yaml", 3, Level::Info), ("a.yaml", 1, Level::Warning)]
+    {
+        assert_eq!(levels("K8010", &[(name, &(web(pods, "", "") + scaler))]), [level], "{name} {pods}");
+    }
+}
+
+#[test]
+fn advice_on_staying_up_is_a_warning_where_somebody_tries_to() {
+    let cared = "resources: {requests: {cpu: 1}}";
+    for id in ["K8007", "K8020"] {
+        assert_eq!(levels(id, &[("a.yaml", &web(2, cared, ""))]), [Level::Warning], "{id}");
+        assert_eq!(levels(id, &[("a.yaml", &web(2, "resources: {}", ""))]), [Level::Info], "{id}");
+    }
+    assert_eq!(levels("K8103", &[("a.yaml", &web(2, "", ""))]), [Level::Warning]);
+    assert_eq!(levels("K8103", &[("a.yaml", &web(1, "", ""))]), [Level::Info]);
+}
