@@ -46,6 +46,8 @@ mod location;
 pub mod plan;
 #[cfg(feature = "rego")]
 pub mod policies;
+mod procedure;
+mod recover;
 pub mod render;
 pub mod report;
 pub mod rules;

@@ -12,6 +12,7 @@ mod monitoring;
 mod objectives;
 mod operations;
 mod postgres;
+mod recovery;
 mod redis;
 mod region;
 mod resources;
@@ -31,6 +32,7 @@ pub use monitoring::*;
 pub use objectives::*;
 pub use operations::*;
 pub use postgres::*;
+pub use recovery::*;
 pub use redis::*;
 pub use region::*;
 pub use resources::*;
@@ -137,6 +139,11 @@ pub struct Metadata {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["The shop of example.com."]))]
     pub description: Option<String>,
+    /// How many recovery stages this system has gone through. `hagen recover` raises it; never lower it.
+    /// A cluster that has seen one epoch refuses the trees of earlier ones.
+    #[serde(default)]
+    #[schemars(range(max = 1_000_000))]
+    pub epoch: u32,
     /// The hagen version that this blueprint requires; other versions reject the blueprint.
     /// `0.2.0` is an exact version, `"0.2"` is a prefix, and `">=0.2, <0.4"` is a range.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{AbsolutePath, Name, SecretRef, Url};
+use super::{AbsolutePath, GitOps, Name, Recovery, SecretRef, SmokeTest, Url};
 use crate::blueprint::units::Duration;
 
 /// Incident response: contacts, escalation, decision times and drills.
@@ -34,6 +34,16 @@ pub struct Operations {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"restore": "monthly"}]))]
     pub drills: BTreeMap<Name, DrillInterval>,
+    /// Your smoke tests, by name. `hagen recover` runs them before it moves traffic to a region.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"login": {"run": ["./smoke-test", "{region}"]}}]))]
+    pub checks: BTreeMap<Name, SmokeTest>,
+    /// Settings of `hagen recover`.
+    #[serde(default)]
+    pub recovery: Recovery,
+    /// The tool that applies the rendered tree from a repository.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gitops: Option<GitOps>,
     /// How Alertmanager sends mail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub smtp: Option<Smtp>,
@@ -61,6 +71,9 @@ impl Default for Operations {
             escalation: Vec::new(),
             channels: Channels::default(),
             drills: BTreeMap::new(),
+            checks: BTreeMap::new(),
+            recovery: Recovery::default(),
+            gitops: None,
             smtp: None,
             slack: None,
             dead_man: None,

@@ -27,6 +27,11 @@ pub struct Region {
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["production"]))]
     pub kube_context: Option<String>,
+    /// The UID of the cluster's namespace `kube-system`. `hagen recover` refuses a context that leads to another cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"))]
+    #[schemars(extend("examples" = ["3f2b8c1e-7a4d-4e9b-b5c6-0d1e2f3a4b5c"]))]
+    pub cluster_id: Option<String>,
     /// The client locations that geolocation DNS sends to this region.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub geo: Option<Geo>,

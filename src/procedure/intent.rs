@@ -1,0 +1,66 @@
+//! What a recovery is asked to do, and the stages that it passes.
+
+use serde::{Deserialize, Serialize};
+
+/// What happened, and where the system shall end up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Intent {
+    /// The region that is lost. A planned move has none.
+    pub lost: Option<String>,
+    /// The existing region that is primary afterwards. There is none if the only region is lost.
+    pub to: Option<String>,
+    /// The region that replaces the lost one.
+    pub new: Option<NewRegion>,
+}
+
+/// A region that is built in place of a lost one. It may have the same name.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NewRegion {
+    pub name: String,
+    /// If empty, they are guessed from those of the lost region.
+    pub zones: Vec<String>,
+    /// The DNS name of its load balancer, once that exists.
+    pub balancer: Option<String>,
+}
+
+/// The shares of its clients, in percent, that a new region gets before it gets all.
+pub const SHARES: [u8; 2] = [5, 25];
+
+/// A state of the system between two steps. Each is a valid blueprint with a rendered tree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Stage {
+    /// The lost region is out.
+    Alone,
+    /// The new region runs, and DNS leaves it out.
+    Joining,
+    /// The new region gets this percentage of its clients. Only DNS differs from `Serving`.
+    Share(u8),
+    /// The new region has taken the place of the lost one.
+    Serving,
+    /// A planned move has exchanged the roles.
+    Moved,
+}
+
+impl Stage {
+    /// The name of its tree and its overlay.
+    pub fn name(self) -> String {
+        match self {
+            Self::Alone => "alone".to_owned(),
+            Self::Joining => "joining".to_owned(),
+            Self::Share(percent) => format!("serving-{percent}"),
+            Self::Serving => "serving".to_owned(),
+            Self::Moved => "moved".to_owned(),
+        }
+    }
+
+    /// Its `metadata.epoch`, if the blueprint had this one before.
+    pub const fn epoch(self, before: u32) -> u32 {
+        match self {
+            Self::Alone | Self::Moved => before + 1,
+            Self::Joining | Self::Share(_) | Self::Serving => before + 2,
+        }
+    }
+}

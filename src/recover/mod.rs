@@ -1,0 +1,1 @@
+//! Carries a system through the loss of a region.
