@@ -131,6 +131,7 @@ fn a_password_that_may_be_in_use_is_no_info() {
         ("MyPassword2024", Level::Warning),
         ("Shop@admin1", Level::Warning),
         ("P@ssw0rd#7", Level::Warning),
+        ("riverbankotters123", Level::Warning),
         ("otter123", Level::Warning),
         ("compass-rose", Level::Error),
         ("BLUE_HERON", Level::Error),
@@ -345,11 +346,8 @@ fn servers_that_are_filled_in_later_may_lead_to_the_leader() {
 
 #[test]
 fn an_assumption_is_no_error() {
-    assert_eq!(
-        levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail.yaml"))]).iter().min(),
-        Some(&Level::Warning)
-    );
-    assert!(levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail-config.yaml"))]).contains(&Level::Error));
+    assert_eq!(levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail.yaml"))]).iter().min(), Some(&Level::Info));
+    assert!(levels("K8033", &[("a.yaml", include_str!("rules/K8033/fail-config.yaml"))]).contains(&Level::Warning));
 }
 
 /// An object of a version that Kubernetes 1.25 removed.
@@ -486,19 +484,21 @@ fn the_files_beside_patroni_decide() {
 }
 
 #[test]
-fn a_quorum_blocks_only_if_it_is_never_reached() {
-    for (quorum, level) in [(1, Level::Warning), (3, Level::Error)] {
+fn a_quorum_blocks_nothing_because_more_sentinels_may_run() {
+    for quorum in [1, 3] {
         let text = format!("sentinel monitor a 10.0.0.1 6379 {quorum}\n");
-        assert_eq!(levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)]), [level; 2]);
+        assert_eq!(levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)]), [Level::Warning; 2]);
     }
 }
 
 #[test]
 fn a_batch_that_creates_records_is_one_warning() {
-    let changes =
-        ["_a", "b", "c"].map(|name| format!(r#"{{"Action": "CREATE", "ResourceRecordSet": {{"Name": "{name}"}}}}"#));
+    let changes = ["_a", "b", "c"].map(|name| {
+        format!(r#"{{"Action": "CREATE", "ResourceRecordSet": {{"Name": "{name}", "SetIdentifier": "a"}}}}"#)
+    });
     let text = format!(r#"{{"Changes": [{}]}}"#, changes.join(","));
     assert_eq!(levels("DN002", &[("a.json", &text)]), [Level::Info, Level::Warning, Level::Info]);
+    assert_eq!(levels("DN002", &[("a.json", &text.replace("SetIdentifier", "Type"))]), [Level::Info; 3]);
 }
 
 #[test]

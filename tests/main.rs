@@ -24,6 +24,7 @@ mod past;
 mod plan;
 #[cfg(feature = "rego")]
 mod policies;
+mod proof;
 mod pull_requests;
 mod readme;
 mod released;

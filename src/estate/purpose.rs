@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::{Object, at, list_at, objects, text_at, texts};
 use super::places::Places;
-use super::{Estate, compose};
+use super::{Estate, Kind, compose};
 
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,6 +13,8 @@ pub enum Purpose {
     Input,
     /// It was put aside.
     Retired,
+    /// It tells a person what to type, and quotes settings.
+    Note,
     /// Its path calls it an example.
     Example,
     /// Its path calls it a test, or the workloads beside it are named like examples. It may still hold data.
@@ -55,6 +57,10 @@ const MORE_TOPICS: &str = "clusterip cronjob daemonset deployment emptydir headl
 const SYLLABUS: usize = 8;
 /// Words that number the units of a course: `day03`, `lab-2-volumes`.
 const UNITS: &str = "ch class day lab lecture module section session week";
+/// Endings of the copies that people and editors leave behind.
+const COPIES: &str = ".bak .bck .bckp .bk .bkp .conf.backup .disabled .old .orig .save .yaml.backup .yml.backup ~";
+/// Commands that a note tells its reader to type.
+const COMMANDS: &str = "$ apt apt-get cat chmod chown dnf docker kubectl mkdir nano psql su sudo systemctl vi vim yum";
 /// Words that mark production.
 const PRODUCTION: &str = "prd prod production";
 
@@ -68,6 +74,7 @@ pub struct Purposes<'a> {
     bundles: BTreeSet<u32>,
     exercises: BTreeSet<u32>,
     single_host: BTreeSet<u32>,
+    notes: BTreeSet<u32>,
 }
 
 impl<'a> Purposes<'a> {
@@ -88,7 +95,15 @@ impl<'a> Purposes<'a> {
         let bundles = bundles.filter(|file| !is_chart(*file));
         let (described, bundles) = (described.collect(), bundles.collect());
         let exercises = [variations, lessons, syllabus, units].iter().flat_map(|find| find(estate, places)).collect();
-        Self { estate, places, described, bundles, exercises, single_host: compose::single_host_files(estate) }
+        Self {
+            estate,
+            places,
+            described,
+            bundles,
+            exercises,
+            single_host: compose::single_host_files(estate),
+            notes: notes(estate),
+        }
     }
 
     /// The purpose of a file; none where it may be in service.
@@ -100,19 +115,20 @@ impl<'a> Purposes<'a> {
         let marked = marked.map(|(purpose, _)| *purpose);
         // A directory `archive` that holds files itself may be an application of that name.
         let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive"));
-        let is_copy = [".bak", ".disabled", ".old", ".orig"].iter().any(|end| name.ends_with(end));
+        let is_copy = COPIES.split(' ').any(|end| name.ends_with(end));
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
             () if is_copy || is_archived && !says(PRODUCTION) || marked == Some(Purpose::Retired) => {
                 Some(Purpose::Retired)
             }
+            () if self.notes.contains(&file) => Some(Purpose::Note),
             () if says(PRODUCTION) => None,
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
             () if self.exercises.contains(&file) => Some(Purpose::Exercise),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
-            () if says(LOCAL) => Some(Purpose::Development),
+            () if says(LOCAL) || name.contains("-kind.") => Some(Purpose::Development),
             () if self.bundles.contains(&file) || name.starts_with("upstream.") || is_generated(&source.text) => {
                 Some(Purpose::Vendored)
             }
@@ -142,6 +158,18 @@ fn is_among(word: &str, words: &str) -> bool {
 /// Whether a name has one of these words, with or without a number: `Chapter07`, `tls-demo`.
 fn has_word(name: &str, words: &str) -> bool {
     name.split(|c: char| !c.is_ascii_alphanumeric()).any(|word| is_among(word.trim_matches(char::is_numeric), words))
+}
+
+/// The files that were read as line-based configuration and hold several shell commands.
+fn notes(estate: &Estate) -> BTreeSet<u32> {
+    use Kind::{Haproxy, PgHba, Pgbackrest, Pgbouncer, Postgres, Redis, Sentinel};
+    let is_command = |line: &&str| line.split_once(' ').is_some_and(|(word, _)| is_among(word, COMMANDS));
+    let is_note = |file: &u32| {
+        estate.sources.get(*file as usize).is_some_and(|source| source.text.lines().filter(is_command).count() > 1)
+    };
+    let trees =
+        [Haproxy, PgHba, Pgbackrest, Pgbouncer, Postgres, Redis, Sentinel].into_iter().flat_map(|kind| estate.of(kind));
+    trees.map(|tree| tree.span.file).filter(is_note).collect()
 }
 
 /// Whether the first lines forbid edits. A rendered tree is the user's own, and is judged in full.

@@ -349,14 +349,30 @@ fn relabels(estate: &Estate, kustomizations: &[Object<'_>]) -> bool {
         source.map_or("", |source| source.text.as_str()).to_owned()
     };
     kustomizations.iter().any(|object| {
-        let patches = ["patches", "patchesJson6902"].into_iter().flat_map(|key| list_at(object.node, &[key]));
+        let patches = ["patches", "patchesJson6902", "patchesStrategicMerge"]
+            .into_iter()
+            .flat_map(|key| list_at(object.node, &[key]));
         let mut texts = patches.map(|patch| match (text_at(patch, &["patch"]), text_at(patch, &["path"])) {
             (Some(text), _) => text.to_owned(),
             (None, Some(path)) => of_file(*object, path),
-            (None, None) => String::new(),
+            // A plain entry is a path or the patch itself.
+            (None, None) => text_at(patch, &[]).map(|text| of_file(*object, text) + text).unwrap_or_default(),
         });
         texts.any(|text| text.contains("/labels") || text.contains("template:") && text.contains("labels:"))
     })
+}
+
+/// Whether a file that was not read with these, such as a template or a file of a sibling directory, has pods and all labels of a selector.
+pub fn has_pods_elsewhere(estate: &Estate, selector: Selector<'_>) -> bool {
+    let read: BTreeSet<u32> = estate.files.iter().map(|file| file.index).collect();
+    let requirements = selector.requirements();
+    let has = |text: &str, requirement: &Requirement<'_>| {
+        let mut pairs = text.lines().filter_map(|line| line.trim().split_once(": "));
+        pairs.any(|(key, value)| requirement.holds(&BTreeMap::from([(key, value.trim_matches(['"', '\'']))])))
+    };
+    let mut others = estate.sources.iter().zip(0u32..).filter(|(_, index)| !read.contains(index));
+    others
+        .any(|(source, _)| source.text.contains("containers:") && requirements.iter().all(|one| has(&source.text, one)))
 }
 
 /// Whether a namespace holds pods of the cluster itself, such as those of its DNS server.

@@ -26,6 +26,12 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
         let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
             (Level::Info, "the path marks the file as no longer used")
+        } else if places.is_input(span.file) {
+            (Level::Info, "the file is test data")
+        } else if problem.id == "BP001"
+            && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
+        {
+            (Level::Info, "the value is redacted, so nobody applies the file as it is")
         } else if problem.primary.text == SAME_VALUE && lenient.contains(&span.file) {
             (Level::Warning, "both values are equal; a strict reader still rejects the file")
         } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
@@ -40,6 +46,11 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         problem.level = level;
         problem.why = Some(format!("lowered to {} because {reason}", level.name()));
     }
+}
+
+/// Whether asterisks hide the start of a line's value. YAML reads them as an alias.
+fn is_redacted(line: &str) -> bool {
+    line.split_whitespace().skip(1).take_while(|word| !word.starts_with('#')).any(|word| word.starts_with("***"))
 }
 
 /// Whether libyaml reads every document. The YAML reader of kubectl is a port of it.

@@ -9,6 +9,7 @@ pub mod elsewhere;
 mod own;
 pub mod policy;
 mod promised;
+mod proof;
 pub mod rendered;
 mod rule;
 mod settings;
@@ -36,6 +37,7 @@ use rayon::prelude::*;
 
 use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::estate::places::Places;
 use crate::estate::{Estate, Kind, has_conditions};
 
 /// The rules of a family, by id.
@@ -86,7 +88,11 @@ pub fn check_files(estate: &Estate) -> Vec<Diagnostic> {
         Check::Files(check) | Check::Both(_, check) => Some(check),
         Check::Blueprint(_) => None,
     });
-    stakes::weigh(estate, &mut findings);
+    if findings.iter().any(|found| found.level != Level::Info) {
+        let places = Places::of(estate);
+        proof::weigh(estate, &places, &mut findings);
+        stakes::weigh(estate, &places, &mut findings);
+    }
     findings
 }
 

@@ -8,29 +8,26 @@ use crate::estate::places::Places;
 use crate::estate::purpose::{Purpose, Purposes};
 
 /// Rules that ask for a precaution. The file works without it.
-const ADVICE: [&str; 24] = [
-    "AL009", "AL010", "AL011", "AL012", "AL018", "AL021", "BK017", "K8002", "K8007", "K8015", "K8016", "K8020",
-    "K8021", "K8024", "K8031", "K8032", "K8103", "K8104", "K8105", "K8108", "LB004", "LB006", "PG024", "RD003",
+const ADVICE: [&str; 30] = [
+    "AL001", "AL002", "AL003", "AL009", "AL010", "AL011", "AL012", "AL018", "AL021", "BK017", "K8002", "K8007",
+    "K8015", "K8016", "K8020", "K8021", "K8024", "K8031", "K8032", "K8033", "K8103", "K8104", "K8105", "K8108",
+    "LB004", "LB006", "LB008", "PG024", "PG040", "RD003",
 ];
 
 /// Rules about load, data and access, which an example does not have to protect.
-const RISKS: [&str; 7] = ["K8008", "K8010", "K8101", "K8102", "PG101", "PG105", "RD102"];
+const RISKS: [&str; 8] = ["K8008", "K8010", "K8101", "K8102", "PG101", "PG105", "RD018", "RD102"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
 const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];
 
 /// Lowers the findings in these files by the purpose of each file.
-pub(super) fn weigh(estate: &Estate, findings: &mut [Diagnostic]) {
-    if findings.iter().all(|found| found.level == Level::Info) {
-        return;
-    }
-    let places = Places::of(estate);
-    let purposes = Purposes::of(estate, &places);
+pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
+    let purposes = Purposes::of(estate, places);
     for found in findings {
         if let Place::Span(span) = found.primary.place
             && let Some(purpose) = purposes.get(span.file)
         {
-            lower(found, highest(&found.id, purpose), reason(purpose));
+            lower(found, highest(&found.id, found.level, purpose), reason(purpose));
         }
     }
 }
@@ -44,12 +41,16 @@ pub(super) fn lower(found: &mut Diagnostic, level: Level, reason: &str) {
     }
 }
 
-/// The highest level of a rule's findings in a file of this purpose.
-fn highest(id: &str, purpose: Purpose) -> Level {
+/// The highest level of a finding with this rule and level in a file of this purpose.
+fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
     match purpose {
+        // A guessable password guards nothing outside of service.
+        _ if id == "PG022" && level == Level::Warning && purpose != Purpose::Vendored => Level::Info,
         // A secret has leaked, whatever the file is for.
         _ if id == "PG022" => Level::Error,
-        Purpose::Input | Purpose::Retired => Level::Info,
+        Purpose::Input | Purpose::Retired | Purpose::Note => Level::Info,
+        // Nobody edits the text of another project's alert.
+        Purpose::Vendored if id == "AL017" => Level::Info,
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
@@ -68,6 +69,7 @@ const fn reason(purpose: Purpose) -> &'static str {
     match purpose {
         Purpose::Input => "the file is test data",
         Purpose::Retired => "the path marks the file as no longer used",
+        Purpose::Note => "the file is a note that mixes settings with shell commands",
         Purpose::Example => "the path marks the file as an example",
         Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",
         Purpose::SingleHost => "a Compose file runs several members of the cluster on one machine",

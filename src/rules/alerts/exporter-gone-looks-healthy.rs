@@ -76,7 +76,7 @@ const EXPORTERS: [Exporter; 10] = [
 
 fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Its chart has an alert on every target that is down.
-    if estate.sources.iter().any(|source| source.text.contains("kube-prometheus-stack")) {
+    if estate.alerts().is_empty() || estate.sources.iter().any(|source| source.text.contains("kube-prometheus-stack")) {
         return;
     }
     let is_complete = estate.objects("Prometheus").next().is_some()

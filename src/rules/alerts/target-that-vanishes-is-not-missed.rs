@@ -5,6 +5,7 @@
 //! `absent_over_time()` or `count()` of `up`, for the same `job` or for all. The rule reads hand-written rule files and
 //! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Alerts on all targets together are skipped,
 //! because some targets always exist. So are jobs whose targets are all static in a prometheus.yml among the files.
+//! The finding is an info if the configuration nearest to a rule file has only static targets.
 //!
 //! # Why it matters
 //! `up` is 0 for a target that does not answer. When the target is removed, because its pods, its Service or a label are gone,
@@ -40,11 +41,13 @@ pub static RULE: Rule = Rule {
 const COUNTS: [&str; 4] = ["absent", "absent_over_time", "count", "vector"];
 
 fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    if is_fixed(estate) {
+    if estate.alerts().is_empty() || is_fixed(estate) {
         return;
     }
     let alerts = estate.alerts();
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
+    let scraping = estate.sources.iter().zip(0u32..).filter(|(source, _)| !source.name.ends_with(".md") && source.text.contains("scrape_configs:"));
+    let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
         let fixed =
@@ -62,14 +65,16 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .map(|asked| format!("{}{}\"{}\"", asked.label, asked.operator, asked.value.escape_debug()))
             .collect();
         let selector = format!("up{{{}}}", asked.join(","));
-        findings.push(
-            RULE.finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
+        let mut found = RULE.finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
                 .label("returns nothing without the target")
                 .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
                 .fix(format!(
                     "add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"
-                )),
-        );
+                ));
+        if is_beside_fixed(estate, &configurations, alert.node.span.file) {
+            lower(&mut found, Level::Info, "the nearest Prometheus configuration has only static targets");
+        }
+        findings.push(found);
     }
 }
 
@@ -77,6 +82,12 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
 fn is_fixed(estate: &Estate) -> bool {
     let says = |word: &str| estate.sources.iter().any(|source| source.text.contains(word));
     says("static_configs:") && !says("_sd_configs:") && estate.objects("Prometheus").next().is_none()
+}
+
+/// Whether the configuration nearest to a plain rule file discovers no targets. Each one is a file and whether it discovers any.
+fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32) -> bool {
+    let nearest = configurations.iter().map(|(other, discovers)| (estate.places().nearness(file, *other), *discovers)).max();
+    nearest.is_some_and(|(_, discovers)| !discovers) && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
 }
 
 /// Whether the targets of a job are written down, wherever a job of this name is.

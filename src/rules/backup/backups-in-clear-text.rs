@@ -6,6 +6,7 @@
 //! In pgbackrest.conf: a repository with `repoN-cipher-type=none`, or one in a directory (no `repoN-type`, or `posix`, `cifs`,
 //! `sftp`) without `repoN-cipher-type`. Object stores encrypt by themselves. A repository on another host (`repoN-host`) is
 //! configured on that host.
+//! A local directory without `repoN-cipher-type` is an info, because the disk may be encrypted.
 //!
 //! # Why it matters
 //! A backup holds all data in one place for weeks, and usually gets less attention than the database. Anyone who can read it has
@@ -71,11 +72,13 @@ fn find_unencrypted_backups_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
             }
             None => continue,
         };
-        findings.push(
-            RULE.finding(place, format!("backups in repo{number} are not encrypted"))
+        let mut found = RULE.finding(place, format!("backups in repo{number} are not encrypted"))
                 .label(label)
                 .because("anyone who can read them has all data (R-BK-17)")
-                .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment")),
-        );
+                .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"));
+        if kind == "posix" && !repository.contains_key("cipher-type") {
+            lower(&mut found, Level::Info, "the local disk may be encrypted, or the environment may set the cipher");
+        }
+        findings.push(found);
     }
 }

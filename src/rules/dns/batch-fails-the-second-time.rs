@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! `Action: CREATE` in a batch of changes for Route 53. hagen itself renders `UPSERT` only.
-//! A file gets one warning. Its further records are infos, and so are validation records, whose names begin with `_`.
+//! A file gets one warning, at its first record with a routing policy.
+//! Other records are infos, and so are validation records, whose names begin with `_`.
 //!
 //! # Why it matters
 //! `CREATE` fails if the record exists, and a batch is atomic. If you repeat a run whose result is unknown, one existing record
@@ -52,6 +53,8 @@ fn find_create_actions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .fix("write `\"Action\": \"UPSERT\"`");
         if name.starts_with('_') {
             lower(&mut found, Level::Info, "a validation record is created only once");
+        } else if at(change, &["ResourceRecordSet", "SetIdentifier"]).is_none() {
+            lower(&mut found, Level::Info, "the record has no routing policy, so no failover depends on repeating the batch");
         } else if !reported.insert(action.span.file) {
             lower(&mut found, Level::Info, "the batch is reported already");
         }

@@ -4,6 +4,7 @@
 //! A health check has `Disabled: true`, or has `Inverted: true` and is not a gate. A check counts as a gate if a calculated check
 //! in the files lists its caller reference as a child, or if its caller reference, host or path contains the word `gate`. hagen
 //! renders no disabled checks and inverts only its gates.
+//! In hand-written files the finding is at most a warning, because the setting may be deliberate.
 //!
 //! # Why it matters
 //! A disabled check counts as healthy, so Route 53 always returns its records. An inverted check removes healthy endpoints and

@@ -7,6 +7,7 @@
 //! In Route 53 change batches: a non-default geolocation record points directly to AWS load balancers or addresses. Its name and
 //! type have no larger location, or all larger locations point to the same region. The rule skips a record that points to another
 //! name, because that name may fail over.
+//! In hand-written files the finding is at most a warning, because the hosted zone may have more records.
 //!
 //! # Why it matters
 //! Route 53 falls back only to the next larger location: from a country to its continent, then to the default. It never tries a

@@ -3,6 +3,7 @@
 //! # What it finds
 //! In Route 53 change batches, no geolocation record of a name and type has `CountryCode: "*"`. If the zone already has a default
 //! that is not in the files, add it to them or waive the finding. In a blueprint, validation rejects this (BP053).
+//! In hand-written files the finding is at most a warning, because the hosted zone may already have a default record.
 //!
 //! # Why it matters
 //! Route 53 returns the most specific matching location. A client that matches none, or whose location is unknown, cannot resolve

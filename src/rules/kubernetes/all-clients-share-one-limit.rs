@@ -7,7 +7,8 @@
 //! `externalTrafficPolicy: Local`, or if it uses the host network.
 //!
 //! If the controller is not in the files, the rule assumes default settings and a load balancer in front, as in nearly all
-//! installations. The finding then states this assumption and is a warning.
+//! installations. The finding then states this assumption and is an info.
+//! In hand-written files the finding is at most a warning, because the files do not show what stands in front of the controller.
 //!
 //! # Why it matters
 //! The controller sees the address of the load balancer or node that forwards the traffic. All users share the request and
@@ -68,7 +69,7 @@ fn find_shared_client_limits(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
                     .also(config.place(), "neither use-forwarded-headers nor use-proxy-protocol")
                     .because("the controller uses the connection's source address, which belongs to the load balancer or node in \
                      front of it (R-K8-33)"),
-                None => Diagnostic { level: Level::Warning, ..finding }.because(
+                None => Diagnostic { level: Level::Info, ..finding }.because(
                     "the controller sees only the load balancer's address; its ConfigMap is not in the files, so \
                      default settings and a load balancer are assumed (R-K8-33)",
                 ),

@@ -7,6 +7,7 @@
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
 //! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
+//! It is also a warning if a Kustomization lists only one of the two objects.
 //!
 //! # Why it matters
 //! A deployment at peak load scales the service back to the count in the manifest. The extra pods stop at once, and the

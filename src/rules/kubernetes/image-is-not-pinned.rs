@@ -13,6 +13,7 @@
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
 //! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
 //! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
+//! It is also an info if a script in the files sets the tag with `kubectl set image` or `sed`.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -56,6 +57,7 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let judged = objects(estate).filter(|object| !once(object) && !estate.places().is_sample(object.node.span.file));
     let start = |object: Object<'_>| (object.node.span.file, object.node.span.start);
     let known: BTreeMap<_, _> = workloads(estate).iter().map(|workload| (start(workload.object), workload)).collect();
+    let commands = image_commands(estate);
     let mut said = BTreeSet::new();
     for object in judged {
         let Some(template) = object.template() else { continue };
@@ -70,12 +72,29 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 lower(&mut found, Level::Info, "the workload is switched off");
             } else if !estate.is_whole() && !is_private(image) && !is_in_service(estate, object, workload) {
                 lower(&mut found, Level::Info, "nothing shows that users or data depend on this workload");
+            } else if is_set_by(&commands, object, image) {
+                lower(&mut found, Level::Info, "a script sets the image during the deployment");
             } else if !estate.is_whole() && !said.insert((image.span.file, text_at(image, &[]))) {
                 found.level = Level::Info;
             }
             findings.push(found);
         }
     }
+}
+
+/// The lines of scripts and pipelines that put a variable into an image, with `kubectl set image` or `sed`.
+fn image_commands(estate: &Estate) -> Vec<&str> {
+    const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
+    let scripts = estate.sources.iter().filter(|source| ENDS.iter().any(|end| source.name.ends_with(end)));
+    let sets = |line: &&str| line.contains("set image ") || line.contains("sed ") && line.contains("image:");
+    let pins = |line: &&str| line.contains(":$") && !line.trim_start().starts_with('#');
+    scripts.flat_map(|source| source.text.lines()).filter(pins).filter(sets).collect()
+}
+
+/// Whether one of these commands names the workload or its image.
+fn is_set_by(commands: &[&str], object: Object<'_>, image: &Node) -> bool {
+    let name = text_at(image, &[]).and_then(|text| text.rsplit('/').next()?.split(':').next()).unwrap_or_default();
+    commands.iter().any(|line| line.contains(&format!("/{name}:")) || line.contains(&format!("/{} ", object.name())))
 }
 
 /// Whether an object starts no pods. KEDA can scale a workload up from zero.

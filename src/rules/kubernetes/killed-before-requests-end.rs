@@ -12,6 +12,7 @@
 //! The rule ignores nginx's default of one minute. It also ignores timeouts above ten minutes: those are for streams, which
 //! clients reopen. The finding is a warning, because few requests use the full timeout. The rule skips fields that a kustomize
 //! patch in the files may change.
+//! The finding is an info if an Ingress has one timeout for several Services, because only one of them may need it.
 //!
 //! # Why it matters
 //! Kubernetes sends SIGKILL when the grace period ends. Every rollout and node drain then aborts the requests in flight.
@@ -30,7 +31,8 @@
 //! # Source
 //! X-K8-9, F-K8-11.
 
-use super::objects::at;
+use super::objects::{at, text_at};
+use super::services::backends;
 use super::probes::pre_stops;
 use super::traffic::Traffic;
 use super::workloads::{number, settled, shown};
@@ -138,10 +140,13 @@ fn find_short_grace_periods_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
         if let Some((seconds, hook)) = slept {
             found = found.also(Place::Span(hook.node.span), format!("requests still arrive for {seconds} s"));
         }
-        findings.push(
-            found
+        let services: Vec<_> = backends(route.object).into_iter().map(|backend| text_at(backend, &["name"])).collect();
+        let mut found = found
                 .because(format!("preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"))
-                .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5)),
-        );
+                .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5));
+        if services.iter().any(|name| Some(name) != services.first()) {
+            lower(&mut found, Level::Info, "the Ingress has one timeout for several Services");
+        }
+        findings.push(found);
     }
 }

@@ -7,6 +7,7 @@
 //!
 //! StatefulSets are exempt, because their pods on a lost node are not replaced at all. The rule skips fields that a kustomize
 //! patch in the files may change.
+//! In hand-written files the finding is at most a warning, because the files do not show the number of zones.
 //!
 //! # Why it matters
 //! No replacement starts in another zone. The service runs at reduced capacity until the lost zone returns.

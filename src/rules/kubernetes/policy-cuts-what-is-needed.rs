@@ -14,6 +14,7 @@
 //! ranges, network rules of other APIs, NetworkPolicies that Kyverno generates, and a mesh in ambient mode.
 //! A blocked call is an info if several workloads get the address from one ConfigMap. A pod that may reach only port 6443, the
 //! API server, needs no DNS.
+//! An unmatched selector is an info if a chart, a template or a sibling directory may define its pods.
 //!
 //! # Why it matters
 //! A NetworkPolicy that selects no pod protects nothing. Blocked packets are dropped silently: DNS lookups fail after five
@@ -41,7 +42,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::needs::{Variables, addresses, calls, scrapes};
 use super::network::{Callers, Direction, Policies, Port, admits, blamed, lets, opens, others, peers, policies, rules};
 use super::objects::{Object, at, list_at, of_kind, text_at};
-use super::services::{Cluster, Picked, Pods, Selector};
+use super::services::{Cluster, Picked, Pods, Selector, has_pods_elsewhere};
 use crate::document::Node;
 use crate::rules::prelude::*;
 
@@ -101,6 +102,9 @@ pub(super) fn guards_nobody(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .fix("select the labels that the template has");
         if let Some((pods, has)) = cluster.nearest(namespace, selector) {
             finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
+        }
+        if !estate.is_whole() && (cluster.has_charts(policy, estate.places()) && !cluster.means(policy, selector, estate.places()) || has_pods_elsewhere(estate, selector)) {
+            lower(&mut finding, Level::Info, "a chart, a template or another directory may define the pods");
         }
         findings.push(finding);
     }

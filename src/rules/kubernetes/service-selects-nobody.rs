@@ -8,6 +8,8 @@
 //! It reports this only if the files contain the namespace's workloads, and nothing there starts other pods (a chart, an
 //! operator's custom resource, a patch without its base). It skips `kube-system` and similar namespaces, where the cluster runs
 //! its own pods.
+//! The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped if a template
+//! or a sibling directory has pods with these labels.
 //!
 //! # Why it matters
 //! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
@@ -28,7 +30,7 @@
 //! R-K8-37: Kubernetes, Service, "Services with selectors".
 
 use super::objects::{at, of_kind, text_at};
-use super::services::{Picked, Selector, selector};
+use super::services::{Picked, Selector, has_pods_elsewhere, selector};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -66,6 +68,14 @@ fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
             .fix("select the labels that the template has");
         if let Some((pods, has)) = cluster.nearest(service.namespace(), selector) {
             finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
+        }
+        let stem = service.name().trim_end_matches("-service").trim_end_matches("-svc");
+        let is_here = cluster.near(service, estate.places()).any(|pods| {
+            pods.object.node.span.file == node.span.file || [stem, service.name()].contains(&pods.object.name().trim_end_matches("-deployment"))
+        });
+        if !is_here && !estate.is_whole() {
+            if has_pods_elsewhere(estate, selector) { continue; }
+            lower(&mut finding, Level::Warning, "the workload may be defined elsewhere");
         }
         findings.push(finding);
     }

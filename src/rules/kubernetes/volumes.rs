@@ -43,11 +43,13 @@ const SLOW: [&str; 9] =
 const QUICK: [&str; 9] = ["caddy", "envoy", "haproxy", "httpd", "memcached", "nginx", "redis", "traefik", "valkey"];
 
 /// Pages that those who run a system look at, and none of its users.
-const CONSOLES: [&str; 16] = [
+const CONSOLES: [&str; 19] = [
     "adminer",
     "akhq",
     "flower",
     "grafana",
+    "headlamp",
+    "hubble-ui",
     "jaeger-query",
     "kafdrop",
     "kafka-ui",
@@ -60,6 +62,7 @@ const CONSOLES: [&str; 16] = [
     "prometheus",
     "redis-commander",
     "redisinsight",
+    "swagger-ui",
 ];
 
 /// Whether the first container of a workload serves a page for administration.

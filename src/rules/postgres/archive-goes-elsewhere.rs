@@ -6,6 +6,7 @@
 //!
 //! In files: there is a pgbackrest.conf, and an `archive_command` uses a stanza that it does not define, another archiver or a
 //! plain copy. A pgbackrest.conf applies to the servers whose files are closest to it.
+//! In hand-written files the finding is at most a warning, because the server may use another backup configuration.
 //!
 //! # Why it matters
 //! pgBackRest restores a backup with the WAL of its own stanza and repository. Backups wait for segments that never arrive, and

@@ -35,7 +35,7 @@ use crate::estate::is_sample;
 use crate::rules::prelude::*;
 use crate::rules::promised::{Objective, name, strictest};
 use crate::rules::settings::boolean;
-use crate::rules::settings::{parameter, place, time};
+use crate::rules::settings::{Archiver, archiver, parameter, place, time};
 
 pub static RULE: Rule = Rule {
     id: "PG015",
@@ -106,8 +106,8 @@ fn find_slow_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic
     for server in servers(estate).filter(|server| !server.is_partial() && !shown(server)) {
         let archives = |text: &str| boolean(text) == Some(true) || text == "always";
         let Some(mode) = server.setting("archive_mode").filter(|mode| archives(mode.text)) else { continue };
-        // Without a command nothing is archived at all: PG014 says so.
-        if server.setting("archive_command").or_else(|| server.setting("archive_library")).is_none() {
+        // Without a working command nothing is archived at all: PG014 says so.
+        if server.setting("archive_command").or_else(|| server.setting("archive_library")).is_none() || server.setting("archive_command").is_some_and(|command| !command.text.is_empty() && archiver(command.text) == Archiver::Nothing) {
             continue;
         }
         let timeout = server.setting("archive_timeout");

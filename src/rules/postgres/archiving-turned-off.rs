@@ -10,6 +10,7 @@
 //! includes others or another postgresql.conf below its directory sets one of them. A pgbackrest.conf applies to the servers
 //! whose files are closest to it. A standby cluster need not archive. The finding is a warning in examples and tests, and where a
 //! postgresql.conf names no command, because `ALTER SYSTEM` or an option may set one.
+//! A missing `archive_mode` is a warning too. So is a command that does nothing (`exit 0`) without a pgbackrest.conf.
 //!
 //! # Why it matters
 //! pgBackRest needs every segment of WAL from the start of a backup on. Without an archive its backups fail. With a command that
@@ -93,10 +94,13 @@ fn find_disabled_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         else {
             continue;
         };
-        let Some(&backups) = backups_of(estate, server).first() else { continue };
+        let Some(&backups) = backups_of(estate, server).first() else {
+            findings.extend(discarded(server));
+            continue;
+        };
         findings.push(
             RULE.finding_as(
-                level(server.tree.span.file, false),
+                level(server.tree.span.file, server.setting("archive_mode").is_none()),
                 place,
                 format!("WAL of `{}` is not archived", server.name().escape_debug()),
             )
@@ -105,6 +109,18 @@ fn find_disabled_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
             .fix("write `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`"),
         );
     }
+}
+
+/// A command that discards the WAL of a server whose backups are not in the files.
+fn discarded(server: Server<'_>) -> Option<Diagnostic> {
+    server.setting("archive_mode").filter(|mode| boolean(mode.text) != Some(false))?;
+    let command = server.setting("archive_command").filter(|command| !is_empty(*command))?;
+    Some(
+        RULE.finding_as(Level::Warning, command.place(), "archiving is on, but the command discards the WAL")
+            .label("reports success and stores nothing")
+            .because("the archive looks healthy, but point-in-time recovery is impossible (F-PG-01)")
+            .fix("write `archive_command: pgbackrest --stanza=… archive-push %p`, or `archive_mode: off`"),
+    )
 }
 
 /// Where a server says that it archives nothing.

@@ -6,6 +6,7 @@
 //! cluster that has several.
 //!
 //! The rule cannot resolve DNS names or virtual addresses.
+//! In hand-written files the finding is at most a warning, because the cluster works until that member fails.
 //!
 //! # Why it matters
 //! After a failover within a region, local clients reach the new primary. The other region still connects to the named host. If

@@ -5,6 +5,7 @@
 //! such a file if its `scope`, `namespace` or set of etcd, Consul or ZooKeeper hosts differs from the others. A scope counts as
 //! different if only that file has it. A set of hosts counts as different if it shares no host with the others. A
 //! `standby_cluster` may have its own values.
+//! In hand-written files the finding is at most a warning, because the files may describe different clusters.
 //!
 //! # Why it matters
 //! Patroni identifies a cluster by its scope, its namespace and its consensus store. Members that disagree about one of them form

@@ -101,10 +101,12 @@ fn leads(estate: &Estate) -> bool {
         || estate.sources.iter().any(|source| WORDS.iter().any(|word| source.text.contains(word)))
 }
 
-/// Whether a section of a template asks for `/` at servers that are filled in later, with the port that would tell.
+/// Whether a section asks for `/` at Patroni's default port, or at servers that are filled into a template later.
 fn may_ask(section: Section<'_>) -> bool {
     let later = section.entry.value.map().unwrap_or_default().iter().any(|line| line.key.starts_with(['<', '$', '{']));
-    later && section.own("server").next().is_none() && section.asks().is_some_and(|asks| text(asks).trim() == "httpchk")
+    let mut servers = section.own("server").peekable();
+    let may_be_patroni = later && servers.peek().is_none() || servers.any(|server| text(server).contains("port 8008"));
+    may_be_patroni && section.asks().is_some_and(|asks| text(asks).trim() == "httpchk")
 }
 
 /// Whether Patroni itself moves what clients ask.

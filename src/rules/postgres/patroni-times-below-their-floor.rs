@@ -3,6 +3,7 @@
 //! # What it finds
 //! A patroni.yml with `ttl` below 20, `loop_wait` below 1 or `retry_timeout` below 3 in `bootstrap.dcs`. A blueprint with such
 //! values is rejected (BP047).
+//! In hand-written files the finding is at most a warning, because Patroni may replace the value and run.
 //!
 //! # Why it matters
 //! Depending on its version, Patroni rejects the value or replaces it. The failover time then differs from what you configured.

@@ -4,6 +4,7 @@
 //! A patroni.yml that creates a cluster (`bootstrap`) without `pg_hba` in `bootstrap`, in `postgresql` or in the dynamic
 //! configuration, with no `hba_file` and with no pg_hba.conf among the files. A rewind account is not required: without
 //! `authentication.rewind` Patroni uses the superuser.
+//! In hand-written files the finding is at most a warning, because an image or a playbook may supply pg_hba.conf.
 //!
 //! # Why it matters
 //! The default rules from initdb reject all remote logins. Standbys cannot replicate, and clients cannot connect.

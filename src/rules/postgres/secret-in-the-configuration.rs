@@ -11,6 +11,7 @@
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
+//! A guide's sample key is an info. So is a provider's token, key or webhook URL without a run of random characters.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
@@ -136,7 +137,21 @@ fn found(entry: &Entry, what: &'static str) -> Diagnostic {
         .because("anyone who can read the file or its repository has the secret, and you cannot rotate it in one place (R-PG-22)")
         .fix("move it to an environment variable or a separate file, and rotate it because it has been exposed");
     finding.level = entry.value.scalar().map_or(RULE.level, |text| level(&text.text));
+    if entry.value.scalar().is_some_and(|value| is_imitation(entry.key.trim(), &value.text)) {
+        lower(&mut finding, Level::Info, "the value looks like a placeholder or a sample from a guide");
+    }
     finding
+}
+
+/// Whether a value is a published sample, or consists of words where a provider issues random characters.
+fn is_imitation(key: &str, text: &str) -> bool {
+    // The mark in the sample keys of AWS, and the start of the passphrase in the user guide of pgBackRest.
+    const SAMPLES: [&str; 2] = ["EXAMPLE", "zWaf6XtpjIVZ"];
+    let is_issued = ["_key", "token", "_url", "api_secret"].iter().any(|end| key.ends_with(end));
+    let is_random = |run: &str| run.len() >= 20 || run.len() >= 8 && run.bytes().skip(1).any(|b| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase));
+    SAMPLES.iter().any(|sample| text.contains(sample))
+        // People choose a bearer token themselves.
+        || is_issued && key != "bearer_token" && !text.split(|c: char| !c.is_ascii_alphanumeric()).any(is_random)
 }
 
 /// What of a secret an entry of a section holds.
@@ -216,15 +231,16 @@ fn is_to_be_written(text: &str) -> bool {
     }
     let text = text.to_ascii_lowercase();
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    let asks = |word: &str| ASKS.contains(&word) || word.len() > 3 && word.bytes().all(|b| b == b'x');
+    let asks = |word: &str| ASKS.contains(&word) || word.strip_prefix("your").is_some_and(is_plain) || word.len() > 3 && word.bytes().all(|b| b == b'x');
     let bracketed = text.split_once('<').is_some_and(|(_, behind)| behind.contains('>'));
     bracketed || text.contains("placeholder") || words.clone().any(asks) || words.next_back() == Some("here")
 }
 
 /// What the passwords of laboratories are made of: defaults, and what they are for.
-const PLAIN: &str = "abc abcd abcde abcdef admin app asdf auth backup bouncer cache cluster db default demo dev example foobared local login master minio my pass \
+const PLAIN: &str = "abc abcd abcde abcdef access admin api app asdf auth backup bouncer cache cluster db default demo dev example foobared key \
+    local login master minio my pass \
     passw0rd passwd password patroni pg postgres pwd qwerty redis rep repl replica replication replicator rewind root secret \
-    secure sentinel slave snakeoil some standby strong super test user vagrant zalando _ -";
+    secure sentinel slave snakeoil some standby strong super test token user vagrant very zalando _ -";
 
 /// Whether a text consists of such words alone.
 fn is_plain(text: &str) -> bool {
@@ -264,7 +280,7 @@ fn level_of_one(text: &str) -> Level {
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
         () if plain && !stem.is_empty() => Level::Warning,
-        () if counts && (1..=12).contains(&stem.len()) && stem.bytes().all(|b| b.is_ascii_lowercase()) => {
+        () if counts && (1..=if end.len() < 3 { 12 } else { 24 }).contains(&stem.len()) && stem.bytes().all(|b| b.is_ascii_lowercase()) => {
             Level::Warning
         }
         () if is_made_up(own) => Level::Warning,

@@ -8,7 +8,7 @@
 //! In files: `max_slot_wal_keep_size` is -1, or is unset in a file that includes no other. The rule checks a patroni.yml that
 //! lists slots in `bootstrap.dcs.slots`, because Patroni drops the slot of a lost member but never a listed one. It also checks a
 //! postgresql.conf with `max_replication_slots`, or with `max_wal_senders` if another file sets `primary_slot_name`. Files do not
-//! show the disk size.
+//! show the disk size. A missing limit is an info if no file creates or uses a slot.
 //!
 //! # Why it matters
 //! Patroni keeps a replication slot for every member, and the other regions have theirs. A slot keeps all WAL that its consumer
@@ -104,9 +104,16 @@ fn find_unbounded_slots_in_files(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .fix("write `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well below the free space");
         if let Some(slot) = read.filter(|_| !server.patroni) {
             finding = finding.also(slot.place(), "a slot is used");
+        } else if !server.patroni && limit.is_none() && !estate.sources.iter().any(|source| creates_slot(&source.text)) {
+            lower(&mut finding, Level::Info, "no file creates or uses a slot");
         }
         findings.push(finding);
     }
+}
+
+/// Whether a script or statement creates a replication slot.
+fn creates_slot(text: &str) -> bool {
+    ["_replication_slot(", "--slot", "--create-slot", "CREATE SUBSCRIPTION"].iter().any(|word| text.contains(word))
 }
 
 /// Where a server that says nothing of a limit shows that it has slots.

@@ -2,6 +2,7 @@
 //!
 //! # What it finds
 //! A patroni.yml with `use_pg_rewind` and a directory in `unix_socket_directories` that is `data_dir` or is inside it.
+//! In hand-written files the finding is at most a warning, because the cluster runs, and an old primary can be copied anew.
 //!
 //! # Why it matters
 //! pg_rewind copies the differences from the new primary, file by file. It fails at the socket, which it cannot read as a file.

@@ -10,6 +10,7 @@
 //! In files: `synchronous_commit` as `remote_apply` or `remote_write` in a postgresql.conf without
 //! `synchronous_standby_names` (and without `include`), or in a patroni.yml without `synchronous_mode`, where no
 //! Patroni among the files has one; and `off` or `local` in a patroni.yml with `synchronous_mode`.
+//! In hand-written files the finding is at most a warning, because the server runs, and no target says how much data may be lost.
 //!
 //! # Why it matters
 //! With an empty `synchronous_standby_names` every level above `on` has no effect, although it looks like a guarantee.

@@ -3,6 +3,7 @@
 //! # What it finds
 //! The same `primary_slot_name` in two files: postgresql.conf, or `postgresql.parameters` and `postgresql.recovery_conf` of
 //! patroni.yml; unless their `primary_conninfo` names different hosts.
+//! In hand-written files the finding is at most a warning, because the two files may not be in use together.
 //!
 //! # Why it matters
 //! A slot serves one receiver at a time. The second standby is refused for as long as the first is connected. It runs but

@@ -5,6 +5,7 @@
 //! with one above the number of sentinels. The rule also reports two sentinels with any quorum (a warning, because a third may
 //! run elsewhere). Files do not show their zones.
 //! A quorum of 1 is a warning too: failovers work, but may start without need.
+//! In hand-written files the finding is at most a warning, because more sentinels may run elsewhere.
 //!
 //! # Why it matters
 //! With a quorum of 1, an isolated sentinel declares a healthy master dead and asks the others to vote for a failover. With an

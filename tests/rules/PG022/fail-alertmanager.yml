@@ -12,5 +12,5 @@ receivers:
             username: hagen
             password: correct-horse  # expect: PG022
     telegram_configs:
-      - bot_token: correct-horse  # expect: PG022
+      - bot_token: q7Zk2m9Xw4  # expect: PG022
         api_url: https://api.telegram.example

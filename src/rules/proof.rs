@@ -1,0 +1,54 @@
+//! Lowers the findings that hand-written files do not prove. Such files seldom show a whole system, and they declare no targets.
+
+use super::stakes::lower;
+use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::document::Span;
+use crate::estate::Estate;
+use crate::estate::objects::{at, list_at};
+use crate::estate::places::Places;
+
+/// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
+const UNPROVEN: [(&str, &str); 14] = [
+    ("DN001", "the hosted zone may already have a default record"),
+    ("DN005", "the hosted zone may have more records"),
+    ("DN019", "the setting may be deliberate"),
+    ("K8004", "the files do not show the number of zones"),
+    ("K8033", "the files do not show what stands in front of the controller"),
+    ("PG002", "Patroni may replace the value and run"),
+    ("PG009", "the server runs, and no target says how much data may be lost"),
+    ("PG017", "an image or a playbook may supply pg_hba.conf"),
+    ("PG025", "the two files may not be in use together"),
+    ("PG030", "the cluster works until that member fails"),
+    ("PG041", "the files may describe different clusters"),
+    ("PG042", "the server may use another backup configuration"),
+    ("PG109", "the cluster runs, and an old primary can be copied anew"),
+    ("RD025", "more sentinels may run elsewhere"),
+];
+
+/// Rules whose fault arises only if all the objects of a finding are applied together.
+const COMBINED: [&str; 6] = ["K8003", "K8008", "K8010", "K8011", "K8102", "K8106"];
+
+/// Lowers each finding to the level that its evidence supports.
+pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
+    let derived = derived(estate);
+    for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
+        let Place::Span(span) = found.primary.place else { continue };
+        let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
+        if derived.iter().any(|object| object.file == span.file && (object.start..object.end).contains(&span.start)) {
+            lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
+        } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {
+            lower(found, Level::Warning, reason);
+        } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
+            lower(found, Level::Warning, "a Kustomization lists only some of these objects");
+        }
+    }
+}
+
+/// The exported objects that a controller made from another workload.
+fn derived(estate: &Estate) -> Vec<Span> {
+    let made = ["Job", "Pod", "ReplicaSet"].into_iter().flat_map(|kind| estate.objects(kind));
+    made.filter(|node| at(node, &["metadata", "uid"]).is_some())
+        .filter(|node| list_at(node, &["metadata", "ownerReferences"]).next().is_some())
+        .map(|node| node.span)
+        .collect()
+}
