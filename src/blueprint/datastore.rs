@@ -292,7 +292,11 @@ impl Postgres {
     /// is a cluster of its own, with its own history; a standby goes on with the history of its primary.
     pub fn repository(&self, system: &str, region: &Region, destination: &raw::Destination) -> String {
         let base = destination.path.as_ref().map_or("", |path| path.as_str()).trim_end_matches('/');
-        let subscribes = self.role(region) == Some(PostgresRole::Subscriber);
+        let logical = self.spec.cross_region.as_ref().filter(|cross| cross.mode == raw::CrossRegionMode::Logical);
+        let subscribes = match logical.and_then(|cross| cross.origin.as_ref()) {
+            Some(origin) => *origin != region.name,
+            None => self.role(region) == Some(PostgresRole::Subscriber),
+        };
         let own = if subscribes { format!("-{}", region.name) } else { String::new() };
         format!("{base}/{system}/pgbackrest{own}")
     }

@@ -113,6 +113,11 @@ impl Region {
         }
     }
 
+    /// The percentage of its own clients that DNS sends here. With 0, DNS leaves the region out.
+    pub(crate) fn traffic(&self) -> u64 {
+        self.spec.traffic.map_or(100, Percent::floor)
+    }
+
     /// The share of the primary's replicas that always runs here.
     pub fn warm(&self) -> Percent {
         if self.is_primary() { Percent::whole(100) } else { self.spec.warm.unwrap_or(Percent::whole(100)) }

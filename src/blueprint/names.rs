@@ -147,6 +147,10 @@ pub fn record_host(label: &str, zone: &str) -> String {
 pub fn regional_host(host: &str, region: &str) -> String {
     format!("{region}.{host}")
 }
+/// The DNS name of the weighted records that give a region a share of its clients.
+pub(crate) fn share_host(host: &str, region: &str) -> String {
+    format!("{region}.share.{host}")
+}
 /// The DNS name of a failover pair below a public host: that of `order[0]`, with `passed` the regions already given up.
 pub fn failover_host(host: &str, region: &str, passed: &[&str]) -> String {
     let mut name = region.to_owned();

@@ -13,6 +13,7 @@ mod edge;
 mod elsewhere;
 mod expressible;
 mod external;
+mod lost;
 mod machines;
 mod pools;
 mod reach;
@@ -86,10 +87,14 @@ pub fn resolve(spec: raw::Blueprint, environment: Option<String>) -> (Option<Blu
 
 /// Resolves what could be read of a blueprint, without what could not.
 pub fn resolve_read(
-    spec: raw::Blueprint,
+    mut spec: raw::Blueprint,
     environment: Option<String>,
     unread: &[Path],
 ) -> (Option<Blueprint>, Vec<Diagnostic>) {
+    if let Some(problem) = lost::without_primary(&spec) {
+        return (None, vec![problem]);
+    }
+    lost::take_out(&mut spec);
     let mut resolver = Resolver {
         spec: &spec,
         waits: waits::waits(&spec),

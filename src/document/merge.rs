@@ -26,6 +26,11 @@ impl Merge {
     }
 
     fn node(&mut self, base: &mut Node, key: Span, patch: &Node, path: &Path) {
+        // An overlay may give an environment what that has deleted.
+        if base.is_null() && path.starts_with(&Path::root().key("environments")) {
+            *base = strip_nulls(patch);
+            return;
+        }
         match (&mut base.kind, &patch.kind) {
             (NodeKind::Map(entries), NodeKind::Map(changes)) => {
                 let mut slots = Slots::new(std::mem::take(entries));

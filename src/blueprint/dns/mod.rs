@@ -38,6 +38,13 @@ pub struct Answer<'a> {
     pub order: Vec<&'a Region>,
 }
 
+impl Answer<'_> {
+    /// The percentage of these clients that the first region gets, if the primary region gets the rest.
+    pub(crate) fn share(&self) -> Option<u64> {
+        self.order.first().map(|region| region.traffic()).filter(|percent| *percent < 100)
+    }
+}
+
 /// Where clients are, as Route 53 tells them apart (F-DN-05).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Location {
@@ -53,10 +60,17 @@ pub enum Location {
 
 impl Record<'_> {
     /// The regions that it can lead to, each once: the primary first, the others by name.
+    /// A region that DNS leaves out counts once it has a load balancer, so that it can be tested under its own name.
     pub fn regions<'a>(&'a self, all: &'a [Region]) -> Vec<&'a Region> {
         let used: BTreeSet<&str> =
             self.answers.iter().flat_map(|a| a.order.iter().map(|region| region.name.as_str())).collect();
-        all.iter().filter(|region| used.contains(region.name.as_str())).collect()
+        let shared = self.answers.iter().any(|answer| answer.share().is_some());
+        let waits = |region: &Region| {
+            region.traffic() == 0
+                && (region.is_primary() || self.spec.routing != Routing::Simple)
+                && region.spec.load_balancer.as_ref().is_some_and(|balancer| !balancer.is_placeholder())
+        };
+        all.iter().filter(|it| used.contains(it.name.as_str()) || waits(it) || (shared && it.is_primary())).collect()
     }
 
     /// Whether the alias at a location passes on the health of what it leads to.
@@ -89,7 +103,7 @@ fn build<'a>(spec: &'a raw::Blueprint, regions: &'a [Region], label: &'a str, re
     let failover = if regions.len() < 2 { DnsFailover::None } else { failover };
     let order = |head: &'a Region| {
         let others = regions.iter().filter(|other| other.name != head.name && failover != DnsFailover::None);
-        std::iter::once(head).chain(others).collect::<Vec<_>>()
+        std::iter::once(head).chain(others.filter(|other| other.traffic() > 0)).collect::<Vec<_>>()
     };
     let mut answers = Vec::new();
     if record.routing == Routing::Geolocation {
@@ -98,7 +112,7 @@ fn build<'a>(spec: &'a raw::Blueprint, regions: &'a [Region], label: &'a str, re
             // Geolocation applies only if every region serves traffic. Otherwise all leaves point to the primary, which alone
             // serves.
             let steers = spec.strategy == raw::Strategy::ActiveActive;
-            let head = if steers { Some(region) } else { regions.first() };
+            let head = if steers && region.traffic() > 0 { Some(region) } else { regions.first() };
             let Some(head) = head else { continue };
             let continents = geo.continents.iter().map(|c| Location::Continent(*c));
             let countries = geo.countries.iter().map(|c| Location::Country(c.clone()));
@@ -110,8 +124,13 @@ fn build<'a>(spec: &'a raw::Blueprint, regions: &'a [Region], label: &'a str, re
     } else if let Some(primary) = regions.first() {
         answers.push(Answer { location: Location::Anywhere, order: order(primary) });
     }
+    answers.retain(|answer| answer.share() != Some(0));
     let mut led_to = answers.iter().flat_map(|a| &a.order);
-    let dual_stack = led_to.all(|region| region.spec.load_balancer.as_ref().is_some_and(|b| b.dual_stack));
+    // Absent regions count too: AAAA records that appeared during a recovery would stay behind after it.
+    let waiting = regions.iter().filter(|region| region.traffic() == 0).map(|region| &region.spec);
+    let mut absent = waiting.chain(spec.lost_regions.values()).filter_map(|region| region.load_balancer.as_ref());
+    let dual_stack = led_to.all(|region| region.spec.load_balancer.as_ref().is_some_and(|b| b.dual_stack))
+        && (record.routing == Routing::Simple || absent.all(|balancer| balancer.dual_stack));
     Record { label, host, spec: record, failover, answers, dual_stack }
 }
 

@@ -2,16 +2,23 @@
 
 use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Place, nearest};
-use crate::document::Span;
 use crate::document::merge::Merge;
 use crate::document::node::{Node, NodeKind};
+use crate::document::{Path, Span, Step};
 use crate::path;
 
 /// Applies the patch of an environment to a base.
 pub fn apply(root: &mut Node, name: &str, merge: &mut Merge) {
     let environments = root.get("environments").cloned();
     match environments.as_ref().and_then(|all| all.get(name)) {
-        Some(patch) if patch.map().is_some() => merge.apply(root, patch),
+        Some(patch) if patch.map().is_some() => {
+            let mut fields = patch.clone();
+            remove(&mut fields, path!["unset"].steps());
+            merge.apply(root, &fields);
+            if let Some(paths) = patch.get("unset") {
+                unset(root, paths, merge);
+            }
+        }
         Some(_) => {}
         None => {
             let known: Vec<&str> =
@@ -22,6 +29,30 @@ pub fn apply(root: &mut Node, name: &str, merge: &mut Merge) {
             merge.problems.push(Diagnostic::error("BP025", Place::Span(place), title).fix(instead(name, &known)));
         }
     }
+}
+
+/// Drops the paths that an environment lists under `unset`.
+fn unset(root: &mut Node, paths: &Node, merge: &mut Merge) {
+    let items = match &paths.kind {
+        NodeKind::List(items) => items.as_slice(),
+        _ => std::slice::from_ref(paths),
+    };
+    for item in items {
+        let path = item.scalar().and_then(|scalar| scalar.text.parse::<Path>().ok());
+        if path.and_then(|path| remove(root, path.steps())).is_none() {
+            merge.problems.push(
+                Diagnostic::error("BP004", Place::Span(item.span), "`unset` names a field that does not exist")
+                    .fix("write the path of a field, such as `regions.eu-west-1`, or leave it out"),
+            );
+        }
+    }
+}
+
+/// Takes the value at a path out of its map.
+fn remove(node: &mut Node, steps: &[Step]) -> Option<Node> {
+    let (NodeKind::Map(entries), [Step::Key(key), rest @ ..]) = (&mut node.kind, steps) else { return None };
+    let at = entries.iter().position(|entry| *entry.key == **key)?;
+    if rest.is_empty() { Some(entries.remove(at).value) } else { remove(&mut entries[at].value, rest) }
 }
 
 /// Leaves out the patches of all other environments.

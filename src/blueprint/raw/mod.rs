@@ -59,6 +59,9 @@ pub struct Blueprint {
     #[schemars(extend("minProperties" = 1, "propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$"}))]
     #[schemars(extend("examples" = [{"home": {"role": "primary", "zones": ["zone-a", "zone-b", "zone-c"]}}]))]
     pub regions: BTreeMap<String, Region>,
+    /// The regions with `lost: true`, which `resolve` takes out of `regions`.
+    #[serde(skip)]
+    pub lost_regions: BTreeMap<String, Region>,
     /// Platform settings for all regions: Kubernetes, secrets and monitoring access.
     #[serde(default)]
     pub platform: Platform,
@@ -99,6 +102,7 @@ pub struct Blueprint {
     pub policy: Policy,
     /// The environments, by name. Each is a patch (RFC 7386) to this blueprint, selected with `--environment`.
     /// An environment inherits everything that it does not override, including DNS records, hosts and backup locations (BP285).
+    /// Its key `unset` lists paths that it drops after the patch. An overlay needs that, because its `null` edits the patch itself.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"staging": {"objectives": {"availability": "99.5%"}}}]))]
     pub environments: BTreeMap<Name, Patch>,

@@ -83,18 +83,60 @@ impl Default for Operations {
 }
 
 /// How long operators take to decide.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"regionFailover": "5m"}]))]
 pub struct Decision {
-    /// The time to decide on a region failover.
+    /// The time to decide on a region failover, or `automatic`.
+    /// With `automatic`, `hagen recover run` gives a silent region up without asking anybody; the time counts as 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("examples" = ["5m"]))]
+    #[schemars(with = "Option<String>")]
+    #[schemars(regex(pattern = r"^(automatic|([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?([0-9]+ms)?)$"))]
+    #[schemars(extend("examples" = ["5m"], "x-hagen-unit" = "duration", "x-hagen-word" = AUTOMATIC))]
     pub region_failover: Option<Duration>,
     /// The time to decide on a restore from backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10m"]))]
     pub restore: Option<Duration>,
+    /// Whether `regionFailover` is the word `automatic`.
+    #[serde(skip)]
+    pub automatic: bool,
+}
+
+const AUTOMATIC: &str = "automatic";
+
+impl Decision {
+    /// Whether a region is given up without a person. A written `0s` only says that the person is quick.
+    pub const fn is_automatic(&self) -> bool {
+        self.automatic
+    }
+}
+
+/// A [`Decision`] as a file has it.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct WrittenDecision {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    region_failover: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    restore: Option<Duration>,
+}
+
+impl Serialize for Decision {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let written = |time: Duration| if self.automatic { AUTOMATIC.to_owned() } else { time.to_string() };
+        WrittenDecision { region_failover: self.region_failover.map(written), restore: self.restore }
+            .serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Decision {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let WrittenDecision { region_failover, restore } = WrittenDecision::deserialize(deserializer)?;
+        let automatic = region_failover.as_deref() == Some(AUTOMATIC);
+        let time = region_failover.map(|text| if automatic { Ok(Duration::from_secs(0)) } else { text.parse() });
+        Ok(Self { region_failover: time.transpose().map_err(serde::de::Error::custom)?, restore, automatic })
+    }
 }
 
 /// A contact for incidents.

@@ -424,6 +424,15 @@ pub struct CrossRegion {
     /// The address of each region's primary, routable from the other regions.
     #[schemars(extend("examples" = [{"us-east-1": "pg.us-east-1.example.com", "eu-west-1": "pg.eu-west-1.example.com"}]))]
     pub endpoints: BTreeMap<String, Host>,
+    /// With `mode: logical`, the region that was primary first. Default: the primary region.
+    /// Every other region has its name in the path of its backups. `hagen recover` sets this, so that no path changes with the roles.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
+    #[schemars(extend("examples" = ["us-east-1"]))]
+    pub origin: Option<String>,
+    /// How many entries `resolve` took out of `to` because regions are lost.
+    #[serde(skip)]
+    pub lost_copies: usize,
 }
 
 /// How data is replicated to the other regions.

@@ -15,6 +15,16 @@ use crate::blueprint::units::{Bytes, Cpu, Duration, Percent};
 pub struct Region {
     /// Whether the region accepts writes or is a failover target.
     pub role: RegionRole,
+    /// Whether the region is given up. Nothing is rendered for it, and references to it drop out.
+    /// Its hosts drop out too, and the primary region gets its `geo` locations. Its own `role` no longer counts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("examples" = [false]))]
+    pub lost: bool,
+    /// The share of its own clients that DNS sends to this region, in whole percent. Default: `100%`.
+    /// The primary region gets the rest. With `0%` nothing fails over to the region, and it needs no `loadBalancer`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["100%"]))]
+    pub traffic: Option<Percent>,
     /// The provider of the region. It selects built-in values such as the hosted zone ids of load balancers.
     #[serde(default)]
     pub provider: Provider,
@@ -113,6 +123,17 @@ pub struct Geo {
     pub default: bool,
 }
 
+impl Geo {
+    /// Adds the locations of another region.
+    pub(crate) fn include(&mut self, other: &Self) {
+        self.continents.retain(|continent| !other.continents.contains(continent));
+        self.continents.extend(&other.continents);
+        self.countries.retain(|country| !other.countries.contains(country));
+        self.countries.extend(other.countries.iter().cloned());
+        self.default |= other.default;
+    }
+}
+
 /// A Route 53 continent code (F-DN-05).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
@@ -154,6 +175,17 @@ pub struct LoadBalancer {
 }
 
 impl LoadBalancer {
+    /// The first label of the name of a load balancer that does not exist yet.
+    pub(crate) const UNKNOWN_NAME: &str = "not-yet-known";
+    /// The hosted zone id of a load balancer that does not exist yet.
+    pub(crate) const UNKNOWN_ZONE: &str = "ZNOTYETKNOWN";
+
+    /// Whether its name or its hosted zone is a placeholder.
+    pub(crate) fn is_placeholder(&self) -> bool {
+        self.dns_name.as_str().split('.').next() == Some(Self::UNKNOWN_NAME)
+            || self.hosted_zone_id.as_deref() == Some(Self::UNKNOWN_ZONE)
+    }
+
     /// Whether its health is that of its region. An application load balancer has a group of targets for each service, and counts as
     /// unhealthy as soon as one of them is empty (F-DN-07): the least of the services would take the region from all hosts.
     pub fn speaks_for_region(&self) -> bool {

@@ -40,7 +40,7 @@ impl Resolver<'_> {
         let reached =
             |region: &&Region| region.spec.load_balancer.is_none() && region.spec.provider.has_route_53_aliases();
         for region in regions.iter().filter(reached) {
-            if record.routing == raw::Routing::Simple && !region.is_primary() {
+            if region.traffic() == 0 || (record.routing == raw::Routing::Simple && !region.is_primary()) {
                 continue;
             }
             self.problems.push(
@@ -51,6 +51,7 @@ impl Resolver<'_> {
                 )
                 .also(Place::Key(at.clone()), "this record points to the region")
                 .rests_on(at.key("routing"))
+                .rests_on(path!["regions", &region.name, "traffic"])
                 .rests_on(path!["regions", &region.name, "provider"])
                 .fix("write `loadBalancer: {dnsName: NAME}` with the DNS name from the provider"),
             );
@@ -114,9 +115,11 @@ impl Resolver<'_> {
         let Some(zone) = spec.dns.as_ref().map(|dns| dns.zone.as_str()) else { return };
         let failover = dns::failover(spec, record, &names::record_host(label, zone));
         let primary = self.regions.first().map(|region| region.name.clone()).unwrap_or_default();
+        let recovered = spec.metadata.epoch > 0 || !spec.lost_regions.is_empty();
         let wanted = matches!(record.failover, Some(raw::DnsFailover::Automatic | raw::DnsFailover::Gated));
         if record.routing != raw::Routing::Simple
             && self.regions.len() == 1
+            && !recovered
             && (wanted || record.routing == raw::Routing::Failover)
         {
             let place = if wanted { at.key("failover") } else { at.key("routing") };
@@ -163,9 +166,11 @@ impl Resolver<'_> {
             return;
         };
         let inside = |label: &str| label == primary || label.ends_with(&format!("-{primary}"));
-        if gate.host.as_str().split('.').any(inside) {
+        if gate.host.as_str().split('.').any(inside) && self.regions.len() > 1 {
+            // A failover makes the gate's region primary, and must not wait for another gate.
+            let report = if recovered { Diagnostic::warning } else { Diagnostic::error };
             self.problems.push(
-                Diagnostic::error("BP074", Place::Value(at.key("gate").key("host")), "the gate is hosted in the primary region")
+                report("BP074", Place::Value(at.key("gate").key("host")), "the gate is hosted in the primary region")
                     .also(Place::Key(path!["regions", &primary]), "the primary region")
                     .because("if that region fails, you cannot delete the object, and the health check cannot tell a deleted object from an unreachable one")
                     .fix("host the object in another region"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
+use crate::blueprint::units::Percent;
 use crate::blueprint::{Region, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
@@ -39,6 +40,26 @@ impl Resolver<'_> {
         regions.sort_by_key(|region| (!region.is_primary(), region.name.clone()));
         self.regions = regions;
         self.region_names();
+        self.traffic();
+    }
+
+    /// A share is a weight in DNS, and the primary region takes the rest.
+    fn traffic(&mut self) {
+        for region in &self.regions {
+            let (Some(written), percent) = (region.spec.traffic, region.traffic()) else { continue };
+            let (title, fix) = if percent > 100 || written != Percent::whole(percent) {
+                ("`traffic` must be a whole percentage from 0% to 100%", "write something like `5%`")
+            } else if region.is_primary() && percent < 100 && (percent > 0 || self.regions.len() > 1) {
+                (
+                    "the primary region cannot pass its clients on",
+                    "leave `traffic` out: the primary takes what the others leave",
+                )
+            } else {
+                continue;
+            };
+            let place = Place::Value(path!["regions", &region.name, "traffic"]);
+            self.problems.push(Diagnostic::error("BP310", place, title).fix(fix));
+        }
     }
 
     /// Each zone is in one region, once; what a list has too much is said in one finding.

@@ -3,7 +3,23 @@
 use crate::blueprint::raw::{FOREIGN_NAME, LINE};
 
 /// Forms by a part of their pattern that none before has: what they are, and what to write.
-const FORMS: [(&str, &str, &str); 25] = [
+const FORMS: [(&str, &str, &str); 29] = [
+    (
+        "^[0-9a-f]{8}(-",
+        "it must be the UID of the namespace `kube-system`",
+        "use what `kubectl get namespace kube-system -o jsonpath={.metadata.uid}` prints",
+    ),
+    ("^[a-z][-a-z0-9.]{0,127}$", "it must be the id of a recovery step", "write something like `new.infra`"),
+    (
+        "[{]region[}]",
+        "it must be a Kubernetes name, in which `{region}` stands for the region",
+        "use lower-case letters, digits, `-`, `.` and `{region}`",
+    ),
+    (
+        "^[A-Za-z0-9_][-A-Za-z0-9_.]*(/",
+        "it must be a relative path or a branch, and no part may begin with `.` or `-`",
+        "use letters, digits, `-`, `_` and `.`, with `/` between the parts",
+    ),
     ("|[0-9A-Fa-f:]+)$", "it must be a host name or an IP address, without a port", "use only the name or the address"),
     ("^https?://", "it must be a full URL", "use the prefix `https://` or `http://`"),
     ("\\.)+[a-z]", "it must be a lower-case domain name, not an address", "use the domain name"),

@@ -27,7 +27,7 @@ impl Walker {
             self.wrong_kind(node, wanted, outer, path);
             return;
         };
-        if self.unwritable(node, scalar, path) {
+        if self.unwritable(node, scalar, path) || get("x-hagen-word").is_some_and(|word| word == &*scalar.text) {
             return;
         }
         if let Some(unit) = get("x-hagen-unit").and_then(Value::as_str) {

@@ -42,7 +42,7 @@ pub fn probes(context: &Context<'_>) -> Vec<Probe> {
         };
         probes.push(Probe { kind: "public", host: host.clone(), url: url(&host), encrypted: endpoint.encrypted });
         // A region whose services are kept at zero has nothing behind its balancer.
-        if let Some(balancer) = context.region.spec.load_balancer.as_ref().filter(|_| serves) {
+        if let Some(balancer) = context.region.spec.load_balancer.as_ref().filter(|it| serves && !it.is_placeholder()) {
             let url = url(balancer.dns_name.as_str());
             probes.push(Probe { kind: "region", host: host.clone(), url, encrypted: endpoint.encrypted });
         }

@@ -112,7 +112,7 @@ fn switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Switch> {
     let Some(dead_man) = &blueprint.spec.operations.dead_man else { return Vec::new() };
     let file = dead_man.url_file.as_str();
     let readable = readable(blueprint, monitoring);
-    let alone = readable.is_empty() && blueprint.regions.len() == 1;
+    let alone = readable.is_empty() && blueprint.regions.len() == 1 && blueprint.spec.lost_regions.is_empty();
     let mut switches = Vec::new();
     if !readable.is_empty() {
         let (receiver, whose) = ("dead-man".to_owned(), "from the global Prometheus".to_owned());

@@ -131,7 +131,8 @@ fn slots(around: &Surroundings<'_>) -> Map<String, Value> {
 pub fn parameters(around: &Surroundings<'_>) -> Map<String, Value> {
     let cluster = around.cluster;
     let spec = &cluster.spec;
-    let regions = spec.cross_region.as_ref().map_or(0, |c| c.to.len());
+    // A lost region keeps its senders: another number would need a restart.
+    let regions = spec.cross_region.as_ref().map_or(0, |c| c.to.len() + c.lost_copies);
     let members = cluster.member_count(around.region);
     // Each member may stream and be copied at once; backups and other regions come on top. Never below Patroni's default.
     let senders = (2 * members + 2 * regions + 4).max(10);

@@ -1,0 +1,66 @@
+//! Takes the regions with `lost: true` out of a blueprint, with everything that refers to them.
+
+use std::collections::BTreeMap;
+
+use crate::blueprint::raw;
+use crate::diagnostics::{Diagnostic, Place};
+use crate::path;
+
+fn is_primary(region: &raw::Region) -> bool {
+    region.role == raw::RegionRole::Primary
+}
+
+/// The problem of a blueprint in which a region is lost and no other is primary. hagen never chooses the next primary.
+pub(super) fn without_primary(spec: &raw::Blueprint) -> Option<Diagnostic> {
+    let (name, _) = spec.regions.iter().find(|(_, region)| region.lost)?;
+    spec.regions.values().all(|region| region.lost || !is_primary(region)).then(|| {
+        Diagnostic::error("BP020", Place::Value(path!["regions", name, "lost"]), "no surviving region is primary")
+            .rests_on(path!["regions"])
+            .because("the role of a lost region no longer counts")
+            .fix("write `role: primary` in the region that takes over; `hagen recover plan` writes the whole overlay")
+    })
+}
+
+/// Moves the lost regions to `lost_regions`. A `crossRegion` stays even without copies, because member names depend on it.
+pub(super) fn take_out(spec: &mut raw::Blueprint) {
+    let (lost, living): (BTreeMap<_, _>, _) =
+        std::mem::take(&mut spec.regions).into_iter().partition(|(_, region)| region.lost);
+    spec.regions = living;
+    let primary = spec.regions.iter_mut().find(|(_, region)| is_primary(region));
+    let Some((name, primary)) = primary.filter(|_| !lost.is_empty()) else { return };
+    for geo in lost.values().filter_map(|region| region.geo.as_ref()) {
+        primary.geo.get_or_insert_default().include(geo);
+    }
+    let primary = name.clone();
+    let has =
+        |regions: &BTreeMap<String, raw::Region>, zone: &String| regions.values().any(|it| it.zones.contains(zone));
+    // A host without a zone stands in the region that was primary.
+    let lives = |zone: Option<&String>| match zone {
+        Some(zone) => !has(&lost, zone) || has(&spec.regions, zone),
+        None => !lost.values().any(is_primary),
+    };
+    for cluster in spec.postgres.values_mut() {
+        cluster.hosts.retain(|_, host| lives(Some(&host.zone)));
+        cluster.consensus.hosts.retain(|_, host| lives(host.zone.as_ref()));
+        cluster.router.hosts.retain(|_, host| lives(host.zone.as_ref()));
+        if let Some(cross) = &mut cluster.cross_region {
+            let copies = cross.to.len();
+            cross.to.retain(|region| !lost.contains_key(region) && *region != primary);
+            cross.lost_copies = copies - cross.to.len();
+            cross.endpoints.retain(|region, _| !lost.contains_key(region));
+        }
+    }
+    for cluster in spec.redis.values_mut() {
+        cluster.hosts.retain(|_, host| lives(Some(&host.zone)));
+        if let Some(sentinel) = &mut cluster.sentinel {
+            sentinel.hosts.retain(|_, host| lives(Some(&host.zone)));
+        }
+        if let Some(regions) = &mut cluster.regions {
+            regions.retain(|region| !lost.contains_key(region));
+        }
+    }
+    if let Some(monitoring) = &mut spec.monitoring {
+        monitoring.prometheus.endpoints.retain(|region, _| !lost.contains_key(region));
+    }
+    spec.lost_regions = lost;
+}
