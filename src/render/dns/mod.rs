@@ -11,6 +11,10 @@
 //! 3. `HOST` has one alias for each location, to the pair of the region that serves it (R-DN-05), or is the pair
 //!    itself (`routing: failover`), or leads to the primary's name (`routing: simple`).
 //!
+//! While a region has a `traffic` below 100 %, its locations lead to `REGION.share.HOST`, whose two weighted records divide
+//! them between its pair and the primary region. No name ever changes its routing policy, so UPSERTs lead from each stage of a
+//! recovery to any other.
+//!
 //! What decides is, for each region, two things together: the load balancer's own target health (EvaluateTargetHealth,
 //! F-DN-07; no check asks the instances behind it, F-DN-14), and one check from the outside through the whole way in,
 //! which sees what target health cannot: a gateway that is healthy in front of services that are not, and a balancer
@@ -26,7 +30,8 @@ mod records;
 use serde::Serialize;
 
 use super::{ArtifactKind, File, Jobs};
-use crate::blueprint::{Blueprint, dns};
+use crate::blueprint::raw::LoadBalancer;
+use crate::blueprint::{Blueprint, Region, dns};
 use crate::path;
 
 use health::Check;
@@ -66,7 +71,7 @@ pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
         },
         &plan,
     );
-    let script = Script { zone, prefix: checks.prefix(), system: &blueprint.name };
+    let script = script(blueprint, &records, zone, checks.prefix());
     jobs.push(
         File {
             path: "global/dns/apply.sh".to_owned(),
@@ -141,4 +146,28 @@ struct Script<'a> {
     zone: Zone<'a>,
     prefix: &'a str,
     system: &'a str,
+    /// The public names. Blanks separate the words of this list and the next ones.
+    hosts: String,
+    regions: String,
+    /// The regions whose load balancer is still to come.
+    unready: String,
+    /// Those of them that a record leads to.
+    placeholders: String,
+}
+
+fn script<'a>(blueprint: &'a Blueprint, records: &[dns::Record], zone: Zone<'a>, prefix: &'a str) -> Script<'a> {
+    let regions = |picks: &dyn Fn(&Region) -> bool| {
+        blueprint.regions.iter().filter(|it| picks(it)).map(|it| it.name.as_str()).collect::<Vec<_>>().join(" ")
+    };
+    let unready = |it: &Region| it.spec.load_balancer.as_ref().map_or(it.traffic() == 0, LoadBalancer::is_placeholder);
+    let named: Vec<&Region> = records.iter().flat_map(|record| record.regions(&blueprint.regions)).collect();
+    Script {
+        zone,
+        prefix,
+        system: &blueprint.name,
+        hosts: records.iter().map(|record| record.host.as_str()).collect::<Vec<_>>().join(" "),
+        regions: regions(&|_| true),
+        unready: regions(&unready),
+        placeholders: regions(&|it| unready(it) && named.iter().any(|region| region.name == it.name)),
+    }
 }

@@ -59,11 +59,19 @@ pub struct Page<'a> {
     batches: Vec<BatchLine<'a>>,
     checks: Vec<CheckLine<'a>>,
     hosts: Vec<Host<'a>>,
+    /// The regions that get less than all of their clients, with the percentage.
+    shares: Vec<Share<'a>>,
     any_failover: bool,
     target_low: u64,
     target_high: u64,
     target_source: &'static str,
     ttl: u64,
+}
+
+#[derive(Serialize)]
+struct Share<'a> {
+    region: &'a str,
+    percent: u64,
 }
 
 #[derive(Serialize)]
@@ -141,6 +149,12 @@ pub fn page<'a>(
             .map(|b| BatchLine { name: &b.name, comment: &b.comment, count: b.records.len() })
             .collect(),
         checks: checks.all().iter().map(check_line).collect(),
+        shares: blueprint
+            .regions
+            .iter()
+            .map(|region| Share { region: &region.name, percent: region.traffic() })
+            .filter(|share| share.percent < 100)
+            .collect(),
         any_failover: hosts.iter().any(|host| host.fails_over),
         hosts,
         target_low,

@@ -35,6 +35,8 @@ pub struct RecordSet {
     pub set_identifier: Option<String>,
     /// `PRIMARY` or `SECONDARY`.
     pub failover: Option<&'static str>,
+    /// Its share of the answers, in percent.
+    pub weight: Option<u64>,
     /// A continent's code.
     pub continent: Option<String>,
     /// A country's code, or `*` for everywhere else.
@@ -56,6 +58,7 @@ pub struct RecordSet {
 struct Policy {
     set_identifier: Option<String>,
     failover: Option<&'static str>,
+    weight: Option<u64>,
     continent: Option<String>,
     country: Option<String>,
     health_check: Option<String>,
@@ -72,9 +75,10 @@ struct Builder<'a> {
 /// All batches, in the order in which they are applied.
 pub fn batches(blueprint: &Blueprint, records: &[Record], checks: &Checks) -> Vec<Batch> {
     let zone = blueprint.spec.dns.as_ref().map_or("", |dns| dns.hosted_zone_id.as_str());
-    let mut stages: [(&str, &str, Vec<RecordSet>); 3] = [
+    let mut stages: [(&str, &str, Vec<RecordSet>); 4] = [
         ("regions", "a name for each region, to its load balancer", Vec::new()),
         ("failover", "failover pairs between the regions", Vec::new()),
+        ("shares", "weights for the regions that get a share of their clients", Vec::new()),
         ("answers", "the public names", Vec::new()),
     ];
     for record in records {
@@ -86,17 +90,18 @@ pub fn batches(blueprint: &Blueprint, records: &[Record], checks: &Checks) -> Ve
         let mut built: Vec<&str> = Vec::new();
         for answer in &record.answers {
             let head = answer.order[0].name.as_str();
-            if answer.order.len() > 1 && record.spec.routing == Routing::Geolocation && !built.contains(&head) {
+            if record.spec.routing == Routing::Geolocation && !built.contains(&head) {
                 built.push(head);
                 let name = names::failover_host(&record.host, head, &[]);
                 let pairs = builder.chain(&answer.order, name);
                 stages[1].2.extend(pairs);
+                stages[2].2.extend(builder.shares(answer, blueprint.primary()));
             }
         }
         for answer in &record.answers {
             let (pairs, answers) = builder.answer(answer);
             stages[1].2.extend(pairs);
-            stages[2].2.extend(answers);
+            stages[3].2.extend(answers);
         }
     }
     let mut batches = Vec::new();
@@ -149,7 +154,7 @@ impl Builder<'_> {
                 let passed: Vec<&str> = order[..=at].iter().map(|region| region.name.as_str()).collect();
                 names::failover_host(host, &behind.name, &passed)
             };
-            let health = match (self.record.is_gated(order, at), last) {
+            let health = match (self.record.is_gated(order, at) && !behind.is_primary(), last) {
                 (true, true) => self.checks.gated(self.record, behind),
                 (true, false) => self.checks.gate(self.record),
                 (false, true) => self.checks.region(self.record, behind),
@@ -170,23 +175,48 @@ impl Builder<'_> {
         sets
     }
 
+    /// The name that leads to the first region of a location, and to those behind it.
+    fn entry(&self, answer: &Answer) -> String {
+        let (host, head) = (&self.record.host, &answer.order[0].name);
+        if answer.order.len() == 1 { names::regional_host(host, head) } else { names::failover_host(host, head, &[]) }
+    }
+
+    /// The two weighted records of a region that gets only a share of its clients.
+    fn shares(&self, answer: &Answer, primary: &Region) -> Vec<RecordSet> {
+        let Some(percent) = answer.share() else { return Vec::new() };
+        let name = names::share_host(&self.record.host, &answer.order[0].name);
+        let weighted = |id: &str, weight, target: String, health: Option<String>| {
+            self.within(&name, &target, answer.order.len() > 1, || Policy {
+                set_identifier: Some(id.to_owned()),
+                weight: Some(weight),
+                health_check: health.clone(),
+                ..Policy::default()
+            })
+        };
+        let rest = names::regional_host(&self.record.host, &primary.name);
+        let mut sets = weighted("share", percent, self.entry(answer), None);
+        sets.extend(weighted("rest", 100 - percent, rest, self.checks.region(self.record, primary)));
+        sets
+    }
+
     /// The public name for one location, with the inner pairs that `routing: failover` needs besides.
     fn answer(&self, answer: &Answer) -> (Vec<RecordSet>, Vec<RecordSet>) {
         let host = &self.record.host;
         let head = &answer.order[0].name;
         if answer.location == Location::Anywhere {
-            if answer.order.len() == 1 {
+            if self.record.spec.routing == Routing::Simple {
                 let target = names::regional_host(host, head);
                 return (Vec::new(), self.within(host, &target, true, Policy::default));
             }
+            // An UPSERT cannot turn a pair into a simple record, so the last region holds both ranks.
+            let order = if answer.order.len() == 1 { answer.order.repeat(2) } else { answer.order.clone() };
             let (outer, inner) = self
-                .chain(&answer.order, host.clone())
+                .chain(&order, host.clone())
                 .into_iter()
                 .partition(|set| set.name.trim_end_matches('.') == host.as_str());
             return (inner, outer);
         }
-        let alone = answer.order.len() == 1;
-        let target = if alone { names::regional_host(host, head) } else { names::failover_host(host, head, &[]) };
+        let target = if answer.share().is_some() { names::share_host(host, head) } else { self.entry(answer) };
         let evaluate = self.record.evaluates();
         let (id, continent, country) = match &answer.location {
             Location::Continent(continent) => {
@@ -210,7 +240,7 @@ impl RecordSet {
     fn new(kind: &'static str, name: &str, alias: (&str, &str, bool), policy: Policy) -> Self {
         let (zone, target, evaluate) = alias;
         let column = |value: Option<&str>| value.unwrap_or("None").to_owned();
-        let columns = vec![
+        let mut columns = vec![
             name.to_owned(),
             kind.to_owned(),
             column(policy.set_identifier.as_deref()),
@@ -222,11 +252,13 @@ impl RecordSet {
             target.to_owned(),
             if evaluate { "True" } else { "False" }.to_owned(),
         ];
+        columns.extend(policy.weight.map(|weight| weight.to_string()));
         Self {
             name: format!("{name}."),
             kind,
             set_identifier: policy.set_identifier,
             failover: policy.failover,
+            weight: policy.weight,
             continent: policy.continent,
             country: policy.country,
             health_check: policy.health_check,
