@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::blueprint::{Blueprint, dns, raw};
+
 /// What happened, and where the system shall end up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -27,6 +29,19 @@ pub struct NewRegion {
 
 /// The shares of its clients, in percent, that a new region gets before it gets all.
 pub const SHARES: [u8; 2] = [5, 25];
+
+/// Whether traffic moves in shares: DNS will send clients to the new region while all is healthy, and a survivor serves the rest.
+/// `blueprint` describes the system before the loss.
+pub fn shares_traffic(blueprint: &Blueprint, intent: &Intent) -> bool {
+    let lost = intent.lost.as_deref().and_then(|name| blueprint.region(name));
+    let geo = lost.and_then(|region| region.spec.geo.as_ref());
+    let records = dns::records(&blueprint.spec, &blueprint.regions);
+    intent.to.is_some()
+        && intent.new.is_some()
+        && blueprint.spec.strategy == raw::Strategy::ActiveActive
+        && geo.is_some_and(|geo| geo.default || !geo.continents.is_empty() || !geo.countries.is_empty())
+        && records.iter().any(|record| record.spec.routing == raw::Routing::Geolocation)
+}
 
 /// A state of the system between two steps. Each is a valid blueprint with a rendered tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

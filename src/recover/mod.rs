@@ -1,1 +1,3 @@
 //! Carries a system through the loss of a region.
+
+pub mod stages;

@@ -1,0 +1,92 @@
+//! Edits the fields of a blueprint and notes the reasons. A path has dots between its keys; no edited key holds a dot.
+
+use serde_json::Value;
+
+use super::patch::flow;
+use crate::blueprint::Blueprint;
+
+/// Sentences about the values of all stages, each once.
+#[derive(Default)]
+pub struct Notes {
+    /// What follows from the blueprint.
+    pub derived: Vec<String>,
+    /// What a person must check.
+    pub guessed: Vec<String>,
+}
+
+impl Notes {
+    /// Notes what follows from the blueprint.
+    pub fn derive(&mut self, sentence: String) {
+        if !self.derived.contains(&sentence) {
+            self.derived.push(sentence);
+        }
+    }
+
+    /// Notes what a person must check.
+    pub fn guess(&mut self, sentence: String) {
+        if !self.guessed.contains(&sentence) {
+            self.guessed.push(sentence);
+        }
+    }
+}
+
+/// A blueprint on its way to a stage.
+pub struct Edit<'a> {
+    /// The blueprint before the recovery.
+    pub blueprint: &'a Blueprint,
+    /// What was written, with the edits so far.
+    pub fields: Value,
+    /// The reasons.
+    pub notes: &'a mut Notes,
+}
+
+impl Edit<'_> {
+    /// The value at a path, or null.
+    pub fn get(&self, path: &str) -> &Value {
+        path.split('.').fold(&self.fields, |value, key| &value[key])
+    }
+
+    /// The strings of the list at a path.
+    pub fn list(&self, path: &str) -> Vec<String> {
+        self.get(path).as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect()
+    }
+
+    /// Sets a value that needs no explanation.
+    pub fn set(&mut self, path: &str, value: impl Into<Value>) {
+        *path.split('.').fold(&mut self.fields, |value, key| &mut value[key]) = value.into();
+    }
+
+    /// Takes a value out.
+    pub fn remove(&mut self, path: &str) -> Option<Value> {
+        let (parent, key) = path.rsplit_once('.')?;
+        let parent = parent.split('.').try_fold(&mut self.fields, |value, key| value.get_mut(key))?;
+        parent.as_object_mut()?.shift_remove(key)
+    }
+
+    /// Sets a value that follows from the blueprint.
+    pub fn derive(&mut self, path: &str, value: impl Into<Value>, why: &str) {
+        let sentence = self.explained(path, value.into(), why);
+        self.notes.derive(sentence);
+    }
+
+    /// Sets a value that a person must check.
+    pub fn guess(&mut self, path: &str, value: impl Into<Value>, why: &str) {
+        let sentence = self.explained(path, value.into(), why);
+        self.notes.guess(sentence);
+    }
+
+    fn explained(&mut self, path: &str, value: Value, why: &str) -> String {
+        let sentence = format!("`{path}` is `{}`: {why}.", flow(&value));
+        self.set(path, value);
+        sentence
+    }
+
+    /// Puts one region in the place of another in a list, if the list has that.
+    pub fn exchange(&mut self, path: &str, old: &str, new: &str) {
+        let list = self.list(path);
+        if old != new && list.iter().any(|region| region == old) {
+            let others = list.iter().filter(|region| *region != new);
+            self.set(path, others.map(|region| if region == old { new } else { region }).collect::<Vec<_>>());
+        }
+    }
+}

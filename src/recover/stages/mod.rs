@@ -1,0 +1,137 @@
+//! Writes the overlay of each stage of a recovery.
+//!
+//! A stage is made by editing a copy of what the user wrote; its overlay is the difference. A recovery of one environment changes
+//! only that environment. A recovery of the base takes along the environments that have the same regions and roles, and holds the
+//! others as they are.
+
+mod edit;
+mod names;
+mod patch;
+mod region;
+mod stores;
+#[cfg(test)]
+mod tests;
+
+use serde_json::Value;
+
+use crate::blueprint::Blueprint;
+use crate::blueprint::load::{self, Input, Loaded};
+use crate::document::plain;
+use crate::procedure::intent::{Intent, NewRegion, SHARES, Stage, shares_traffic};
+use edit::{Edit, Notes};
+
+/// The stages of a recovery, and where their values come from.
+#[derive(Debug, Clone)]
+pub struct Overlays {
+    /// The YAML text of each stage's overlay, in order. Each applies to the original inputs alone.
+    pub stages: Vec<(Stage, String)>,
+    /// A sentence for each value that follows from the blueprint.
+    pub derived: Vec<String>,
+    /// A sentence for each value that a person must check.
+    pub guessed: Vec<String>,
+}
+
+/// The overlays that lead from a valid blueprint to what the intent asks for.
+pub fn overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlays, String> {
+    let blueprint = loaded.blueprint.as_ref().ok_or("the blueprint is not valid")?;
+    let (base, environments) = views(loaded)?;
+    let before = plain::json(&base.document.root);
+    let mut notes = Notes::default();
+    let mut texts = Vec::new();
+    for stage in stages(blueprint, intent) {
+        let own = staged(loaded, intent, stage, &mut notes)?;
+        let mut after = if loaded.environment.is_none() { own.clone() } else { before.clone() };
+        match &loaded.environment {
+            Some(name) => patch::environment(&mut after, name, &own),
+            None => {
+                for (name, view) in &environments {
+                    let wanted = beside(blueprint, view, intent, stage, &mut notes)?;
+                    patch::environment(&mut after, name, &wanted);
+                }
+            }
+        }
+        let fields = patch::yaml(&patch::between(&before, &after), 0);
+        texts.push((stage, format!("# {}\napiVersion: hagen.dev/v1\nkind: Overlay\n{fields}", title(intent, stage))));
+    }
+    Ok(Overlays { stages: texts, derived: notes.derived, guessed: notes.guessed })
+}
+
+fn stages(blueprint: &Blueprint, intent: &Intent) -> Vec<Stage> {
+    if intent.lost.is_none() {
+        return vec![Stage::Moved];
+    }
+    let mut stages = Vec::from_iter(intent.to.as_ref().map(|_| Stage::Alone));
+    if intent.new.is_some() {
+        stages.push(Stage::Joining);
+        if shares_traffic(blueprint, intent) {
+            stages.extend(SHARES.map(Stage::Share));
+        }
+        stages.push(Stage::Serving);
+    }
+    stages
+}
+
+/// The base of what was loaded, and each of its environments.
+fn views(loaded: &Loaded) -> Result<(Loaded, Vec<(String, Loaded)>), String> {
+    let sources = loaded.document.sources.iter();
+    let inputs = sources.map(|source| Input { name: source.name.clone(), text: source.text.clone(), directory: None });
+    let files = load::parse(inputs.collect());
+    if files.bases() != 1 {
+        return Err("a recovery needs exactly one base blueprint".to_owned());
+    }
+    let base = files.load(0, None);
+    let patches = base.document.root.get("environments").and_then(|all| all.map()).unwrap_or_default();
+    let environments = patches.iter().map(|patch| (patch.key.to_string(), files.load(0, Some(&patch.key)))).collect();
+    Ok((base, environments))
+}
+
+/// What an environment becomes while the base recovers.
+fn beside(base: &Blueprint, view: &Loaded, intent: &Intent, stage: Stage, notes: &mut Notes) -> Result<Value, String> {
+    let name = view.environment.as_deref().unwrap_or_default();
+    let regions = |of: &Blueprint| of.regions.iter().map(|region| region.name.clone()).collect::<Vec<_>>();
+    let Some(own) = view.blueprint.as_ref().filter(|own| regions(own) == regions(base)) else {
+        notes.derive(format!(
+            "`environments.{name}` stays as it is, because it has other regions or roles; plan its recovery with `--environment {name}`."
+        ));
+        return Ok(plain::json(&view.document.root));
+    };
+    notes.derive(format!("`environments.{name}` follows the base, because it has the same regions and roles."));
+    // The given load balancer replaces that of the base, not one that the environment has for itself.
+    let balancer =
+        |of: &Blueprint| Some(of.region(intent.lost.as_deref()?)?.spec.load_balancer.as_ref()?.dns_name.to_string());
+    let shared = balancer(own) == balancer(base);
+    let new = intent.new.clone().map(|new| NewRegion { balancer: new.balancer.filter(|_| shared), ..new });
+    staged(view, &Intent { new, ..intent.clone() }, stage, &mut Notes::default())
+}
+
+/// The fields of a blueprint in a stage.
+fn staged(view: &Loaded, intent: &Intent, stage: Stage, notes: &mut Notes) -> Result<Value, String> {
+    let blueprint = view.blueprint.as_ref().ok_or("the blueprint is not valid")?;
+    let find =
+        |name: &String| blueprint.region(name).ok_or_else(|| format!("there is no region `{}`", name.escape_debug()));
+    let (lost, to) = (intent.lost.as_ref().map(find).transpose()?, intent.to.as_ref().map(find).transpose()?);
+    let mut edit = Edit { blueprint, fields: plain::json(&view.document.root), notes };
+    edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
+    if let Some(to) = to.filter(|to| !to.is_primary()) {
+        region::promote(&mut edit, to);
+    }
+    match (lost, intent.new.as_ref().filter(|_| stage != Stage::Alone)) {
+        (Some(lost), Some(new)) => region::replace(&mut edit, lost, new, stage),
+        (Some(lost), None) => region::give_up(&mut edit, lost),
+        (None, _) => {}
+    }
+    Ok(edit.fields)
+}
+
+/// The first line of an overlay.
+fn title(intent: &Intent, stage: Stage) -> String {
+    let (lost, to) = (intent.lost.as_deref().unwrap_or_default(), intent.to.as_deref().unwrap_or_default());
+    let new = intent.new.as_ref().map_or("", |new| &new.name).escape_debug();
+    match stage {
+        Stage::Alone => format!("{lost} is lost, and {to} is primary."),
+        Stage::Joining => format!("{new} replaces the lost {lost}. DNS leaves it out."),
+        Stage::Share(percent) => format!("{new} replaces the lost {lost} and gets {percent}% of its clients."),
+        Stage::Serving => format!("{new} has replaced the lost {lost}."),
+        Stage::Moved => format!("{to} is primary after a planned move."),
+    }
+}

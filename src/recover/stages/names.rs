@@ -1,0 +1,65 @@
+//! Guesses the names in one region from those in another.
+
+use std::net::IpAddr;
+
+use crate::blueprint::Region;
+
+/// The text with every whole `word` replaced, if it has one. A zone's letter may follow a word that ends in a digit.
+pub fn replaced(text: &str, word: &str, with: &str) -> Option<String> {
+    let numbered = word.ends_with(|c: char| c.is_ascii_digit());
+    let continues = |c: char| c.is_ascii_digit() || (!numbered && c.is_ascii_alphabetic());
+    let (mut out, mut done) = (String::new(), 0);
+    for (at, _) in text.match_indices(word) {
+        let end = at + word.len();
+        if !text[..at].ends_with(|c: char| c.is_ascii_alphanumeric()) && !text[end..].starts_with(continues) {
+            out.extend([&text[done..at], with]);
+            done = end;
+        }
+    }
+    (done > 0).then(|| out + &text[done..])
+}
+
+/// Whether a text has the name of a region in it.
+pub fn mentions(text: &str, region: &Region) -> bool {
+    [region.aws_region(), &region.name].iter().any(|word| replaced(text, word, "").is_some())
+}
+
+/// One region in the place of another.
+#[derive(Clone, Copy)]
+pub struct Move<'a> {
+    /// The region that had the place.
+    pub from: &'a Region,
+    /// The region that takes it.
+    pub to: &'a Region,
+}
+
+impl Move<'_> {
+    /// A name for the new region, if the old one follows a pattern. A region that is rebuilt under its name keeps its names.
+    pub fn name(self, text: &str) -> Option<String> {
+        replaced(text, self.from.aws_region(), self.to.aws_region())
+            .or_else(|| replaced(text, &self.from.name, &self.to.name))
+            .or_else(|| (self.from.name == self.to.name).then(|| text.to_owned()))
+    }
+
+    /// An address for the new region, with or without a port, and the reason for it.
+    pub fn address(self, text: &str) -> (String, String) {
+        let from = &self.from.name;
+        let numeric = text.parse::<IpAddr>().is_ok() || text.parse::<std::net::SocketAddr>().is_ok();
+        match self.name(text) {
+            _ if numeric => (text.to_owned(), format!("this is the address in {from}; hagen cannot know the new one")),
+            Some(name) => (name, self.why()),
+            None => (format!("{}.{text}", self.to.name), format!("the name in {from} follows no pattern")),
+        }
+    }
+
+    /// The reason for a name that follows the pattern.
+    pub fn why(self) -> String {
+        format!("it is modelled on {}", self.from.name)
+    }
+
+    /// The zone in the same position, if the old region has this one.
+    pub fn zone(self, zone: &str) -> Option<String> {
+        let at = self.from.spec.zones.iter().position(|own| own == zone)?;
+        self.to.spec.zones.iter().cycle().nth(at).cloned()
+    }
+}

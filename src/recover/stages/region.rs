@@ -1,0 +1,181 @@
+//! The three edits that stages consist of: a region is promoted, given up or replaced.
+
+use serde_json::Value;
+
+use super::edit::{Edit, Notes};
+use super::names::{Move, mentions, replaced};
+use super::stores;
+use crate::blueprint::Region;
+use crate::blueprint::dns::zones;
+use crate::blueprint::raw::{DomainName, LoadBalancer, LoadBalancerKind, Provider, Routing};
+use crate::document::Path;
+use crate::procedure::intent::{NewRegion, Stage};
+
+const ALERTMANAGERS: &str = "monitoring.exporters.alertmanagers";
+
+/// Exchanges the roles of the primary region and another. `warm` stays: a primary ignores it, and it counts again on the way home.
+pub fn promote(edit: &mut Edit<'_>, to: &Region) {
+    let blueprint = edit.blueprint;
+    let from = blueprint.primary();
+    edit.set(&format!("regions.{}.role", from.name), "secondary");
+    let at = format!("regions.{}", to.name);
+    edit.derive(&format!("{at}.role"), "primary", "it takes the writes, and its services get the primary's replicas");
+    edit.remove(&format!("{at}.traffic"));
+    stores::promote(edit, Move { from, to });
+    for (label, record) in blueprint.spec.dns.iter().flat_map(|dns| &dns.records) {
+        if to.spec.load_balancer.is_none() {
+            balancer(edit, Move { from, to }, None);
+        }
+        if record.routing != Routing::Simple
+            && record.gate.as_ref().is_some_and(|gate| mentions(gate.host.as_str(), to))
+        {
+            edit.notes.guess(format!(
+                "`dns.records.{label}.gate` stays in {}, which becomes primary: host it elsewhere before the next failover.",
+                to.name
+            ));
+        }
+    }
+}
+
+/// Marks a region as lost.
+pub fn give_up(edit: &mut Edit<'_>, lost: &Region) {
+    let at = format!("regions.{}", lost.name);
+    edit.derive(&format!("{at}.lost"), true, "references to it drop out, and the primary region gets its clients");
+    edit.remove(&format!("{at}.clusterId"));
+    stores::destinations(edit, lost, None);
+    let living: Vec<_> = edit.list(ALERTMANAGERS).into_iter().filter(|address| !mentions(address, lost)).collect();
+    if !living.is_empty() {
+        edit.set(ALERTMANAGERS, living);
+    }
+    for section in ["platform", "services", "external", "operations"] {
+        remaining(&edit.fields[section], &Path::root().key(section), lost, edit.notes);
+    }
+}
+
+/// Puts a new region in the place of a lost one.
+pub fn replace(edit: &mut Edit<'_>, lost: &Region, new: &NewRegion, stage: Stage) {
+    let region = described(lost, new);
+    let change = Move { from: lost, to: &region };
+    let at = |field: &str| format!("regions.{}.{field}", new.name);
+    let fields = edit.remove(&format!("regions.{}", lost.name));
+    edit.set(&format!("regions.{}", new.name), fields);
+    inherit_locations(edit, lost, &new.name);
+    edit.remove(&at("clusterId"));
+    if lost.is_primary() {
+        edit.remove(&at("warm"));
+    }
+    if new.zones.is_empty() {
+        edit.guess(&at("zones"), region.spec.zones.clone(), &format!("{}; `--zones` sets it", change.why()));
+    } else {
+        edit.set(&at("zones"), new.zones.clone());
+    }
+    if let Some(context) = &lost.spec.kube_context {
+        edit.guess(&at("kubeContext"), change.name(context).unwrap_or_else(|| new.name.clone()), &change.why());
+    }
+    balancer(edit, change, new.balancer.as_deref());
+    match stage {
+        Stage::Joining => edit.set(&at("traffic"), "0%"),
+        Stage::Share(percent) => edit.set(&at("traffic"), format!("{percent}%")),
+        _ => drop(edit.remove(&at("traffic"))),
+    }
+    stores::replace(edit, change);
+    stores::destinations(edit, lost, Some(&region));
+    stores::endpoint(edit, "monitoring.prometheus.endpoints", change);
+    let before = edit.list(ALERTMANAGERS);
+    let after: Vec<_> = before.iter().map(|address| change.name(address).unwrap_or_else(|| address.clone())).collect();
+    if after != before {
+        edit.guess(ALERTMANAGERS, after, &change.why());
+    }
+    for waiver in edit.fields.pointer_mut("/policy/waive").and_then(Value::as_array_mut).into_iter().flatten() {
+        let keys = waiver["at"].as_str().unwrap_or_default().split('.').collect::<Vec<_>>();
+        if keys.starts_with(&["regions", &lost.name]) {
+            waiver["at"] = [&["regions", &new.name], &keys[2..]].concat().join(".").into();
+        }
+    }
+    if lost.name != new.name {
+        for section in ["platform", "services", "postgres", "redis", "external", "dns", "monitoring", "operations"] {
+            remaining(&edit.fields[section], &Path::root().key(section), lost, edit.notes);
+        }
+    }
+}
+
+/// If the new region has the name of one that was lost earlier, it overwrites that entry. The clients of both need an answer.
+fn inherit_locations(edit: &mut Edit<'_>, lost: &Region, name: &str) {
+    let Some(mut geo) = edit.blueprint.spec.lost_regions.get(name).and_then(|former| former.geo.clone()) else {
+        return;
+    };
+    let at = format!("regions.{name}.geo");
+    if let Ok(own) = serde_json::from_value(edit.get(&at).clone()) {
+        geo.include(&own);
+    }
+    let why = format!("it gets its former clients and those of {}", lost.name);
+    edit.derive(&at, serde_json::to_value(geo).unwrap_or_default(), &why);
+}
+
+/// The new region, as far as its names depend on it.
+fn described(lost: &Region, new: &NewRegion) -> Region {
+    let mut spec = lost.spec.clone();
+    if !new.zones.is_empty() {
+        spec.zones.clone_from(&new.zones);
+    } else if new.name != lost.name {
+        for (at, zone) in spec.zones.iter_mut().enumerate() {
+            let renamed =
+                replaced(zone, lost.aws_region(), &new.name).or_else(|| replaced(zone, &lost.name, &new.name));
+            *zone = renamed.unwrap_or_else(|| format!("{}-{}", new.name, at + 1));
+        }
+    }
+    let known = spec.load_balancer.take().zip(new.balancer.as_deref());
+    spec.load_balancer = known.map(|(former, name)| LoadBalancer { dns_name: DomainName::new(name), ..former });
+    Region { name: new.name.clone(), spec }
+}
+
+/// Gives a region a load balancer like that of another. Placeholders stand for what only the provider can tell.
+fn balancer(edit: &mut Edit<'_>, change: Move<'_>, name: Option<&str>) {
+    let Some(former) = &change.from.spec.load_balancer else { return };
+    let at = |field: &str| format!("regions.{}.loadBalancer.{field}", change.to.name);
+    let (region, unknown) = (change.to.aws_region(), LoadBalancer::UNKNOWN_NAME);
+    let on_aws = change.to.spec.provider == Provider::Aws;
+    if former.kind == LoadBalancerKind::Network {
+        edit.set(&at("kind"), "network");
+    }
+    let placeholder = match former.kind {
+        _ if !on_aws => format!("{unknown}.{region}.invalid"),
+        LoadBalancerKind::Network => format!("{unknown}.elb.{region}.amazonaws.com"),
+        LoadBalancerKind::Application => format!("{unknown}.{region}.elb.amazonaws.com"),
+    };
+    match name {
+        Some(name) => edit.set(&at("dnsName"), name),
+        None => edit.guess(&at("dnsName"), placeholder, "this placeholder stands until the load balancer exists"),
+    }
+    if region == change.from.aws_region() {
+        return;
+    }
+    edit.remove(&at("hostedZoneId"));
+    match zones::load_balancer(region, former.kind) {
+        Some(id) if !on_aws => edit.set(&at("hostedZoneId"), id),
+        None if edit.blueprint.spec.dns.is_some() => edit.guess(
+            &at("hostedZoneId"),
+            LoadBalancer::UNKNOWN_ZONE,
+            "hagen knows no id for this region; set the load balancer's CanonicalHostedZoneId with `--with`",
+        ),
+        _ => {}
+    }
+}
+
+/// Notes the values that still name the lost region. Only their owner knows whether they exist elsewhere.
+fn remaining(value: &Value, at: &Path, lost: &Region, notes: &mut Notes) {
+    match value {
+        Value::Object(map) => {
+            for (key, value) in map.iter().filter(|(key, _)| *key != "origin") {
+                remaining(value, &at.key(key), lost, notes);
+            }
+        }
+        Value::String(text) if mentions(text, lost) => {
+            notes.guess(format!(
+                "`{at}` stays as it is, but names {}: check that it works without that region.",
+                lost.name
+            ));
+        }
+        _ => {}
+    }
+}

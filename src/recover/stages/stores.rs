@@ -1,0 +1,161 @@
+//! What a stage changes in data stores, their hosts and their backup destinations.
+
+use serde_json::Value;
+
+use super::edit::Edit;
+use super::names::{Move, replaced};
+use crate::blueprint::Region;
+use crate::blueprint::raw::CrossRegionMode;
+
+/// Where a data store lists hosts.
+const HOSTS: [&str; 4] = ["hosts", "consensus.hosts", "router.hosts", "sentinel.hosts"];
+
+/// Turns replication round. A store without a copy in the new primary region moves there without its data.
+pub fn promote(edit: &mut Edit<'_>, change: Move<'_>) {
+    let (blueprint, from, to) = (edit.blueprint, &change.from.name, &change.to.name);
+    for cluster in &blueprint.postgres {
+        let at = format!("postgres.{}", cluster.name);
+        if cluster.role(change.to).is_none() {
+            relocate(edit, &at, change);
+            edit.notes.guess(format!("`{at}` has no copy in {to}: restore it there before clients use it."));
+            continue;
+        }
+        edit.exchange(&format!("{at}.crossRegion.to"), to, from);
+        let cross = cluster.spec.cross_region.as_ref();
+        if cross.is_some_and(|cross| cross.mode == CrossRegionMode::Logical && cross.origin.is_none()) {
+            edit.derive(
+                &format!("{at}.crossRegion.origin"),
+                from.as_str(),
+                "each region keeps the path of its backups",
+            );
+        }
+        for (list, name, _) in hosts(edit, &at).into_iter().filter(|(.., host)| host["zone"].is_null()) {
+            let why = "a host without a zone would follow the primary role to another region";
+            edit.guess(&format!("{list}.{name}.zone"), change.from.spec.zones.first().cloned(), why);
+        }
+    }
+    for cluster in blueprint.redis.iter().filter(|it| it.in_region(change.from) && !it.in_region(change.to)) {
+        let at = format!("redis.{}", cluster.name);
+        relocate(edit, &at, change);
+        edit.notes.guess(format!("`{at}` moves to {to} and starts empty: it ran beside the primary, and not there."));
+    }
+}
+
+/// Gives the new region every store that the lost one had.
+pub fn replace(edit: &mut Edit<'_>, change: Move<'_>) {
+    let blueprint = edit.blueprint;
+    for cluster in &blueprint.postgres {
+        let at = format!("postgres.{}", cluster.name);
+        relocate(edit, &at, change);
+        // The last region is rebuilt where the copy was, so nothing is left to copy to.
+        if blueprint.regions.len() == 1 && edit.list(&format!("{at}.crossRegion.to")) == [change.to.name.clone()] {
+            edit.remove(&format!("{at}.crossRegion"));
+        }
+        let logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
+        if logical && cluster.spec.backup.is_some() && change.from.name == change.to.name {
+            edit.notes.guess(format!(
+                "`{at}.backup` keeps its path in {}, but the subscriber is a new cluster: move the former backups away first.",
+                change.to.name
+            ));
+        }
+    }
+    for cluster in &blueprint.redis {
+        relocate(edit, &format!("redis.{}", cluster.name), change);
+    }
+}
+
+/// The hosts of a store: the path of the list, the name and the fields of each.
+fn hosts(edit: &Edit<'_>, store: &str) -> Vec<(String, String, Value)> {
+    let mut all = Vec::new();
+    for list in HOSTS.map(|list| format!("{store}.{list}")) {
+        let entries = edit.get(&list).as_object().into_iter().flatten();
+        all.extend(entries.map(|(name, host)| (list.clone(), name.clone(), host.clone())));
+    }
+    all
+}
+
+/// Moves what a store has in one region to another.
+fn relocate(edit: &mut Edit<'_>, store: &str, change: Move<'_>) {
+    for list in ["crossRegion.to", "regions"] {
+        edit.exchange(&format!("{store}.{list}"), &change.from.name, &change.to.name);
+    }
+    endpoint(edit, &format!("{store}.crossRegion.endpoints"), change);
+    let former = edit.blueprint.spec.lost_regions.get(&change.to.name);
+    for (list, name, host) in hosts(edit, store) {
+        if former.is_some_and(|former| former.zones.iter().any(|zone| host["zone"] == *zone)) {
+            edit.remove(&format!("{list}.{name}"));
+        }
+    }
+    for (list, name, mut host) in hosts(edit, store) {
+        match host["zone"].as_str().map(|zone| change.zone(zone)) {
+            Some(Some(zone)) => host["zone"] = zone.into(),
+            None if change.from.is_primary() => {}
+            _ => continue,
+        }
+        edit.remove(&format!("{list}.{name}"));
+        let free = change.name(&name).filter(|name| edit.get(&list).get(name).is_none());
+        let at = format!("{list}.{}", free.unwrap_or(name));
+        let (address, why) = change.address(host["address"].as_str().unwrap_or_default());
+        rename_directories(&mut host, change);
+        edit.set(&at, host);
+        edit.guess(&format!("{at}.address"), address, &why);
+    }
+}
+
+fn rename_directories(value: &mut Value, change: Move<'_>) {
+    match value {
+        Value::Object(map) => map.values_mut().for_each(|value| rename_directories(value, change)),
+        Value::String(text) if text.starts_with('/') => *text = change.name(text).unwrap_or_else(|| text.clone()),
+        _ => {}
+    }
+}
+
+/// Moves the entry of a region in a map of addresses.
+pub fn endpoint(edit: &mut Edit<'_>, map: &str, change: Move<'_>) {
+    if let Some(Value::String(former)) = edit.remove(&format!("{map}.{}", change.from.name)) {
+        let (address, why) = change.address(&former);
+        edit.guess(&format!("{map}.{}", change.to.name), address, &why);
+    }
+}
+
+/// Makes the surviving bucket of each pair the destination, and gives a new standby region a replica of it.
+pub fn destinations(edit: &mut Edit<'_>, lost: &Region, new: Option<&Region>) {
+    let blueprint = edit.blueprint;
+    let is_lost = |region: Option<&String>| region.is_some_and(|region| lost.is_called(region));
+    for (name, store) in &blueprint.spec.backup {
+        let at = |field: &str| format!("backup.{name}.{field}");
+        let replica = store.replicate_to.as_ref().zip(store.replica_bucket.as_ref());
+        let gone = match (is_lost(store.region.as_ref()), replica) {
+            (true, Some((region, bucket))) => {
+                let field = if store.bucket.is_some() { "bucket" } else { "container" };
+                edit.derive(&at(field), bucket.as_str(), &format!("this copy in {region} survives"));
+                edit.set(&at("region"), blueprint.region(region).map_or(region.as_str(), Region::aws_region));
+                store.bucket.as_ref().or(store.container.as_ref())
+            }
+            (true, None) => {
+                edit.notes.guess(format!(
+                    "`backup.{name}` stays in {}, because it has no `replicaBucket`: archiving and restores fail while it is down.",
+                    lost.name
+                ));
+                continue;
+            }
+            (false, _) if is_lost(store.replicate_to.as_ref()) => store.replica_bucket.as_ref(),
+            (false, _) => continue,
+        };
+        edit.remove(&at("replicateTo"));
+        edit.remove(&at("replicaBucket"));
+        // A region that is restored from backups must read the bucket that has them.
+        let standby = new.filter(|new| blueprint.regions.len() > 1 && edit.get(&at("region")) != new.aws_region());
+        let Some(to) = standby else { continue };
+        edit.set(&at("replicateTo"), to.aws_region());
+        if let Some(gone) = gone {
+            let living = replica.and_then(|(region, bucket)| replaced(bucket, region, to.aws_region()));
+            let bucket = Move { from: lost, to }.name(gone).or(living).unwrap_or_else(|| format!("{gone}-{}", to.name));
+            edit.guess(
+                &at("replicaBucket"),
+                bucket,
+                &format!("{} needs a copy that outlives the other region", to.name),
+            );
+        }
+    }
+}

@@ -1,0 +1,252 @@
+//! Makes every stage of every blueprint in the repository, and checks what must hold between the stages.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use serde_json::json;
+
+use super::*;
+use crate::document::{Source, yaml};
+use crate::loading;
+use crate::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
+
+static ENGINE: LazyLock<Engine> = LazyLock::new(|| Engine::embedded().unwrap());
+
+const PLATFORM: &str = "blueprints/agentic-platform.yaml";
+const BALANCER: &str = "new-1.elb.us-west-2.amazonaws.com";
+
+fn read(path: impl AsRef<Path>) -> Vec<String> {
+    vec![std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()]
+}
+
+fn blueprints(directory: &Path) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for path in std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.is_dir() {
+            found.extend(blueprints(&path));
+        } else if path.extension().is_some_and(|it| it == "yaml") && read(&path)[0].contains("\nkind: Blueprint") {
+            found.push(path);
+        }
+    }
+    found
+}
+
+fn parsed(texts: &[String]) -> load::Files {
+    let input =
+        |(at, text): (usize, &String)| Input { name: format!("{at}.yaml"), text: text.clone(), directory: None };
+    load::parse(texts.iter().enumerate().map(input).collect())
+}
+
+/// The base and all environments, which must be valid.
+fn valid(texts: &[String]) -> Vec<Loaded> {
+    let all = loading::load_all(&parsed(texts), 0, None);
+    for view in &all {
+        let problems: Vec<_> = view.problems.iter().map(|problem| (&problem.id, &problem.title)).collect();
+        assert!(!view.is_invalid(), "{:?}: {problems:?}\n{:.300}\n{}", view.environment, texts[0], texts[1..].concat());
+    }
+    all
+}
+
+fn base(texts: &[String]) -> Blueprint {
+    valid(texts).remove(0).blueprint.unwrap()
+}
+
+fn with(texts: &[String], overlay: &str) -> Vec<String> {
+    [texts, &[overlay.to_owned()]].concat()
+}
+
+fn patched(path: &str, fields: &str) -> Vec<String> {
+    with(&read(path), &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{fields}\n"))
+}
+
+fn loss(blueprint: &Blueprint, lost: &str, new: &str) -> Intent {
+    let to = blueprint.regions.iter().map(|region| region.name.clone()).find(|name| name != lost);
+    Intent { lost: Some(lost.into()), to, new: Some(NewRegion { name: new.into(), zones: Vec::new(), balancer: None }) }
+}
+
+fn planned(to: &str) -> Intent {
+    Intent { lost: None, to: Some(to.into()), new: None }
+}
+
+/// The inputs of each stage of the base.
+fn inputs(texts: &[String], intent: &Intent) -> BTreeMap<Stage, Vec<String>> {
+    let stages = overlays(&valid(texts)[0], intent).unwrap().stages;
+    stages.into_iter().map(|(stage, overlay)| (stage, with(texts, &overlay))).collect()
+}
+
+fn fields(view: &Loaded) -> Value {
+    let mut fields = plain::json(&view.document.root);
+    fields["environments"] = Value::Null;
+    fields
+}
+
+/// Where the clusters of a region keep their backups.
+fn repositories(blueprint: &Blueprint, region: &str) -> Vec<String> {
+    let region = blueprint.region(region).unwrap();
+    let mut all = Vec::new();
+    for store in blueprint.spec.backup.values() {
+        let near = region.near(store);
+        let paths: Vec<_> = blueprint.postgres.iter().map(|it| it.repository(&blueprint.name, region, store)).collect();
+        all.push(format!("{:?} {:?} {paths:?}", near.bucket, near.region));
+    }
+    all
+}
+
+fn check_stages(texts: &[String], views: &[Loaded], at: usize, intent: &Intent) {
+    let before = views[at].blueprint.as_ref().unwrap();
+    for (stage, overlay) in overlays(&views[at], intent).unwrap().stages {
+        let staged = valid(&with(texts, &overlay));
+        let after = staged[at].blueprint.as_ref().unwrap();
+        assert_eq!(after.spec.metadata.epoch, stage.epoch(before.spec.metadata.epoch));
+        assert_eq!(after.regions.len() + usize::from(stage == Stage::Alone), before.regions.len());
+        if let Some(to) = &intent.to {
+            assert_eq!(&after.primary().name, to);
+            assert_eq!(repositories(before, to), repositories(after, to), "{overlay}");
+        }
+        for other in (0..views.len()).filter(|other| at > 0 && *other != at) {
+            assert_eq!(fields(&views[other]), fields(&staged[other]), "{overlay}");
+        }
+    }
+}
+
+#[test]
+fn every_stage_of_every_blueprint_is_valid() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let directories = ["blueprints", "examples", "tests/conformance/blueprints", "tests/blueprints"];
+    let paths: Vec<_> = directories.iter().flat_map(|directory| blueprints(&root.join(directory))).collect();
+    assert!(paths.len() > 20);
+    for texts in paths.iter().map(read) {
+        let views = valid(&texts);
+        for (at, blueprint) in views.iter().flat_map(|view| &view.blueprint).enumerate() {
+            for region in &blueprint.regions {
+                for new in ["eu-north-1", &region.name] {
+                    check_stages(&texts, &views, at, &loss(blueprint, &region.name, new));
+                }
+                if !region.is_primary() {
+                    check_stages(&texts, &views, at, &planned(&region.name));
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_second_loss_follows_the_first() {
+    for path in
+        [PLATFORM, "tests/blueprints/route53/three-regions.yaml", "tests/conformance/blueprints/loopback-regions.yaml"]
+    {
+        let first = base(&read(path));
+        let lost = &first.primary().name;
+        let stages = inputs(&read(path), &loss(&first, lost, "us-west-2"));
+        for texts in [&stages[&Stage::Alone], &stages[&Stage::Serving]] {
+            let views = valid(texts);
+            for (at, second) in views.iter().flat_map(|view| &view.blueprint).enumerate() {
+                for new in ["eu-west-1", "ca-central-1", lost].into_iter().filter(|new| second.region(new).is_none()) {
+                    check_stages(texts, &views, at, &loss(second, &second.primary().name, new));
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_move_there_and_back_changes_only_the_epoch() {
+    let there = &inputs(&read(PLATFORM), &planned("eu-west-1"))[&Stage::Moved];
+    let home = valid(&inputs(there, &planned("us-east-1"))[&Stage::Moved]);
+    let before = valid(&read(PLATFORM));
+    assert_eq!(patch::between(&fields(&before[0]), &fields(&home[0])), json!({"metadata": {"epoch": 2}}));
+    assert_eq!(fields(&before[1]), fields(&home[1]));
+}
+
+fn tree(blueprint: &Blueprint) -> ArtifactSet {
+    let set = render(blueprint, &ENGINE, &Selection::default()).unwrap();
+    let problems = crate::verify::verify(blueprint, &set, &Selection::default()).problems;
+    assert!(problems.is_empty(), "{}: {problems:?}", blueprint.name);
+    set
+}
+
+fn objects(set: &ArtifactSet, region: &str) -> Vec<Value> {
+    let files =
+        set.values().filter(|file| file.kind == ArtifactKind::Kubernetes && file.region.as_deref() == Some(region));
+    let nodes = files.flat_map(|file| yaml::parse_foreign(&Source::new(file.path.clone(), file.text.clone()), 0).0);
+    nodes.map(|node| plain::json(&node)).collect()
+}
+
+#[test]
+fn stages_of_every_shape_render() {
+    for path in [
+        "examples/active-passive/blueprint.yaml",
+        "examples/data-in-two-regions/blueprint.yaml",
+        "tests/blueprints/route53/simple.yaml",
+        "tests/blueprints/route53/three-regions.yaml",
+        "tests/conformance/blueprints/loopback-logical.yaml",
+        "tests/conformance/blueprints/loopback-regions.yaml",
+        "tests/conformance/blueprints/subscriber-kubernetes.yaml",
+    ] {
+        let before = base(&read(path));
+        for texts in inputs(&read(path), &loss(&before, &before.primary().name, "ca-central-1")).values() {
+            let gone = format!("{}/", before.primary().name);
+            assert!(tree(&base(texts)).keys().all(|path| !path.starts_with(&gone)));
+        }
+    }
+}
+
+#[test]
+fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
+    let texts = patched(PLATFORM, "regions: {us-east-1: {clusterId: 3f2b8c1e-7a4d-4e9b-b5c6-0d1e2f3a4b5c}}");
+    let before = base(&texts);
+    let mut intent = loss(&before, "us-east-1", "us-west-2");
+    intent.new.as_mut().unwrap().balancer = Some(BALANCER.into());
+    let stages = inputs(&texts, &intent);
+    assert_eq!(stages.len(), 5);
+    let former = objects(&tree(&before), "eu-west-1");
+    let mut trees = BTreeMap::new();
+    for stage in [Stage::Alone, Stage::Joining, Stage::Share(5), Stage::Serving] {
+        let after = base(&stages[&stage]);
+        assert!(after.regions.iter().all(|region| region.spec.cluster_id.is_none()));
+        assert_eq!(after.services[0].replicas(after.primary()), before.services[0].replicas(before.primary()));
+        let set = tree(&after);
+        assert!(set["eu-west-1/kubernetes/postgres-main-pool.yaml"].text.contains("= host=postgres-main port"));
+        let now = objects(&set, "eu-west-1");
+        for old in &former {
+            let name = &old["metadata"]["name"];
+            let new = now.iter().find(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == *name);
+            assert_eq!(new.map(|new| &new["spec"]["selector"]), Some(&old["spec"]["selector"]), "{name}");
+        }
+        trees.insert(stage, set);
+    }
+    for region in ["eu-west-1", "us-west-2"] {
+        assert!(objects(&trees[&Stage::Joining], region) == objects(&trees[&Stage::Serving], region));
+    }
+    let plan = |stage| &trees[&stage]["global/dns/plan.tsv"].text;
+    assert_eq!(plan(Stage::Joining).lines().filter(|line| line.contains("us-west-2")).count(), 2, "a name and a check");
+    assert!(plan(Stage::Share(5)).contains("us-west-2.failover.api.agentic-platform.com\tTrue\t5\n"));
+    assert!(!plan(Stage::Serving).contains(".share."));
+}
+
+#[test]
+fn only_the_word_makes_a_failover_automatic() {
+    for (written, automatic) in [("automatic", true), ("0s", false)] {
+        let fields = format!("operations: {{decision: {{regionFailover: {written}}}}}");
+        let decision = base(&patched("blueprints/minimal.yaml", &fields)).spec.operations.decision;
+        assert_eq!((decision.is_automatic(), decision.region_failover.unwrap().secs()), (automatic, 0));
+        assert_eq!(json!(decision)["regionFailover"], written);
+    }
+}
+
+#[test]
+fn a_stage_written_by_hand_is_checked() {
+    for (regions, error) in [
+        ("eu-west-1: {loadBalancer: null, traffic: 0%}", None),
+        ("eu-west-1: {loadBalancer: null, traffic: 5%}", Some("BP051")),
+        ("eu-west-1: {traffic: 0.5%}", Some("BP310")),
+        ("us-east-1: {traffic: 0%}", Some("BP310")),
+        ("us-east-1: {lost: true}", Some("BP020")),
+        ("us-east-1: {lost: true}, eu-west-1: {role: primary}", None),
+    ] {
+        let loaded = loading::load(&parsed(&patched(PLATFORM, &format!("regions: {{{regions}}}"))), 0, None);
+        let found = loaded.problems.iter().find(|problem| problem.level == crate::diagnostics::Level::Error);
+        assert_eq!(found.map(|problem| &*problem.id), error, "{regions}");
+    }
+}
