@@ -12,11 +12,11 @@ import subprocess
 import sys
 import threading
 
-from pods import run
-from postgres import Failure
+from pods import run, tools
+from postgres import NEW_KEY, Failure
 
 FINALIZER = "hagen.dev/lab"
-SHIM = """#!{python}
+SHIM = """#!{python} -IS
 import json, os, socket, sys
 words, verb, spaces = sys.argv[1:], 0, {spaces!r}
 # One control plane plays several: the context says which namespace of it is meant.
@@ -28,7 +28,7 @@ while verb < len(words) and words[verb].startswith("-"):
     verb += 1 if "=" in words[verb] else 2
 if words[verb:verb + 1] not in (["exec"], ["logs"]):
     os.execv({kubectl!r}, [{kubectl!r}, "--kubeconfig={config}", *words])
-given = sys.stdin.read() if "--stdin" in words else ""
+given = sys.stdin.read() if {{"--stdin", "--stdin=true", "-i"}} & set(words[:(words + ["--"]).index("--")]) else ""
 with socket.socket(socket.AF_UNIX) as line:
     line.connect({socket!r})
     line.sendall(json.dumps([words[verb:], given]).encode() + b"\\n")
@@ -46,13 +46,12 @@ class Follower:
     def __init__(self, kubelet, namespace, spaces=None):
         self.spaces = spaces or {}
         self.kubelet, self.namespace, self.path = kubelet, namespace, f"/api/v1/namespaces/{namespace}/pods"
-        self.stopped, self.thread = threading.Event(), None
+        self.stopped, self.thread, self.known, self.pods = threading.Event(), None, {}, {}
         self.directory = kubelet.scratch / "kubectl"
 
     def __enter__(self):
         self.directory.mkdir()
-        kubectl = subprocess.run(["bash", "-c", f". {pathlib.Path(__file__).resolve().parents[2]}/lib.sh; command -v kubectl"],
-                                 text=True, capture_output=True, check=True).stdout.split()[0]
+        kubectl = str(tools() / "kubectl")
         shim, line = self.directory / "kubectl", str(self.directory / "line")
         shim.write_text(SHIM.format(python=sys.executable, kubectl=kubectl, config=self.kubelet.api.config, socket=line, spaces=self.spaces), encoding="utf-8")
         shim.chmod(0o755)
@@ -107,7 +106,7 @@ class Follower:
         return self.bash(["-ec", text], text.splitlines()[-1], cwd=where)
 
     def bash(self, words, what, status=0, cwd=None):
-        environment = {**os.environ, "PATH": f"{self.directory}:{os.environ['PATH']}"}
+        environment = {**os.environ, "GOGC": "400", "PATH": f"{self.directory}:{os.environ['PATH']}"}
         done = subprocess.run(["bash", *words], env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               stdin=subprocess.DEVNULL, timeout=900, check=False, cwd=cwd)
         if done.returncode != status:
@@ -117,13 +116,15 @@ class Follower:
     # --- pods
 
     def follow(self):
-        while not self.stopped.wait(0.5):
-            # The API server may be busy: the next look finds the same.
-            with contextlib.suppress(Failure, OSError):
-                self.look()
+        self.kubelet.api.follow([self.path], self.look, self.stopped, 0.5, self.due)
+
+    def due(self):
+        """Whether a container has ended or was killed since the last call. No watch tells that."""
+        before, self.known = self.known, dict(self.kubelet.processes)
+        return before.keys() != self.known.keys() or any(process.poll() is not None for process, _, _ in self.known.values())
 
     def look(self):
-        pods = {p["metadata"]["name"]: p for p in self.kubelet.api.items(self.path)}
+        pods = self.pods = {p["metadata"]["name"]: p for p in self.kubelet.api.items(self.path)}
         for key, (_, known, _) in list(self.kubelet.processes.items()):
             now = pods.get(known["metadata"]["name"])
             if now is None or now["metadata"]["uid"] != known["metadata"]["uid"] or "deletionTimestamp" in now["metadata"]:
@@ -191,7 +192,7 @@ class Follower:
 class Store:
     """An object store with a certificate: moto, and HAProxy before it, since moto ends connections as pgBackRest takes none."""
 
-    def __init__(self, programs, host, bucket):
+    def __init__(self, programs, host, bucket, moto=None):
         self.directory = pathlib.Path(__import__("tempfile").mkdtemp(prefix="hagen-store-"))
         self.directory.chmod(0o755)
         self.host, self.address = host, "10.255.255.254"
@@ -204,7 +205,7 @@ class Store:
         environment = {**os.environ, "S3_IGNORE_SUBDOMAIN_BUCKETNAME": "true"}
         log = (self.directory / "log").open("wb")
         self.processes = [subprocess.Popen(call, stdout=log, stderr=log, env=environment) for call in
-                          ([f"{programs}/moto_server", "-H", "127.0.0.1", "-p", "5000"], [shutil.which("haproxy", path="/usr/sbin:/usr/bin:/sbin"), "-db", "-f", config])]
+                          ([*(moto or [f"{programs}/moto_server"]), "-H", "127.0.0.1", "-p", "5000"], [shutil.which("haproxy", path="/usr/sbin:/usr/bin:/sbin"), "-db", "-f", config])]
         self.bucket = bucket
 
     def ready(self):
@@ -231,8 +232,8 @@ def certificate(directory, stem, common_name, hosts):
     names = ",".join(f"DNS:{host}" for host in hosts)
     authority, key, request, done = (directory / name for name in ("ca.key", f"{stem}.key", f"{stem}.csr", f"{stem}.crt"))
     if not authority.exists():
-        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", authority, "-out", directory / "ca.crt", "-days", "2", "-subj", "/CN=authority")
-    run("openssl", "req", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", request, "-subj", f"/CN={common_name}")
+        run("openssl", "req", "-x509", *NEW_KEY, "-nodes", "-keyout", authority, "-out", directory / "ca.crt", "-days", "2", "-subj", "/CN=authority")
+    run("openssl", "req", *NEW_KEY, "-nodes", "-keyout", key, "-out", request, "-subj", f"/CN={common_name}")
     extension = directory / f"{stem}.ext"
     extension.write_text(f"subjectAltName={names}\n", encoding="utf-8")
     run("openssl", "x509", "-req", "-in", request, "-CA", directory / "ca.crt", "-CAkey", authority, "-CAcreateserial", "-days", "2", "-out", done, "-extfile", extension)

@@ -1,7 +1,7 @@
 """A region whose page is followed: what people paste from it is what runs."""
 import re
 
-from patroni_pods import Cluster
+from patroni_pods import Cluster, is_whole
 
 
 class Page:
@@ -55,7 +55,4 @@ class Region(Cluster):
 
     def whole(self, role="Leader"):
         """One leader of that kind, and the others stream from it."""
-        states = list(self.states().values())
-        leaders = [state for kind, state in states if kind == role]
-        return len(states) == len(self.pods) and leaders in (["running"], ["streaming"]) \
-            and all(state == "streaming" for kind, state in states if kind != role)
+        return is_whole(self.states(), len(self.pods), role)

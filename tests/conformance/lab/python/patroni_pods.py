@@ -1,5 +1,6 @@
 """A PostgreSQL cluster on Kubernetes, as rendered, whose pods are run (pods.py) in a control plane of its own."""
 import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -12,7 +13,7 @@ import threading
 import time
 
 import following
-from pods import Api, Kubelet, Proxy, bridge, run
+from pods import OPENER, Api, Kubelet, Proxy, bridge, run, tools
 from postgres import Failure, patroni_bin, wait
 
 LIBRARY = pathlib.Path(__file__).resolve().parents[2] / "lib.sh"
@@ -54,6 +55,31 @@ class Writer(threading.Thread):
         return round(max(b - a for a, b in zip(times, times[1:])), 1)
 
 
+def states(kubelet, pods):
+    """{member: (role, state)} in the words of `patronictl list`. The REST API tells the same without starting a Python."""
+    for name in pods:
+        with contextlib.suppress(OSError, KeyError, http.client.HTTPException):
+            container = kubelet.processes[name][1]["spec"]["containers"][0]
+            port = next(p["containerPort"] for p in container["ports"] if p["name"] == "patroni")
+            scheme = container["readinessProbe"]["httpGet"]["scheme"].lower()
+            with OPENER.open(f"{scheme}://{kubelet.addresses[name]}:{port}/cluster", timeout=10) as answer:
+                return {m["name"]: (m["role"].replace("_", " ").title(), m.get("state", "")) for m in json.load(answer)["members"]}
+    raise Failure("no member answers")
+
+
+def is_whole(found, members, role):
+    """Whether these `states` show so many members: one leader of that kind, and the others stream from it."""
+    leaders = [state for kind, state in found.values() if kind == role]
+    return len(found) == members and leaders in (["running"], ["streaming"]) and all(state == "streaming" for kind, state in found.values() if kind != role)
+
+
+def load(text):
+    """The YAML documents of a text, read by libyaml where that is installed."""
+    import yaml
+
+    return [d for d in yaml.load_all(text, getattr(yaml, "CSafeLoader", yaml.SafeLoader)) if d]
+
+
 class Cluster:
     """A rendered cluster that runs."""
 
@@ -91,8 +117,7 @@ class Cluster:
         return {p["metadata"]["name"]: p["metadata"]["labels"].get("role") for p in items}
 
     def states(self):
-        text = self.ctl("list", "--format=json")
-        return {m["Member"]: (m["Role"], m["State"]) for m in json.loads(text)}
+        return states(self.kubelet, self.pods)
 
     def candidate(self):
         """Who may take over, as the page has it: for a moment after a member's return there may be nobody."""
@@ -154,7 +179,7 @@ def apply(api, directory):
     text = api.kubectl("kustomize", directory)
     import yaml
 
-    documents = [d for d in yaml.safe_load_all(text) if d]
+    documents = load(text)
     spaces = "---\n".join(yaml.safe_dump(d) for d in documents if d["kind"] == "Namespace")
     api.kubectl("apply", "--server-side", "--validate=strict", "--field-manager=hagen", "-f", "-", given=spaces)
     return documents, text
@@ -162,9 +187,11 @@ def apply(api, directory):
 
 def spared(key, text):
     """PgBouncer before 1.21 stops at this parameter, and the image that the blueprint names is newer than what may be here."""
+    if key != "pgbouncer.ini":
+        return text
     said = subprocess.run(["pgbouncer", "--version"], capture_output=True, text=True, check=True).stdout
     version = tuple(int(n) for n in re.search(r"(\d+)\.(\d+)", said).groups())
-    return re.sub(r"^max_prepared_statements.*$", "", text, flags=re.M) if key == "pgbouncer.ini" and version < (1, 21) else text
+    return re.sub(r"^max_prepared_statements.*$", "", text, flags=re.M) if version < (1, 21) else text
 
 
 @contextlib.contextmanager
@@ -175,7 +202,7 @@ def lab(manifest, *more):
                            str(pathlib.Path(tempfile.gettempdir()) / f"hagen-{os.getpid()}.yaml")], check=True, capture_output=True, text=True).stdout
     installed = max(p.name for p in pathlib.Path("/usr/lib/postgresql").iterdir())
     wanted = re.search(r"bin_dir: /usr/lib/postgresql/(\d+)/bin", manifest.read_text(encoding="utf-8")).group(1)
-    api = Api(tempfile.mkdtemp(prefix="hagen-lab-"), *text.splitlines(), "--audit", *more)
+    api = Api(tempfile.mkdtemp(prefix="hagen-lab-"), *text.splitlines(), "--audit", "--lean", "--crds-of", directory.parents[1], *more)
     try:
         bridge()
         proxy = Proxy(api)
@@ -197,14 +224,13 @@ def lab(manifest, *more):
 
 
 @contextlib.contextmanager
-def store(manifest):
+def store(manifest, moto=None):
     """The object store that the backups go to."""
     text = manifest.read_text(encoding="utf-8")
     of = lambda key: re.search(rf"^ *repo1-s3-{key}=(\S+)$", text, re.M).group(1)
-    programs = run("bash", "-c", f". '{LIBRARY}'; echo \"$VENV/bin\"").strip()
-    one = following.Store(programs, of("endpoint"), of("bucket"))
+    one = following.Store(tools(), of("endpoint"), of("bucket"), moto)
     try:
-        wait("the object store answers", 60, one.ready)
+        wait("the object store answers", 180, one.ready)
         yield one
     finally:
         one.stop()

@@ -7,6 +7,7 @@ As root, in a network and mount namespace that holds nothing else (`inside`).
 """
 import base64
 import contextlib
+import functools
 import http.client
 import itertools
 import json
@@ -23,7 +24,6 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.error
 import urllib.request
 
 from postgres import Failure, wait
@@ -32,6 +32,9 @@ LAB = pathlib.Path(__file__).resolve().parent.parent
 # Debian keeps it outside an ordinary user's PATH.
 DNSMASQ = shutil.which("dnsmasq", path="/usr/sbin:/usr/bin:/sbin") or "dnsmasq"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+# A kubelet does not verify the certificates of its pods.
+UNVERIFIED = ssl._create_unverified_context()
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=UNVERIFIED))
 
 
 def inside():
@@ -54,6 +57,32 @@ def run(*call, given=None, environment=None):
     return done.stdout
 
 
+@functools.cache
+def tools():
+    """The directory of the pinned kubectl, AWS CLI and moto."""
+    return pathlib.Path(run("bash", "-c", '. "$0"; echo "$VENV/bin"', LAB.parent / "lib.sh").strip())
+
+
+def rewrite(path, text):
+    """Changes a mounted file in place, so that no reader finds it empty. Returns whether it changed."""
+    with path.open("r+", encoding="utf-8") as file:
+        if file.read() == text:
+            return False
+        file.seek(0)
+        file.write(text)
+        file.truncate()
+    return True
+
+
+def project(path, data, mode):
+    """Puts a file into a volume in one step. The group of the pod may read what its owner may."""
+    beside = path.with_name(f".{path.name}")
+    beside.write_bytes(data)
+    beside.chmod(mode | (mode & 0o400) >> 3)
+    os.chown(beside, 0, 999)
+    os.replace(beside, path)
+
+
 class Api:
     """The API server, as its administrator."""
 
@@ -63,41 +92,69 @@ class Api:
         text = pathlib.Path(self.config).read_text(encoding="utf-8")
         self.base = re.search(r'server: "([^"]+)"', text).group(1)
         self.token = re.search(r"token: (\w+)", text).group(1)
-        self.trust = ssl._create_unverified_context()
+        self.trust = UNVERIFIED
         self.kept = threading.local()
 
     def stop(self):
         run(LAB / "cluster", "stop", self.directory)
 
+    def connect(self, timeout):
+        return http.client.HTTPSConnection(self.base.removeprefix("https://"), context=self.trust, timeout=timeout)
+
     def call(self, method, path, body=None, kind="application/json"):
-        head = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.base + path, data, head, method=method)
+        """Each thread keeps its connection, because a TLS handshake costs more than the answer."""
+        if not hasattr(self.kept, "connection"):
+            self.kept.connection = self.connect(20)
+        connection, head = self.kept.connection, {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
+        reused = connection.sock is not None
         try:
-            with urllib.request.urlopen(request, context=self.trust, timeout=10) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError as error:
-            raise Failure(f"{method} {path}: {error.code} {error.read().decode()[:300]}") from error
+            connection.request(method, path, None if body is None else json.dumps(body).encode(), head)
+            answer = connection.getresponse()
+            data = answer.read()
+        except (OSError, http.client.HTTPException) as error:
+            connection.close()
+            # The server closes idle connections. After a timeout, a write may have arrived.
+            if reused and (method == "GET" or not isinstance(error, TimeoutError)):
+                return self.call(method, path, body, kind)
+            raise OSError(f"{method} {path}: {error}") from error
+        if answer.status >= 400:
+            raise Failure(f"{method} {path}: {answer.status} {data.decode()[:300]}")
+        return json.loads(data)
 
     def get(self, path):
-        """Each thread keeps its connection, because a TLS handshake costs more than the answer. `call` handles every error."""
-        if not hasattr(self.kept, "connection"):
-            self.kept.connection = http.client.HTTPSConnection(self.base.removeprefix("https://"), context=self.trust, timeout=10)
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            self.kept.connection.request("GET", path, headers={"Authorization": f"Bearer {self.token}"})
-            answer = self.kept.connection.getresponse()
-            if answer.status == 200:
-                return json.load(answer)
-        self.kept.connection.close()
         return self.call("GET", path)
 
     def items(self, path):
         return self.get(path)["items"]
 
     def kubectl(self, *arguments, given=None):
-        tools = next(p for p in subprocess.run(["bash", "-c", f". {LAB.parent}/lib.sh; command -v kubectl"], text=True,
-                                               capture_output=True, check=True).stdout.split())
-        return run(tools, f"--kubeconfig={self.config}", *arguments, given=given)
+        return run(tools() / "kubectl", f"--kubeconfig={self.config}", *arguments, given=given, environment={**os.environ, "GOGC": "400"})
+
+    def follow(self, paths, look, stopped, pause, due=lambda: False):
+        """Calls `look` until `stopped` is set: when one of these lists has changed, when it is `due`, and after it has failed."""
+        changed = threading.Event()
+        changed.set()
+        for path in paths:
+            threading.Thread(target=self.watch, args=(path, changed, stopped), daemon=True).start()
+        while not stopped.is_set():
+            if changed.is_set() or due():
+                changed.clear()
+                try:
+                    look()
+                except (OSError, Failure, ValueError):
+                    changed.set()
+            stopped.wait(pause)
+
+    def watch(self, path, changed, stopped):
+        """Sets `changed` at each event of a list, and whenever the watch starts, since it may have missed one."""
+        while not stopped.is_set():
+            with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(self.connect(60)) as connection:
+                connection.request("GET", f"{path}{'&' if '?' in path else '?'}watch=true", headers={"Authorization": f"Bearer {self.token}"})
+                answer = connection.getresponse()
+                changed.set()
+                while answer.read1(65536) and not stopped.is_set():
+                    changed.set()
+            stopped.wait(0.2)
 
 
 class Proxy:
@@ -111,10 +168,7 @@ class Proxy:
         self.thread.start()
 
     def follow(self):
-        while not self.stopped.is_set():
-            with contextlib.suppress(OSError, Failure, ValueError):
-                self.read()
-            self.stopped.wait(0.2)
+        self.api.follow(["/apis/discovery.k8s.io/v1/endpointslices", "/api/v1/services"], self.read, self.stopped, 0.2)
 
     def read(self):
         found = {}
@@ -250,12 +304,7 @@ class Kubelet:
 
     def attach(self, name, address):
         link, network = f"v{next(self.links)}", self.network(name)
-        run("ip", "netns", "add", network)
-        run("ip", "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", network)
-        run("ip", "link", "set", link, "master", "pods", "up")
-        run("ip", "-n", network, "addr", "add", f"{address}/8", "dev", "eth0")
-        run("ip", "-n", network, "link", "set", "eth0", "up")
-        run("ip", "-n", network, "link", "set", "lo", "up")
+        plug(link, network, [f"{address}/8"])
         self.addresses[name] = address
 
     def write_hosts(self, pods):
@@ -271,8 +320,7 @@ class Kubelet:
             if spec.get("subdomain") and pod["status"].get("podIP"):
                 full = f"{meta['name']}.{spec['subdomain']}.{meta['namespace']}"
                 lines.append(f"{pod['status']['podIP']} {full}.{domain} {full}.svc {meta['name']}")
-        self.hosts.write_text("\n".join(lines) + "\n", encoding="utf-8")
-        if self.resolver:
+        if rewrite(self.hosts, "\n".join(lines) + "\n") and self.resolver:
             self.resolver[1].send_signal(signal.SIGHUP)
 
     def resolve(self, address):
@@ -280,7 +328,9 @@ class Kubelet:
         run("ip", "addr", "add", f"{address}/32", "dev", "pods")
         log = (self.scratch / "resolver.log").open("wb")
         self.resolver = address, subprocess.Popen([DNSMASQ, "--keep-in-foreground", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", f"--addn-hosts={self.hosts}",
-                                                   f"--listen-address={address}", "--bind-interfaces", "--user=root", "--pid-file="], stdout=log, stderr=log)
+                                                   f"--listen-address={address}", "--bind-interfaces", "--user=root", "--log-facility=-", "--pid-file="], stdout=log, stderr=log)
+        # Until it has started, the signal of `write_hosts` would end it.
+        wait("the cluster's DNS runs", 60, lambda: "started" in self.log("resolver"))
 
     def volume(self, pod, volume):
         meta = pod["metadata"]
@@ -302,24 +352,20 @@ class Kubelet:
         mode = next((volume[k].get("defaultMode", 0o644) for k in ("configMap", "secret", "projected") if k in volume), 0o644)
         for source in sources:
             for key, data in self.contents(meta, space, source):
-                (directory / key).write_bytes(data)
-                # The group of the pod may read what its owner may.
-                (directory / key).chmod(mode | (mode & 0o400) >> 3)
-                os.chown(directory / key, 0, 999)
+                project(directory / key, data, mode)
         return directory
 
-    def refresh(self):
-        """Where a Secret has changed, its files take the place of the old ones in the pods that mount it; nothing is restarted."""
+    def refresh(self, kinds=("secret",)):
+        """Replaces the mounted files of these kinds of volume where they have changed; nothing is restarted."""
         for pod in {pod["metadata"]["name"]: pod for _, pod, _ in list(self.processes.values())}.values():
             meta = pod["metadata"]
-            for volume in (volume for volume in pod["spec"]["volumes"] if "secret" in volume):
-                directory = self.mounted[meta["name"]][volume["name"]]
+            for volume, kind in itertools.product(pod["spec"]["volumes"], kinds):
+                if kind not in volume:
+                    continue
+                directory, mode = self.mounted[meta["name"]][volume["name"]], volume[kind].get("defaultMode", 0o644)
                 for key, data in self.contents(meta, f"/api/v1/namespaces/{meta['namespace']}", volume):
-                    beside, status = directory / f".{key}", (directory / key).stat()
-                    beside.write_bytes(data)
-                    beside.chmod(status.st_mode)
-                    os.chown(beside, status.st_uid, status.st_gid)
-                    os.replace(beside, directory / key)
+                    if not (directory / key).exists() or (directory / key).read_bytes() != data:
+                        project(directory / key, data, mode)
 
     def contents(self, meta, space, source):
         if "configMap" in source:
@@ -462,11 +508,15 @@ class Kubelet:
         """Whether the declared probe of the running container passes."""
         _, pod, _ = self.processes[name]
         container = pod["spec"]["containers"][0]
-        asked = container[kind]["httpGet"]
+        if "exec" in container[kind]:
+            return self.enter(name, container[kind]["exec"]["command"]).returncode == 0
+        asked, timeout = container[kind].get("httpGet") or container[kind]["tcpSocket"], container[kind]["timeoutSeconds"]
         port = next((p["containerPort"] for p in container["ports"] if p["name"] == asked["port"]), asked["port"])
-        url = f"{asked['scheme'].lower()}://{self.addresses[name]}:{port}{asked['path']}"
-        with contextlib.suppress(OSError):
-            with urllib.request.urlopen(url, timeout=container[kind]["timeoutSeconds"], context=ssl._create_unverified_context()) as answer:
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            if "tcpSocket" in container[kind]:
+                socket.create_connection((self.addresses[name], port), timeout).close()
+                return True
+            with OPENER.open(f"{asked['scheme'].lower()}://{self.addresses[name]}:{port}{asked['path']}", timeout=timeout) as answer:
                 return answer.status < 400
         return False
 
@@ -484,6 +534,15 @@ class Kubelet:
                 run("ip", "netns", "delete", self.network(name))
         if not os.environ.get("HAGEN_KEEP"):
             shutil.rmtree(self.scratch, ignore_errors=True)
+
+
+def plug(link, network, addresses):
+    """Makes a network namespace with these addresses on the bridge."""
+    # An address that is used again keeps its MAC address, so the neighbours' caches stay right.
+    mac = "02:01:" + socket.inet_aton(addresses[0].partition("/")[0]).hex(":")
+    run("ip", "netns", "add", network)
+    run("ip", "-batch", "-", given=f"link add {link} type veth peer name eth0 address {mac} netns {network}\nlink set {link} master pods up\n")
+    run("ip", "-n", network, "-batch", "-", given="".join(f"addr add {one} dev eth0\n" for one in addresses) + "link set eth0 up\nlink set lo up\n")
 
 
 def bridge():

@@ -6,6 +6,7 @@ units are what is started. Passwords and certificates are made here and forgotte
 """
 import base64
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -26,6 +27,8 @@ PATRONI = "4.1.5"
 SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
 # More than what an alert calls soon.
 CERTIFICATE_DAYS = "60"
+# For `openssl req`. Every health check is a handshake, and this key signs much faster than an RSA key.
+NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1")
 
 
 class Failure(Exception):
@@ -81,6 +84,14 @@ def patroni_bin():
         subprocess.run([*pip, f"patroni[etcd3,psycopg3]=={PATRONI}", "psycopg[binary]"], check=True, env=environment)
         (place / "done").touch()
     return str(place / "bin")
+
+
+@functools.lru_cache(maxsize=4)
+def opener(certificates, _contents):
+    """An HTTPS client with the certificates of this directory. It is kept until their contents change."""
+    context = ssl.create_default_context(cafile=certificates / "ca.crt")
+    context.load_cert_chain(certificates / "tls.crt", certificates / "tls.key")
+    return urllib.request.build_opener(urllib.request.HTTPSHandler(context=context))
 
 
 class Died(Failure):
@@ -291,7 +302,7 @@ class Cluster:
 
     def found(self):
         """Another authority: what is signed from now on is of this one."""
-        make = ["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-days", CERTIFICATE_DAYS]
+        make = ["openssl", "req", *NEW_KEY, "-nodes", "-days", CERTIFICATE_DAYS]
         subprocess.run([*make, "-x509", "-subj", f"/CN=authority-{secrets.token_hex(4)}", "-keyout", self.scratch / "ca.key", "-out", self.scratch / "ca.crt"],
                        check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
@@ -306,7 +317,7 @@ class Cluster:
 
     def renew(self, own):
         """A key and a certificate of that authority, in the place of those that were there."""
-        make = ["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-days", CERTIFICATE_DAYS]
+        make = ["openssl", "req", *NEW_KEY, "-nodes", "-days", CERTIFICATE_DAYS]
         quiet = {"check": True, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         subprocess.run([*make, "-subj", f"/CN=postgres-{self.directory.name}", "-keyout", self.scratch / "tls.key", "-out", self.scratch / "tls.csr"], **quiet)
         subprocess.run(["openssl", "x509", "-req", "-days", CERTIFICATE_DAYS, "-in", self.scratch / "tls.csr", "-CA", self.scratch / "ca.crt",
@@ -330,11 +341,10 @@ class Cluster:
         os.replace(new, self.certificates / "tls.crt")
 
     def fetch(self, request, timeout=10):
-        context = None
-        if self.certificates:
-            context = ssl.create_default_context(cafile=self.certificates / "ca.crt")
-            context.load_cert_chain(self.certificates / "tls.crt", self.certificates / "tls.key")
-        return urllib.request.urlopen(request, timeout=timeout, context=context)
+        if not self.certificates:
+            return urllib.request.urlopen(request, timeout=timeout)
+        contents = tuple((self.certificates / name).read_bytes() for name in ("ca.crt", "tls.crt", "tls.key"))
+        return opener(self.certificates, contents).open(request, timeout=timeout)
 
     @staticmethod
     def secret(path, text, own):
