@@ -55,4 +55,4 @@ class Region(Cluster):
 
     def whole(self, role="Leader"):
         """One leader of that kind, and the others stream from it."""
-        return is_whole(self.states(), len(self.pods), role)
+        return is_whole(self.kubelet, self.pods, role)

@@ -55,22 +55,37 @@ class Writer(threading.Thread):
         return round(max(b - a for a, b in zip(times, times[1:])), 1)
 
 
+def ask(kubelet, pod, path):
+    """What the REST API of a member answers; empty if it does not."""
+    with contextlib.suppress(OSError, KeyError, http.client.HTTPException):
+        container = kubelet.processes[pod][1]["spec"]["containers"][0]
+        port = next(p["containerPort"] for p in container["ports"] if p["name"] == "patroni")
+        scheme = container["readinessProbe"]["httpGet"]["scheme"].lower()
+        with OPENER.open(f"{scheme}://{kubelet.addresses[pod]}:{port}{path}", timeout=10) as answer:
+            return json.load(answer)
+    return {}
+
+
 def states(kubelet, pods):
     """{member: (role, state)} in the words of `patronictl list`. The REST API tells the same without starting a Python."""
-    for name in pods:
-        with contextlib.suppress(OSError, KeyError, http.client.HTTPException):
-            container = kubelet.processes[name][1]["spec"]["containers"][0]
-            port = next(p["containerPort"] for p in container["ports"] if p["name"] == "patroni")
-            scheme = container["readinessProbe"]["httpGet"]["scheme"].lower()
-            with OPENER.open(f"{scheme}://{kubelet.addresses[name]}:{port}/cluster", timeout=10) as answer:
-                return {m["name"]: (m["role"].replace("_", " ").title(), m.get("state", "")) for m in json.load(answer)["members"]}
+    for pod in pods:
+        if found := ask(kubelet, pod, "/cluster"):
+            return {m["name"]: (m["role"].replace("_", " ").title(), m.get("state", "")) for m in found["members"]}
     raise Failure("no member answers")
 
 
-def is_whole(found, members, role):
-    """Whether these `states` show so many members: one leader of that kind, and the others stream from it."""
-    leaders = [state for kind, state in found.values() if kind == role]
-    return len(found) == members and leaders in (["running"], ["streaming"]) and all(state == "streaming" for kind, state in found.values() if kind != role)
+def confirmed(kubelet, pods):
+    """Whether each member itself says that it leads or streams. The consensus store keeps the last state of a killed member."""
+    return all(own.get("state") == "running" and (own.get("role") in ("primary", "standby_leader") or own.get("replication_state") == "streaming")
+               for own in (ask(kubelet, pod, "/patroni") for pod in pods))
+
+
+def is_whole(kubelet, pods, role):
+    """Whether there is one leader of that kind, and the other members stream from it."""
+    found = states(kubelet, pods).values()
+    leaders = [state for kind, state in found if kind == role]
+    return (len(found) == len(pods) and leaders in (["running"], ["streaming"])
+            and all(state == "streaming" for kind, state in found if kind != role) and confirmed(kubelet, pods))
 
 
 def load(text):
@@ -142,7 +157,7 @@ class Cluster:
         rest = [p for p in self.pods if p != leader]
         states = self.states()
         return (states.get(leader) == ("Leader", "running")
-                and all(states[p][1] == "streaming" for p in rest)
+                and all(states[p][1] == "streaming" for p in rest) and confirmed(self.kubelet, self.pods)
                 and self.roles() == {leader: "primary", **dict.fromkeys(rest, "replica")}
                 and self.behind(self.name) == [leader] and self.behind(f"{self.name}-replicas") == rest)
 

@@ -254,7 +254,7 @@ class Region:
     def whole(self, role="Leader"):
         """Whether there is one leader of that kind, and the others stream from it."""
         with contextlib.suppress(Failure):
-            return is_whole(self.states(), len(self.pods), role)
+            return is_whole(self.kubelet, self.pods, role)
         return False
 
     def leader(self):
