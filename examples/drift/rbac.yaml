@@ -52,6 +52,10 @@ rules:
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterrolebindings, clusterroles, rolebindings, roles]
     verbs: [get, list]
+  # After a recovery, the policy that refuses former trees. It is read alone: whoever may patch it may switch it off.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+    verbs: [get, list]
   # Custom resources, of those that the blueprint uses.
   - apiGroups: [cert-manager.io, external-secrets.io, gateway.networking.k8s.io, gateway.envoyproxy.io, keda.sh, monitoring.coreos.com, networking.istio.io, security.istio.io]
     resources: ['*']

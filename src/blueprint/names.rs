@@ -173,6 +173,9 @@ pub fn gated_check(host: &str, region: &str) -> String {
     format!("{}.gated", regional_host(host, region))
 }
 
+/// The annotation that holds the `metadata.epoch` of the tree that an object comes from.
+pub(crate) const EPOCH: &str = "hagen.dev/epoch";
+
 /// The label that says which region a scraped series is of; every scrape configuration that hagen writes puts it on.
 pub const REGION_LABEL: &str = "region";
 /// The label that says which zone a scraped series is of.

@@ -68,6 +68,12 @@ impl Graded {
         Self { risk, why: why.into(), how: None }
     }
 
+    /// That of a tree in which a living primary follows another region.
+    pub(super) fn demotion() -> Self {
+        Self::new(Risk::DataLoss, "this region takes the writes, but the tree leads it to another region, which may lack its data")
+            .by("do not apply it: write `role: primary` in this region, or move the primary with `hagen recover plan --planned`")
+    }
+
     /// The way to carry it out.
     #[must_use]
     pub fn by(mut self, how: impl Into<Cow<'static, str>>) -> Self {

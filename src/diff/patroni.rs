@@ -184,6 +184,7 @@ fn change(path: &[String], what: What, before: Option<&Value>, after: Option<&Va
         (_, What::Foreign(_)) => format!("`patronictl edit-config --set {at}=null`, unless you need the setting"),
         _ => "`patronictl edit-config`".to_owned(),
     });
+    let graded = if at == "standby_cluster" && what == What::Missing { Graded::demotion() } else { graded };
     Change { at, what, before: before.cloned(), after: after.cloned(), owner: None, graded }
 }
 

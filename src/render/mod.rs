@@ -13,6 +13,7 @@ pub(crate) mod alerts;
 mod calendar;
 mod dns;
 mod docs;
+mod epoch;
 mod jobs;
 mod kubernetes;
 mod patroni;
@@ -63,7 +64,8 @@ pub fn render(
     let (mut set, mut errors) = (ArtifactSet::new(), Vec::new());
     for result in jobs.into_iter().filter_map(Job::artifact) {
         match result {
-            Ok(artifact) => {
+            Ok(mut artifact) => {
+                epoch::stamp(blueprint, &mut artifact);
                 if let Some(twice) = set.insert(artifact.path.clone(), artifact) {
                     errors.push(TemplateError {
                         template: twice.template.to_owned(),

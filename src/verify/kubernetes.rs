@@ -9,7 +9,7 @@ use crate::estate::objects::text_at;
 use crate::render::Object;
 
 /// The kinds that belong to the whole cluster and have no namespace.
-const CLUSTER_WIDE: [&str; 9] = [
+const CLUSTER_WIDE: [&str; 11] = [
     "Namespace",
     "PriorityClass",
     "ClusterRole",
@@ -19,6 +19,8 @@ const CLUSTER_WIDE: [&str; 9] = [
     "ClusterSecretStore",
     "GatewayClass",
     "CustomResourceDefinition",
+    "ValidatingAdmissionPolicy",
+    "ValidatingAdmissionPolicyBinding",
 ];
 
 /// Checks one object.

@@ -6,6 +6,7 @@ mod equal;
 mod keys;
 mod owners;
 mod pods;
+mod recovered;
 mod region;
 mod risk;
 mod security;
@@ -75,7 +76,15 @@ pub(super) fn values(set: &ArtifactSet, region: &str) -> Result<Vec<Value>, Stri
 
 /// The kinds of which something may be left over. What controllers make is not, and Secrets are read by nobody who need not.
 pub(super) fn kinds() -> Vec<(String, String)> {
-    const NOT: [&str; 4] = ["Endpoints", "PersistentVolumeClaim", "Pod", "Secret"];
+    // The policy of the epoch stays for good, and a system without one needs no right to list it.
+    const NOT: [&str; 6] = [
+        "Endpoints",
+        "PersistentVolumeClaim",
+        "Pod",
+        "Secret",
+        "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding",
+    ];
     let split = |kind: &str| kind.rsplit_once('/').map(|(version, kind)| (version.to_owned(), kind.to_owned()));
     crate::verify::kinds().filter_map(split).filter(|(_, kind)| !NOT.contains(&kind.as_str())).collect()
 }
@@ -163,14 +172,13 @@ pub fn compare(
         };
         let mut changes = object(subject, &rendered.value, live.object, &against);
         match outcome(&asked, id) {
-            Some(Ok(applied)) => {
-                changes = standing::told(changes, subject, applied, live.object, &against);
-            }
+            Some(Ok(applied)) => changes = standing::told(changes, subject, applied, live.object, &against),
             // It is not what is rendered, and does not become it by applying: a difference, whatever else is one.
             Some(Err(why)) => changes.push(standing::refused(why)),
             None => {}
         }
         all.notes.extend(pods.judge(&rendered.value, Some(live.object), &mut changes));
+        recovered::judge(blueprint, &rendered.value, live.object, &mut changes);
         changes.extend(standing::deleted(live.object));
         if changes.is_empty() {
             match standing::behind(subject, &rendered.value, live.object, &shown) {

@@ -71,6 +71,9 @@ fn whole(subject: Subject<'_>, what: &What) -> Graded {
                 Graded::new(Risk::Reload, "it immediately changes who may call the mesh pods that it selects")
             }
             "LimitRange" | "ResourceQuota" => Graded::new(Risk::Reload, "it applies to every new pod in the namespace"),
+            "ValidatingAdmissionPolicy" | "ValidatingAdmissionPolicyBinding" => {
+                Graded::new(Risk::Reload, "the API server checks later changes against it")
+            }
             "PriorityClass" => Graded::new(
                 Risk::None,
                 "it changes nothing that runs; new pods that use it preempt pods of lower priority when nodes are full",

@@ -7,9 +7,11 @@ use std::sync::LazyLock;
 use serde_json::json;
 
 use super::*;
+use crate::diff::{self, Risk};
 use crate::document::{Source, yaml};
 use crate::loading;
 use crate::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
+use crate::state::{Deployed, Dump, State};
 
 static ENGINE: LazyLock<Engine> = LazyLock::new(|| Engine::embedded().unwrap());
 
@@ -173,6 +175,46 @@ fn objects(set: &ArtifactSet, region: &str) -> Vec<Value> {
     nodes.map(|node| plain::json(&node)).collect()
 }
 
+/// The highest risk of applying a tree to deployed objects, and the objects that have it.
+fn highest(blueprint: &Blueprint, set: &ArtifactSet, deployed: &[Value]) -> (Risk, Vec<String>) {
+    let dump = Dump { source: "dump".into(), region: None, objects: deployed.to_vec(), asked: None };
+    let state = State { deployed: vec![Deployed::Kubernetes(dump)] };
+    let options = diff::Options { unmanaged: false, budget: 100 };
+    let found = diff::compare(blueprint, set, &Selection::default(), &state, None, options);
+    let risk = found.risk().unwrap();
+    (risk, found.differences.into_iter().filter(|it| it.risk() == risk).map(|it| it.subject).collect())
+}
+
+#[test]
+fn a_tree_that_undoes_a_promotion_loses_data() {
+    let texts = read("tests/conformance/blueprints/own/promotion-kubernetes.yaml");
+    let alone = &inputs(&texts, &loss(&base(&texts), "east", "south"))[&Stage::Alone];
+    let renamed = vec![texts[0].replace("east", "south")];
+    let later = with(&renamed, "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 2}\n");
+    let rated = |applied: &[String], deployed: &[String]| {
+        highest(&base(applied), &tree(&base(applied)), &objects(&tree(&base(deployed)), "west"))
+    };
+    for (risk, subjects) in [rated(&renamed, &texts), rated(&later, alone)] {
+        assert_eq!((risk, subjects.len()), (Risk::DataLoss, 2), "Patroni and the pool: {subjects:?}");
+    }
+    let (risk, subjects) = rated(&texts, alone);
+    assert!(risk == Risk::DataLoss && subjects.contains(&"Namespace promotion".to_owned()));
+    assert_eq!(rated(&[texts[0].replace("main.east.", "pg.east.")], &texts).0, Risk::RollingRestart);
+}
+
+#[test]
+fn the_policy_needs_an_epoch_and_a_kubernetes_that_has_policies() {
+    for (epoch, version, annotated, policy) in [(0, 36, false, false), (1, 29, true, false), (1, 30, true, true)] {
+        let fields = format!("metadata: {{epoch: {epoch}}}\nplatform: {{kubernetes: {{version: '1.{version}'}}}}");
+        let blueprint = base(&patched("examples/one-service/blueprint.yaml", &fields));
+        let all = objects(&tree(&blueprint), &blueprint.primary().name);
+        assert_eq!(all.iter().any(|object| object["kind"] == "ValidatingAdmissionPolicy"), policy);
+        for object in all.iter().filter(|it| it["kind"] == "Namespace" || it["metadata"]["namespace"].is_string()) {
+            assert_eq!(object["metadata"]["annotations"]["hagen.dev/epoch"].is_string(), annotated);
+        }
+    }
+}
+
 #[test]
 fn stages_of_every_shape_render() {
     for path in [
@@ -214,6 +256,7 @@ fn the_survivor_keeps_its_objects_and_only_dns_follows_the_shares() {
             let new = now.iter().find(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == *name);
             assert_eq!(new.map(|new| &new["spec"]["selector"]), Some(&old["spec"]["selector"]), "{name}");
         }
+        assert_eq!(highest(&after, &set, &former).0, Risk::RollingRestart, "{:?}", highest(&after, &set, &former));
         trees.insert(stage, set);
     }
     for region in ["eu-west-1", "us-west-2"] {

@@ -18,6 +18,8 @@ use crate::render::Jobs;
 const HIGHEST_PRIORITY: u64 = 1_000_000;
 /// The priority of a tier without an RTO.
 const LOWEST_PRIORITY: u64 = 1_000;
+/// The first minor version of Kubernetes that serves ValidatingAdmissionPolicy by default.
+const ADMISSION_POLICIES: u32 = 30;
 
 #[derive(Serialize)]
 struct Context {
@@ -31,6 +33,11 @@ struct Context {
     /// The pods that answer the kubelet through the mesh.
     ambient: bool,
     sidecars: bool,
+    /// The name of the policy that refuses former trees, once there are any.
+    epoch_policy: Option<String>,
+    /// Whether Kubernetes has admission policies.
+    admission: bool,
+    system: String,
 }
 
 #[derive(Serialize)]
@@ -64,6 +71,9 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
         resolvers: common::resolvers(region),
         ambient: mesh::is_ambient(blueprint),
         sidecars: mesh::has_sidecars(blueprint),
+        epoch_policy: (blueprint.spec.metadata.epoch > 0).then(|| format!("hagen-epoch-{}", blueprint.namespace)),
+        admission: blueprint.spec.platform.kubernetes.minor() >= ADMISSION_POLICIES,
+        system: blueprint.name.clone(),
     };
     push(jobs, region, ("00-namespace".to_owned(), "kubernetes/namespace.yaml.tera"), &context, origins);
 }
