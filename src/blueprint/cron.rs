@@ -57,7 +57,9 @@ impl Schedule {
         // The minutes of a day on which a set of boxes applies: many days share one.
         let mut by_boxes: BTreeMap<Vec<usize>, Vec<u64>> = BTreeMap::new();
         let (mut last, mut longest) = (None::<u64>, None::<u64>);
-        for (number, [day, month, weekday]) in days().enumerate() {
+        // A schedule that ignores the date repeats every week, so two weeks hold all of its gaps.
+        let weekly = self.boxes.iter().all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
+        for (number, [day, month, weekday]) in days().take(if weekly { 14 } else { usize::MAX }).enumerate() {
             let holds = |times: &TimeBox| {
                 times[DAY].contains(&day) && times[MONTH].contains(&month) && times[WEEKDAY].contains(&weekday)
             };

@@ -67,7 +67,7 @@ pub fn alert_names(blueprint: &Blueprint) -> BTreeMap<&'static str, bool> {
 pub fn of_postgres(blueprint: &Blueprint, region: &Region, cluster: &str) -> Vec<&'static str> {
     let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
     let context = Context { blueprint, monitoring, region };
-    let topics = region_topics(context).chain([global_topic(blueprint, monitoring)]);
+    let topics = other_topics(context).chain([global_topic(blueprint, monitoring)]);
     let all: Vec<Alert> = topics.flat_map(|topic| topic.alerts).collect();
     let followed = blueprint.postgres(cluster).map(|c| c.primary_region.as_str()).filter(|name| *name != region.name);
     let about = |alert: &Alert| {
@@ -85,13 +85,29 @@ pub fn of_postgres(blueprint: &Blueprint, region: &Region, cluster: &str) -> Vec
 /// The topics of a region, with the overrides applied; those without rules too, for what they say is left out. Each is
 /// made when it is asked for: all of them together would take more memory than the files.
 pub fn region_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
-    type Make = fn(&Context<'_>) -> Topic;
-    const TOPICS: [Make; 13] = [
+    const OF_SERVICES: [Make; 2] = [
         |context| {
             let (records, alerts, remarks) = slo::slo(context);
             Topic { name: "slo", title: "Service level objectives", records, alerts, remarks }
         },
         |context| plain("kubernetes", "Zones, nodes, services and pods", kubernetes::alerts(context)),
+    ];
+    made(context, &OF_SERVICES).chain(other_topics(context))
+}
+
+type Make = fn(&Context<'_>) -> Topic;
+
+fn made(context: Context<'_>, topics: &'static [Make]) -> impl Iterator<Item = Topic> {
+    topics.iter().map(move |make| {
+        let mut topic = make(&context);
+        override_alerts(context.monitoring, &mut topic.alerts);
+        topic
+    })
+}
+
+/// The topics that do not grow with the number of services. Only these name a data store.
+fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
+    const TOPICS: [Make; 11] = [
         |context| plain("postgres", "PostgreSQL: leader, standbys, connections", postgres::alerts(context)),
         |context| plain("replication", "PostgreSQL: replication lag and slots", replication::alerts(context)),
         |context| plain("etcd", "etcd, where Patroni keeps its leader key", etcd::alerts(context)),
@@ -108,13 +124,8 @@ pub fn region_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
         |context| remarked("drills", "Rehearsals", drills::alerts(context)),
         |context| plain("monitoring", "Monitoring itself", monitoring::alerts(context)),
     ];
-    let topics = TOPICS.into_iter().map(move |make| {
-        let mut topic = make(&context);
-        override_alerts(context.monitoring, &mut topic.alerts);
-        topic
-    });
     // Every region's own: one that fires elsewhere says nothing about this region's Prometheus.
-    topics.chain(std::iter::once_with(|| {
+    made(context, &TOPICS).chain(std::iter::once_with(|| {
         plain("dead-man", "The dead-man's switch of a region", vec![global::watchdog()])
     }))
 }
