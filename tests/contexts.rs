@@ -21,6 +21,17 @@ const EARLIER: [&str; 1] = ["listeners"];
 
 type Words = BTreeSet<String>;
 
+/// Embedded templates are compiled on demand and not linted then, so nothing else would notice a broken one that is rarely used.
+#[test]
+fn every_embedded_template_passes_as_an_override_and_finds_its_includes() {
+    let copies = embedded_templates().map(|(path, text)| (path.to_owned(), text.to_owned())).collect();
+    let at_once = Engine::new(&copies).unwrap_or_else(|errors| panic!("{errors:#?}"));
+    let (on_demand, nothing) = (Engine::embedded().unwrap(), serde_json::json!({}));
+    for (path, _) in embedded_templates() {
+        assert_eq!(on_demand.render(path, &nothing), at_once.render(path, &nothing), "{path}");
+    }
+}
+
 /// An engine whose templates say their own name and what they see.
 fn mirror() -> Engine {
     let of = |(path, _): (&str, &str)| (path.to_owned(), format!("{path}\n{{{{ __tera_context | json }}}}\n"));

@@ -3,8 +3,9 @@
 //! A template is called `TARGET/NAME.SYNTAX.tera`; the syntax before `.tera` decides the escaping, which applies to every
 //! string that is interpolated. `| safe` does not exist here. A name that is not defined is an error with template and line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
+use std::sync::OnceLock;
 
 use serde::Serialize;
 use tera::{Context, EscapeFn, Kwargs, State, Tera, Value};
@@ -41,18 +42,6 @@ enum Syntax {
 }
 
 impl Syntax {
-    const ALL: [Self; 9] = [
-        Self::Yaml,
-        Self::Json,
-        Self::Ini,
-        Self::Redis,
-        Self::Haproxy,
-        Self::Systemd,
-        Self::Shell,
-        Self::Markdown,
-        Self::Text,
-    ];
-
     /// The syntax of a template, by what stands before `.tera`.
     fn of(path: &str) -> Option<Self> {
         let name = path.strip_suffix(".tera")?;
@@ -87,7 +76,10 @@ impl Syntax {
 
 /// All templates, ready to render.
 pub struct Engine {
+    /// The syntaxes that have an override. They are compiled at once, so that every mistake is reported.
     engines: BTreeMap<Syntax, Tera>,
+    /// Every other template is compiled when it is first used, because most blueprints use few of them.
+    on_demand: BTreeMap<&'static str, OnceLock<Result<Tera, String>>>,
 }
 
 impl Engine {
@@ -112,37 +104,20 @@ impl Engine {
             errors.push(TemplateError { template: path.clone(), message });
         }
         let own = overrides.iter().map(|(path, text)| (path.as_str(), text.as_str()));
-        // The line ends of a checkout must not reach the output: the same input gives the same bytes on every system.
-        let mut all: BTreeMap<String, String> = BTreeMap::new();
-        for (path, text) in EMBEDDED.iter().copied().chain(own) {
-            all.insert(path.to_owned(), with_line_feeds(text.to_owned()));
-        }
         let mut engines = BTreeMap::new();
-        for syntax in Syntax::ALL {
-            let set: Vec<(&str, &str)> = all
-                .iter()
-                .filter(|(path, _)| Syntax::of(path) == Some(syntax))
-                .map(|(p, t)| (p.as_str(), t.as_str()))
-                .collect();
-            if set.is_empty() {
-                continue;
-            }
-            for (path, text) in &set {
-                errors.extend(lint(syntax, path, text));
-            }
-            let mut tera = Tera::default();
-            tera.set_escape_fn(syntax.escape());
-            tera.autoescape_on([""]);
-            register(&mut tera);
-            match tera.add_raw_templates(set) {
-                Ok(()) => {
+        for syntax in overrides.keys().filter_map(|path| Syntax::of(path)).collect::<BTreeSet<_>>() {
+            let all = EMBEDDED.iter().copied().chain(own.clone());
+            let set: BTreeMap<&str, &str> = all.filter(|(path, _)| Syntax::of(path) == Some(syntax)).collect();
+            errors.extend(set.iter().flat_map(|(path, text)| lint(syntax, path, text)));
+            match compile(syntax, set) {
+                Ok(tera) => {
                     engines.insert(syntax, tera);
                 }
-                Err(error) => errors
-                    .push(TemplateError { template: format!("{syntax:?}").to_lowercase(), message: chain(&error) }),
+                Err(message) => errors.push(TemplateError { template: format!("{syntax:?}").to_lowercase(), message }),
             }
         }
-        if errors.is_empty() { Ok(Self { engines }) } else { Err(errors) }
+        let on_demand = embedded_paths().map(|path| (path, OnceLock::new())).collect();
+        if errors.is_empty() { Ok(Self { engines, on_demand }) } else { Err(errors) }
     }
 
     /// The templates of the program alone.
@@ -160,13 +135,45 @@ impl Engine {
     /// Renders a template with a ready context.
     pub fn render_context(&self, template: &str, context: &Context) -> Result<String, TemplateError> {
         let fail = |message: String| TemplateError { template: template.to_owned(), message };
-        let tera = Syntax::of(template)
-            .and_then(|syntax| self.engines.get(&syntax))
-            .ok_or_else(|| fail("does not exist".to_owned()))?;
+        let missing = || fail("does not exist".to_owned());
+        let syntax = Syntax::of(template).ok_or_else(missing)?;
+        let tera = match self.engines.get(&syntax) {
+            Some(tera) => tera,
+            None => {
+                let place = self.on_demand.get(template).ok_or_else(missing)?;
+                let compiled = place.get_or_init(|| compile(syntax, with_includes(template)));
+                compiled.as_ref().map_err(|message| fail(message.clone()))?
+            }
+        };
         let mut bounded = Bounded(Vec::with_capacity(4096));
         tera.render_to(template, context, &mut bounded).map_err(|e| fail(chain(&e)))?;
         String::from_utf8(bounded.0).map_err(|e| fail(e.to_string()))
     }
+}
+
+/// Compiles templates of one syntax, given as texts by path.
+fn compile(syntax: Syntax, set: BTreeMap<&str, &str>) -> Result<Tera, String> {
+    let mut tera = Tera::default();
+    tera.set_escape_fn(syntax.escape());
+    tera.autoescape_on([""]);
+    register(&mut tera);
+    // The line ends of a checkout must not reach the output: the same input gives the same bytes on every system.
+    let texts = set.into_iter().map(|(path, text)| (path, with_line_feeds(text.to_owned())));
+    tera.add_raw_templates(texts).map_err(|error| chain(&error))?;
+    Ok(tera)
+}
+
+/// An embedded template and all that it includes.
+fn with_includes(template: &str) -> BTreeMap<&'static str, &'static str> {
+    let (mut set, mut ahead) = (BTreeMap::new(), vec![template]);
+    while let Some(next) = ahead.pop() {
+        if let Some((path, text)) = embedded_templates().find(|(path, _)| *path == next)
+            && set.insert(path, text).is_none()
+        {
+            ahead.extend(text.split(" include \"").skip(1).filter_map(|rest| rest.split('"').next()));
+        }
+    }
+    set
 }
 
 /// The paths of the templates of the program.
