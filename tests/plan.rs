@@ -1,11 +1,11 @@
-//! The plan against the rendered tree: it names exactly the workloads, ports, claims, units and alerts that the files hold.
+//! The plan against the rendered tree: it names exactly the workloads, ports, claims, units, alerts and DNS names of the files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use hagen::blueprint::Blueprint;
 use hagen::blueprint::explain::explain;
-use hagen::plan::{Component, Id, Kind, Maker, Plan, Program, RegionPlan, Runs};
+use hagen::plan::{Component, Flow, Id, Kind, Maker, Peer, Plan, Program, RegionPlan, Runs};
 use hagen::render::{Artifact, ArtifactKind, Engine, Selection, render};
 use serde::Deserialize;
 use serde_json::Value;
@@ -101,6 +101,22 @@ fn compare_units(here: &RegionPlan<'_>, files: &[&Artifact], at: &str) {
     assert_eq!(planned, rendered, "{at}");
 }
 
+fn compare_alerts(alerts: &[Component], files: &[&Artifact], region: Option<&str>, at: &str) {
+    let rules = Value::Array(documents(files, ArtifactKind::PrometheusRules));
+    let rendered: BTreeSet<&str> = values(&rules, "alert").into_iter().filter_map(Value::as_str).collect();
+    let planned = alerts.iter().filter(|alert| alert.id.region.as_deref() == region);
+    assert_eq!(rendered, planned.map(|alert| alert.id.name.as_str()).collect(), "{at}");
+}
+
+fn compare_records(plan: &Plan<'_>, files: &[&Artifact], at: &str) {
+    let batches = Value::Array(documents(files, ArtifactKind::Route53Changes));
+    let names = |key| values(&batches, key).into_iter().filter_map(|name| name.as_str()?.strip_suffix('.'));
+    // Route 53 needs names between a host and its regions to chain failovers. Only its own aliases lead to them.
+    let links: BTreeSet<&str> = names("DNSName").filter(|name| name.contains(".failover.")).collect();
+    let rendered: BTreeSet<&str> = names("Name").filter(|name| !links.contains(name)).collect();
+    assert_eq!(rendered, plan.global.iter().map(|record| record.id.name.as_str()).collect(), "{at}");
+}
+
 #[test]
 fn the_plan_names_what_is_rendered() {
     let engine = Engine::embedded().unwrap();
@@ -112,16 +128,54 @@ fn the_plan_names_what_is_rendered() {
             let files: Vec<&Artifact> = set.values().filter(|file| file.region == region).collect();
             compare_pods(here, &files, &at);
             compare_units(here, &files, &at);
-            let rules = Value::Array(documents(&files, ArtifactKind::PrometheusRules));
-            let rendered: BTreeSet<&str> = values(&rules, "alert").into_iter().filter_map(Value::as_str).collect();
-            let planned = alerts.iter().filter(|alert| alert.id.region == region).map(|alert| alert.id.name.as_str());
-            assert_eq!(rendered, planned.collect(), "{at}");
+            compare_alerts(&alerts, &files, region.as_deref(), &at);
         }
-        let batches = || set.values().filter(|file| file.kind == ArtifactKind::Route53Changes);
-        for record in &plan.global {
-            assert!(batches().any(|file| file.text.contains(&record.id.name)), "{name}: {}", record.id.name);
+        let global: Vec<&Artifact> = set.values().filter(|file| file.region.is_none()).collect();
+        compare_alerts(&alerts, &global, None, &name);
+        compare_records(&plan, &global, &name);
+    }
+}
+
+#[test]
+fn every_prerequisite_comes_from_a_field_and_applies_to_a_region() {
+    for (name, blueprint) in blueprints() {
+        for needed in Plan::new(&blueprint).prerequisites {
+            assert!(explain(&needed.origin.to_string()).is_ok(), "{name}: {needed:?}");
+            assert!(!needed.regions.is_empty(), "{name}: {needed:?}");
         }
     }
+}
+
+#[test]
+fn only_the_regions_of_a_store_need_its_prerequisites() {
+    let mut blueprint = blueprint("agentic-platform");
+    let certificate = |blueprint: &Blueprint| {
+        let mut all = Plan::new(blueprint).prerequisites.into_iter();
+        all.find(|needed| needed.origin.to_string() == "postgres.main.tls.secret").unwrap().regions
+    };
+    assert_eq!(certificate(&blueprint)[..2], ["us-east-1", "eu-west-1"]);
+    blueprint.postgres.iter_mut().for_each(|cluster| cluster.spec.cross_region = None);
+    assert_eq!(certificate(&blueprint), ["us-east-1"]);
+}
+
+#[test]
+fn a_service_admits_exactly_the_services_that_call_it() {
+    let blueprint = blueprint("agentic-platform");
+    let plan = Plan::new(&blueprint);
+    let (mut made, mut admitted) = (BTreeSet::new(), BTreeSet::new());
+    let services = |flows: &[Flow]| -> Vec<(String, Vec<u16>)> {
+        let ends = flows.iter().flat_map(|flow| flow.peers.iter().map(|peer| (peer.clone(), flow.ports.clone())));
+        ends.filter_map(|(peer, ports)| if let Peer::Service(name) = peer { Some((name, ports)) } else { None })
+            .collect()
+    };
+    for Component { id, traffic, .. } in plan.components().filter(|one| one.id.kind == Kind::Service) {
+        made.extend(services(&traffic.outbound).into_iter().map(|(to, ports)| (id.name.clone(), to, ports)));
+        admitted.extend(services(&traffic.inbound).into_iter().map(|(from, ports)| (from, id.name.clone(), ports)));
+        let from_edge = traffic.inbound.iter().any(|flow| flow.peers == [Peer::Edge]);
+        assert_eq!(from_edge, blueprint.service(&id.name).unwrap().is_public(), "{}", id.name);
+    }
+    assert!(!made.is_empty());
+    assert_eq!(made, admitted);
 }
 
 #[test]

@@ -132,6 +132,10 @@ pub enum Peer {
     Store(Kind, String),
     /// The pods of the jobs of a Redis store, with the name of the store's objects.
     RedisJobs(String),
+    /// The waypoint of the mesh, which calls a service on behalf of others.
+    Waypoint,
+    /// What forwards public requests: the ingress proxies, or the load balancer itself.
+    Edge,
     /// Every pod of a namespace; `None` is the system's own.
     Namespace(Option<String>),
     /// The provider's metadata server, which gives a pod its identity.
@@ -160,7 +164,7 @@ pub struct Flow {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Traffic {
-    /// Who may connect to a part of a data store. The callers of a service list it under `outbound` instead.
+    /// Who may connect to it.
     pub inbound: Vec<Flow>,
     /// What it connects to.
     pub outbound: Vec<Flow>,

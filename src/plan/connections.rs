@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use super::calls;
-use super::component::{Kind, Peer};
+use super::component::{Flow, Kind, Peer};
+use super::{calls, traffic};
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, PostgresRole, Redis, Region, Service, names, raw};
 
@@ -36,6 +36,8 @@ pub struct Client<'a> {
     pub service: &'a Service,
     /// One connection for each need and each fallback.
     pub connections: Vec<Connection>,
+    /// Who may connect to it.
+    pub inbound: Vec<Flow>,
 }
 
 impl<'a> Client<'a> {
@@ -43,6 +45,7 @@ impl<'a> Client<'a> {
         Self {
             service,
             connections: calls::needs(service).iter().map(|need| connect(blueprint, region, need)).collect(),
+            inbound: traffic::to_service(blueprint, service),
         }
     }
 

@@ -30,7 +30,8 @@ pub use prerequisites::{Layer, Prerequisite};
 pub use problems::problems;
 pub use region::RegionPlan;
 
-use crate::blueprint::Blueprint;
+use crate::blueprint::{Blueprint, Region, dns};
+use alerts::Topic;
 use alerts::context::Context;
 
 /// Everything that a blueprint will make exist.
@@ -45,6 +46,8 @@ pub struct Plan<'a> {
     pub regions: Vec<RegionPlan<'a>>,
     /// The components that belong to no region. They start last.
     pub global: Vec<Component>,
+    /// The public DNS names with their answers.
+    pub(crate) records: Vec<dns::Record<'a>>,
 }
 
 impl<'a> Plan<'a> {
@@ -52,7 +55,9 @@ impl<'a> Plan<'a> {
     pub fn new(blueprint: &'a Blueprint) -> Self {
         let mut entries = builder::Entries::new();
         let regions = blueprint.regions.iter().map(|region| RegionPlan::new(blueprint, region, &mut entries)).collect();
-        Self { blueprint, prerequisites: prerequisites::all(blueprint), regions, global: serving::records(blueprint) }
+        let records = dns::records(&blueprint.spec, &blueprint.regions);
+        let global = serving::records(blueprint, &records);
+        Self { blueprint, prerequisites: prerequisites::all(blueprint), regions, global, records }
     }
 
     /// All components except alerts, in the order in which they start.
@@ -60,17 +65,26 @@ impl<'a> Plan<'a> {
         self.regions.iter().flat_map(|region| &region.components).chain(&self.global)
     }
 
+    /// The rules of a region's Prometheus. Each topic is derived when it is taken, so that only one is in memory.
+    pub(crate) fn topics(&self, region: &'a Region) -> impl Iterator<Item = Topic> {
+        let blueprint = self.blueprint;
+        let monitoring = blueprint.spec.monitoring.iter();
+        monitoring.flat_map(move |monitoring| alerts::region_topics(Context { blueprint, monitoring, region }))
+    }
+
+    /// The rules that look at all regions; `None` without `monitoring`.
+    pub(crate) fn global_topic(&self) -> Option<Topic> {
+        Some(alerts::global_topic(self.blueprint, self.blueprint.spec.monitoring.as_ref()?))
+    }
+
     /// One component for each alert and field that it comes from, so names repeat. They are derived on demand, because they cost
     /// more than the rest of the plan and nothing starts after them.
     pub fn alerts(&self) -> Vec<Component> {
-        let blueprint = self.blueprint;
-        let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
-        let of_regions = blueprint.regions.iter().flat_map(|region| {
-            let topics = alerts::region_topics(Context { blueprint, monitoring, region });
-            topics.map(|topic| (Some(region.name.as_str()), topic))
-        });
+        let regions = self.blueprint.regions.iter();
+        let of_regions =
+            regions.flat_map(|region| self.topics(region).map(|topic| (Some(region.name.as_str()), topic)));
         let mut all = Vec::new();
-        for (region, topic) in of_regions.chain([(None, alerts::global_topic(blueprint, monitoring))]) {
+        for (region, topic) in of_regions.chain(self.global_topic().map(|topic| (None, topic))) {
             for alert in topic.alerts {
                 all.extend(
                     alert.origins().into_iter().map(|origin| Component::new(region, Kind::Alert, alert.name, origin)),

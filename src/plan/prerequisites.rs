@@ -1,12 +1,14 @@
 //! What people must provide in and around a Kubernetes cluster before they apply the rendered tree.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::edge::{has_waypoint, ingress};
 use super::{calls, platform};
 use crate::blueprint::raw::Ingress;
-use crate::blueprint::{Blueprint, Postgres, Service, names, raw};
+use crate::blueprint::{Blueprint, Postgres, Region, Service, names, raw};
+use crate::document::Path;
+use crate::path;
 
 /// Where people provide a prerequisite.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,16 +30,36 @@ pub struct Prerequisite {
     pub layer: Layer,
     /// What it is, in a sentence.
     pub text: String,
+    /// The field of the blueprint that asks for it; one of them, if several do.
+    pub origin: Path,
+    /// The names of the regions that need it, the primary first.
+    pub regions: Vec<String>,
+}
+
+/// The origin, regions and text of a prerequisite.
+type Entry = (Path, Vec<String>, String);
+
+fn regions(blueprint: &Blueprint, picks: impl Fn(&Region) -> bool) -> Vec<String> {
+    blueprint.regions.iter().filter(|region| picks(region)).map(|region| region.name.clone()).collect()
+}
+
+/// The regions that have a Kubernetes cluster.
+fn clusters(blueprint: &Blueprint) -> Vec<String> {
+    regions(blueprint, |region| platform::has_objects(blueprint, region))
+}
+
+fn endpoints_field(cluster: &Postgres) -> Path {
+    path!["postgres", &cluster.name, "crossRegion", "endpoints"]
 }
 
 /// The prerequisites that this blueprint has.
 pub(super) fn all(blueprint: &Blueprint) -> Vec<Prerequisite> {
-    if !blueprint.regions.iter().any(|region| platform::has_objects(blueprint, region)) {
+    if clusters(blueprint).is_empty() {
         return Vec::new();
     }
     let plugin = "A network plugin that enforces NetworkPolicies. Without one, no traffic is restricted.";
     let groups = [
-        (Layer::Cluster, vec![plugin.to_owned()]),
+        (Layer::Cluster, vec![(path!["platform", "kubernetes"], clusters(blueprint), plugin.to_owned())]),
         (Layer::Cluster, mesh(blueprint)),
         (Layer::Cluster, edge(blueprint)),
         (Layer::Cluster, operators(blueprint)),
@@ -54,25 +76,29 @@ pub(super) fn all(blueprint: &Blueprint) -> Vec<Prerequisite> {
     ];
     groups
         .into_iter()
-        .flat_map(|(layer, texts)| texts.into_iter().map(move |text| Prerequisite { layer, text }))
+        .flat_map(|(layer, entries)| {
+            entries.into_iter().map(move |(origin, regions, text)| Prerequisite { layer, text, origin, regions })
+        })
         .collect()
 }
 
 /// Gateway API and Istio.
-fn mesh(blueprint: &Blueprint) -> Vec<String> {
+fn mesh(blueprint: &Blueprint) -> Vec<Entry> {
     let edge = &blueprint.spec.edge;
     let gateway = ingress(blueprint) == Ingress::GatewayApi;
     let waypoint = has_waypoint(blueprint);
     let of_istio = gateway && edge.gateway.is_istio();
     let mut all = Vec::new();
     if gateway || waypoint {
-        all.push("The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and HTTPRoute timeouts.".to_owned());
+        let text = "The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and HTTPRoute timeouts.".to_owned();
+        all.push((path!["edge", if gateway { "ingress" } else { "mesh" }], clusters(blueprint), text));
     }
     if gateway && !of_istio {
-        all.push(format!("A controller for the GatewayClass {}.", edge.gateway.class));
+        let text = format!("A controller for the GatewayClass {}.", edge.gateway.class);
+        all.push((path!["edge", "gateway", "class"], clusters(blueprint), text));
     }
     if gateway && edge.gateway.is_google() {
-        all.push(google(blueprint));
+        all.push((path!["edge", "gateway", "class"], clusters(blueprint), google(blueprint)));
     }
     let plane = edge.mesh.as_ref().filter(|_| blueprint.services.iter().any(Service::on_kubernetes));
     let parts = match plane.map(|mesh| mesh.data_plane) {
@@ -90,7 +116,8 @@ fn mesh(blueprint: &Blueprint) -> Vec<String> {
     }
     let knows =
         if knows.is_empty() { String::new() } else { format!(", in a version that supports {}", knows.join(" and ")) };
-    all.push(format!("Istio: {parts}{knows}."));
+    let text = format!("Istio: {parts}{knows}.");
+    all.push((path!["edge", if plane.is_some() { "mesh" } else { "gateway" }], clusters(blueprint), text));
     all
 }
 
@@ -109,23 +136,25 @@ fn google(blueprint: &Blueprint) -> String {
 }
 
 /// Certificates and ingress controllers.
-fn edge(blueprint: &Blueprint) -> Vec<String> {
+fn edge(blueprint: &Blueprint) -> Vec<Entry> {
     let edge = &blueprint.spec.edge;
     let nginx = ingress(blueprint) == Ingress::Nginx;
     let mut all = Vec::new();
     if nginx {
-        all.push("The nginx ingress controller.".to_owned());
+        let text = "The nginx ingress controller.".to_owned();
+        all.push((path!["edge", "ingress"], clusters(blueprint), text));
     }
     if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| nginx || ingress(blueprint) == Ingress::GatewayApi) {
-        all.push(format!(
+        let text = format!(
             "cert-manager with the ClusterIssuer {issuer}, which must use DNS-01. HTTP-01 does not work: DNS may send the challenge to any region, and the NetworkPolicies block its solver."
-        ));
+        );
+        all.push((path!["edge", "tls", "issuer"], clusters(blueprint), text));
     }
     all
 }
 
 /// What reads the custom resources, and what the autoscalers read.
-fn operators(blueprint: &Blueprint) -> Vec<String> {
+fn operators(blueprint: &Blueprint) -> Vec<Entry> {
     let mut all = Vec::new();
     let secrets = &blueprint.spec.platform.secrets;
     if let (raw::SecretsBackend::ExternalSecrets, Some(store)) = (secrets.backend, &secrets.store) {
@@ -133,90 +162,106 @@ fn operators(blueprint: &Blueprint) -> Vec<String> {
             raw::SecretStoreKind::ClusterSecretStore => "ClusterSecretStore",
             raw::SecretStoreKind::SecretStore => "SecretStore",
         };
-        all.push(format!("The External Secrets operator and its {kind} {store}, which holds every entry of the 10-secrets.yaml files."));
+        let text = format!(
+            "The External Secrets operator and its {kind} {store}, which holds every entry of the 10-secrets.yaml files."
+        );
+        all.push((path!["platform", "secrets", "store"], clusters(blueprint), text));
     }
     if platform::has_operator(blueprint) {
         let labels = &blueprint.spec.platform.monitoring.labels;
         let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}: {value}")).collect();
         let picks = if labels.is_empty() { String::new() } else { format!(" with {}", labels.join(", ")) };
-        all.push(format!(
+        let text = format!(
             "The Prometheus operator with its CRDs, in the namespace {}. It must select monitors and rules{picks} from {}.",
             blueprint.spec.platform.monitoring.namespace, blueprint.namespace
-        ));
+        );
+        all.push((path!["monitoring", "prometheus", "flavour"], clusters(blueprint), text));
     }
-    if blueprint
-        .services
-        .iter()
-        .any(|s| s.on_kubernetes() && blueprint.regions.iter().any(|region| s.autoscaled(region)))
-    {
-        all.push("metrics-server: the autoscalers read CPU and memory from it.".to_owned());
+    let scaled = |region: &Region| calls::services(blueprint).find(|service| service.autoscaled(region));
+    if let Some(first) = blueprint.regions.iter().find_map(scaled) {
+        let scaling = regions(blueprint, |region| scaled(region).is_some());
+        let text = "metrics-server: the autoscalers read CPU and memory from it.".to_owned();
+        all.push((path!["services", &first.name, "autoscale"], scaling, text));
     }
     all
 }
 
+/// The endpoints of a region that are DNS names, each with its cluster.
+fn named_endpoints<'a>(blueprint: &'a Blueprint, region: &'a Region) -> impl Iterator<Item = (String, &'a Postgres)> {
+    let all = blueprint.postgres_in_pods().filter_map(|cluster| Some((cluster.endpoint(&region.name)?, cluster)));
+    all.filter(|(endpoint, _)| endpoint.parse::<IpAddr>().is_err())
+}
+
 /// What makes load balancers and names on AWS, and the names elsewhere.
-fn amazon(blueprint: &Blueprint) -> Vec<String> {
+fn amazon(blueprint: &Blueprint) -> Vec<Entry> {
     let alb = ingress(blueprint) == Ingress::Alb;
     let gateway = ingress(blueprint) == Ingress::GatewayApi && blueprint.spec.edge.gateway.is_istio();
-    let endpoints: BTreeSet<String> = blueprint
-        .postgres_in_pods()
-        .flat_map(|cluster| blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)))
-        .filter(|endpoint| endpoint.parse::<IpAddr>().is_err())
-        .collect();
+    let endpoints: BTreeMap<String, &Postgres> =
+        blueprint.regions.iter().flat_map(|region| named_endpoints(blueprint, region)).collect();
+    let of_endpoints = endpoints.values().next().copied().map(endpoints_field);
+    let aws = regions(blueprint, |region| alb || region.spec.provider == raw::Provider::Aws);
     let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
     let mut all = Vec::new();
     if alb || on_aws && (gateway || !endpoints.is_empty()) {
-        all.push("The AWS load balancer controller, which creates load balancers from annotations. Write the name of each one into regions.*.loadBalancer.".to_owned());
+        let origin = of_endpoints.clone().filter(|_| !alb && !gateway).unwrap_or_else(|| path!["edge", "ingress"]);
+        let text = "The AWS load balancer controller, which creates load balancers from annotations. Write the name of each one into regions.*.loadBalancer.".to_owned();
+        all.push((origin, aws.clone(), text));
     }
     if alb || on_aws && gateway {
-        all.push("That controller must be newer than 2.11 or run in several pods. While an older one is down, no pod in the namespace can start, including databases (F-LB-09).".to_owned());
+        let text = "That controller must be newer than 2.11 or run in several pods. While an older one is down, no pod in the namespace can start, including databases (F-LB-09).".to_owned();
+        all.push((path!["edge", "ingress"], aws.clone(), text));
     }
     let of_others = !gateway && ingress(blueprint) == Ingress::GatewayApi || ingress(blueprint) == Ingress::Nginx;
     if on_aws && of_others {
-        all.push("If a network load balancer targets the addresses of the ingress proxies: label their namespace elbv2.k8s.aws/pod-readiness-gate-inject: enabled, set maxUnavailable: 0, and delay their shutdown by 135 s. Otherwise their rollout interrupts public traffic for minutes (F-LB-08, F-LB-09).".to_owned());
+        let text = "If a network load balancer targets the addresses of the ingress proxies: label their namespace elbv2.k8s.aws/pod-readiness-gate-inject: enabled, set maxUnavailable: 0, and delay their shutdown by 135 s. Otherwise their rollout interrupts public traffic for minutes (F-LB-08, F-LB-09).".to_owned();
+        all.push((path!["edge", "ingress"], aws, text));
     }
-    if !endpoints.is_empty() {
-        let names: Vec<String> = endpoints.into_iter().collect();
-        all.push(format!("external-dns for {}. Without it, create these DNS records manually.", names.join(", ")));
+    if let Some(origin) = of_endpoints {
+        let names: Vec<String> = endpoints.into_keys().collect();
+        let named = regions(blueprint, |region| named_endpoints(blueprint, region).next().is_some());
+        let text = format!("external-dns for {}. Without it, create these DNS records manually.", names.join(", "));
+        all.push((origin, named, text));
     }
     all
 }
 
 /// What lies between the regions.
-fn network(blueprint: &Blueprint) -> Vec<String> {
+fn network(blueprint: &Blueprint) -> Vec<Entry> {
     let of = |cluster: &Postgres| {
         let names: Vec<String> = blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)).collect();
         (names.len() > 1).then(|| {
-            format!(
+            let text = format!(
                 "A network between the regions (peering, a transit gateway) over which each one resolves and reaches {} on port {}.",
                 names.join(" and "),
                 cluster.spec.ports.postgres
-            )
+            );
+            (endpoints_field(cluster), regions(blueprint, |region| cluster.endpoint(&region.name).is_some()), text)
         })
     };
     blueprint.postgres_in_pods().filter_map(of).collect()
 }
 
 /// External names of which nobody says where they lead: nothing looks them up, and the policies take them for public.
-fn public_names(blueprint: &Blueprint) -> Option<String> {
+fn public_names(blueprint: &Blueprint) -> Option<Entry> {
     let needs = blueprint.services.iter().filter(|service| service.on_kubernetes()).flat_map(calls::needs);
-    let hosts: BTreeSet<&str> = needs
-        .filter_map(|need| blueprint.spec.external.get(need.reference.strip_prefix("external.")?))
-        .filter(|external| external.private.is_none())
-        .map(|external| names::host_and_port(external.url.as_str()).0)
-        .filter(|host| host.parse::<IpAddr>().is_err())
+    let hosts: BTreeMap<&str, String> = needs
+        .filter_map(|need| Some((blueprint.spec.external.get(need.reference.strip_prefix("external.")?)?, need.name)))
+        .filter(|(external, _)| external.private.is_none())
+        .map(|(external, name)| (names::host_and_port(external.url.as_str()).0, name))
+        .filter(|(host, _)| host.parse::<IpAddr>().is_err())
         .collect();
-    let hosts: Vec<&str> = hosts.into_iter().collect();
-    (!hosts.is_empty()).then(|| {
-        format!(
+    hosts.values().next().map(|first| {
+        let hosts: Vec<&str> = hosts.keys().copied().collect();
+        let text = format!(
             "Pods must resolve {} to public addresses. The NetworkPolicies block private ones, unless the external service has private: true in the blueprint.",
             hosts.join(", ")
-        )
+        );
+        (path!["external", first, "url"], clusters(blueprint), text)
     })
 }
 
 /// What the certificates of PostgreSQL have to say: HAProxy takes a member whose name is missing for down, etcd refuses it.
-fn certificates(blueprint: &Blueprint) -> Vec<String> {
+fn certificates(blueprint: &Blueprint) -> Vec<Entry> {
     let of = |cluster: &Postgres| {
         let secret = cluster.spec.tls.as_ref()?.secret.as_ref()?;
         let domain = format!("{}.svc.{}", blueprint.namespace, blueprint.spec.platform.kubernetes.domain);
@@ -230,16 +275,21 @@ fn certificates(blueprint: &Blueprint) -> Vec<String> {
             names.push(format!("{pool}.{domain}"));
         }
         names.extend(blueprint.regions.iter().filter_map(|region| cluster.endpoint(&region.name)));
-        Some(format!(
+        let text = format!(
             "In the Secret {secret} a certificate for both server and client authentication, of one authority in all regions, with the names {}. Running pods load a renewed certificate automatically. Changing the certificate authority takes manual steps: see the cluster's page.",
             names.join(", "),
+        );
+        Some((
+            path!["postgres", &cluster.name, "tls", "secret"],
+            regions(blueprint, |region| cluster.has_pods(region)),
+            text,
         ))
     };
     blueprint.postgres_in_pods().filter_map(of).collect()
 }
 
 /// What is asked of stores on hosts from inside a cluster, with certificates that nothing here makes.
-fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
+fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<Entry> {
     let of = |cluster: &Postgres| {
         let tls = cluster.spec.tls.as_ref()?;
         let operator = |m: &raw::Monitoring| m.prometheus.flavour == raw::Flavour::Operator;
@@ -248,6 +298,9 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
             return None;
         }
         let secret = tls.secret.as_ref().map_or_else(|| names::postgres_tls(&cluster.name), ToString::to_string);
+        let readers = regions(blueprint, |region| {
+            platform::has_objects(blueprint, region) && (tls.secret.is_some() || cluster.role(region).is_some())
+        });
         let mut wants = Vec::new();
         if tls.secret.is_some() {
             wants.push("services read the certificate authority from `ca.crt`".to_owned());
@@ -258,11 +311,12 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
                 cluster.object()
             ));
         }
-        Some(format!(
+        let text = format!(
             "The Secret {secret} with `ca.crt`, `tls.crt` and `tls.key` from the certificate authority of the hosts of PostgreSQL {}: {}.",
             cluster.name,
             wants.join("; ")
-        ))
+        );
+        Some((path!["postgres", &cluster.name, "tls"], readers, text))
     };
     blueprint
         .postgres
@@ -273,36 +327,46 @@ fn certificates_of_hosts(blueprint: &Blueprint) -> Vec<String> {
 }
 
 /// What pgBackRest's servers and jobs show each other: a server lets in whoever has the common name, and nobody else.
-fn backup_certificates(blueprint: &Blueprint) -> Vec<String> {
+fn backup_certificates(blueprint: &Blueprint) -> Vec<Entry> {
     if platform::has_cert_manager(blueprint) {
         return Vec::new();
     }
     let of = |cluster: &Postgres| {
         cluster.spec.backup.as_ref()?;
         let domain = format!("{}.svc.{}", blueprint.namespace, blueprint.spec.platform.kubernetes.domain);
-        Some(format!(
+        let text = format!(
             "In the Secret {} a certificate for both server and client authentication, with the COMMON NAME {} (the pgBackRest servers reject any other, so backups would fail) and the name *.{}.{domain}.",
             names::postgres_backup_tls(&cluster.name),
             cluster.object(),
             names::postgres_members(&cluster.name),
-        ))
+        );
+        Some((path!["postgres", &cluster.name, "backup"], regions(blueprint, |region| cluster.has_pods(region)), text))
     };
     blueprint.postgres_in_pods().filter_map(of).collect()
 }
 
 /// What asks from the outside, and what jobs push to.
-fn probes(blueprint: &Blueprint) -> Vec<String> {
+fn probes(blueprint: &Blueprint) -> Vec<Entry> {
     let Some(monitoring) = &blueprint.spec.monitoring else { return Vec::new() };
     let exporters = &monitoring.exporters;
-    let of = |what: &str, address: &Option<String>| Some(format!("{what} at {}.", address.as_ref()?));
-    [of("blackbox_exporter", &exporters.blackbox), of("The Pushgateway", &exporters.pushgateway)]
-        .into_iter()
-        .flatten()
-        .collect()
+    let of = |what: &str, field: &str, address: &Option<String>| {
+        Some((
+            path!["monitoring", "exporters", field],
+            regions(blueprint, |_| true),
+            format!("{what} at {}.", address.as_ref()?),
+        ))
+    };
+    [
+        of("blackbox_exporter", "blackbox", &exporters.blackbox),
+        of("The Pushgateway", "pushgateway", &exporters.pushgateway),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
-/// What no file here makes of the stores that backups go to.
-fn destinations(blueprint: &Blueprint) -> Vec<String> {
+/// What no file here makes of the stores that backups go to. Any region may have to restore from them.
+fn destinations(blueprint: &Blueprint) -> Vec<Entry> {
     let of = |(name, destination): (&raw::Name, &raw::Destination)| {
         let mut wants = Vec::new();
         if let Some(to) = &destination.replicate_to {
@@ -316,48 +380,60 @@ fn destinations(blueprint: &Blueprint) -> Vec<String> {
                 "no object version can be changed or deleted for {time}. Lock versions, not whole objects: pgBackRest rewrites its index files with every backup, so the second backup would fail (R-BK-07)"
             ));
         }
-        (!wants.is_empty()).then(|| format!("The store {name}, set up so that {}.", wants.join("; ")))
+        let text = format!("The store {name}, set up so that {}.", wants.join("; "));
+        (!wants.is_empty()).then(|| (path!["backup", name.as_str()], regions(blueprint, |_| true), text))
     };
     blueprint.spec.backup.iter().filter_map(of).collect()
 }
 
 /// StorageClasses.
-fn volumes(blueprint: &Blueprint) -> Vec<String> {
-    let storages =
-        blueprint.postgres_in_pods().flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
-    let redis = blueprint.redis.iter().filter(|cluster| cluster.on_kubernetes()).map(|cluster| &cluster.spec.storage);
+fn volumes(blueprint: &Blueprint) -> Vec<Entry> {
+    let postgres = blueprint.postgres_in_pods().flat_map(|cluster| {
+        let at = path!["postgres", &cluster.name];
+        [(at.clone(), &cluster.spec.storage), (at.key("consensus"), &cluster.spec.consensus.storage)]
+    });
+    let redis = || blueprint.redis.iter().filter(|store| store.on_kubernetes() && store.spec.storage.is_some());
+    let all = postgres.chain(redis().map(|store| (path!["redis", &store.name], &store.spec.storage)));
+    let storages: Vec<_> = all.filter_map(|(at, storage)| Some((at, storage.as_ref()?))).collect();
+    let Some(origin) = storages.first().map(|(at, _)| at.key("storage")) else { return Vec::new() };
+    let has_volumes = |region: &Region| {
+        blueprint.postgres_in(region).next().is_some() || redis().any(|store| store.in_region(region))
+    };
     let classes: BTreeSet<String> = storages
-        .chain(redis)
-        .flatten()
-        .map(|storage| storage.class.as_ref().map_or_else(|| "the default one".to_owned(), ToString::to_string))
+        .iter()
+        .map(|(_, storage)| storage.class.as_ref().map_or_else(|| "the default one".to_owned(), ToString::to_string))
         .collect();
-    if classes.is_empty() {
-        return Vec::new();
-    }
     let classes: Vec<String> = classes.into_iter().collect();
-    vec![format!(
+    let text = format!(
         "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that each volume is created in its pod's zone. Every zone needs nodes.",
         classes.join(", ")
-    )]
+    );
+    vec![(origin, regions(blueprint, has_volumes), text)]
 }
 
 /// Identities of the provider that pods take on.
-fn identities(blueprint: &Blueprint) -> Vec<String> {
-    let used: BTreeSet<&str> = blueprint
-        .postgres_in_pods()
-        .flat_map(|cluster| cluster.spec.backup.iter().flat_map(|backup| &backup.to))
-        .chain(
-            (blueprint.redis.iter().filter(|cluster| cluster.on_kubernetes()))
-                .flat_map(|cluster| cluster.spec.backup.iter().flat_map(|backup| &backup.to)),
-        )
-        .map(|reference| reference.parts().1)
-        .collect();
-    let identity = |name: &&str| blueprint.spec.backup.get(*name)?.workload_identity.clone();
-    let identities: BTreeSet<String> = used.iter().filter_map(identity).collect();
-    let of = |identity: String| {
-        format!(
+fn identities(blueprint: &Blueprint) -> Vec<Entry> {
+    // The identities of a region, each with a destination that names it.
+    let assumed = |region: &Region| -> BTreeMap<String, &str> {
+        let postgres = blueprint.postgres_in_pods().filter(|cluster| cluster.has_pods(region));
+        let redis = blueprint.redis.iter().filter(|store| store.on_kubernetes() && store.in_region(region));
+        postgres
+            .flat_map(|cluster| cluster.spec.backup.iter().flat_map(|backup| &backup.to))
+            .chain(redis.flat_map(|store| store.spec.backup.iter().flat_map(|backup| &backup.to)))
+            .map(|reference| reference.parts().1)
+            .filter_map(|name| Some((blueprint.spec.backup.get(name)?.workload_identity.clone()?, name)))
+            .collect()
+    };
+    let identities: BTreeMap<String, &str> = blueprint.regions.iter().flat_map(assumed).collect();
+    let of = |(identity, name): (String, &str)| {
+        let text = format!(
             "{identity}, with access to the backups. In every region's cluster, it must trust the ServiceAccounts of {} that are annotated with it.",
             blueprint.namespace
+        );
+        (
+            path!["backup", name, "workloadIdentity"],
+            regions(blueprint, |region| assumed(region).contains_key(&identity)),
+            text,
         )
     };
     identities.into_iter().map(of).collect()

@@ -24,11 +24,12 @@ fn proxies(plan: &Builder<'_>, name: &str, field: &str) -> Component {
 /// Adds the services. Each starts after its data stores, but not after other services: those may call each other.
 pub(super) fn services(plan: &mut Builder<'_>, clients: &[Client<'_>]) {
     let waypoint = edge::has_waypoint(plan.blueprint).then(|| plan.add(proxies(plan, edge::WAYPOINT, "mesh")));
-    for Client { service, connections } in clients {
+    for Client { service, connections, inbound } in clients {
         let at = path!["services", &service.name];
         let mut pods = plan.pods(Kind::Service, &service.name, &at, service.replicas(plan.region).0 as usize);
         pods.ports = vec![service.spec.port, service.metrics_port()];
         pods.ports.dedup();
+        pods.traffic.inbound.clone_from(inbound);
         for connection in connections {
             pods.traffic.outbound.push(Flow { peers: vec![connection.peer.clone()], ports: connection.ports.clone() });
             let need = &connection.need;
@@ -74,9 +75,9 @@ pub(super) fn ingress(plan: &mut Builder<'_>) {
 }
 
 /// The public DNS names: one for each region that serves a host, then the host itself.
-pub(super) fn records(blueprint: &Blueprint) -> Vec<Component> {
+pub(super) fn records(blueprint: &Blueprint, records: &[dns::Record<'_>]) -> Vec<Component> {
     let mut all = Vec::new();
-    for record in dns::records(&blueprint.spec, &blueprint.regions) {
+    for record in records {
         let named = |name: &str| Component::new(None, Kind::Record, name, path!["dns", "records", record.label]);
         let mut public = named(&record.host);
         for region in record.regions(&blueprint.regions) {

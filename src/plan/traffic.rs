@@ -1,9 +1,9 @@
-//! Who reaches the pods of a data store, and whom they reach.
+//! Who reaches the pods of a service or a data store, and whom a data store reaches.
 
-use super::calls;
 use super::component::{Flow, Kind, Peer, Traffic};
 use super::ports::ETCD_METRICS;
-use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, names, raw};
+use super::{calls, edge};
+use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, Service, names, raw};
 
 fn flow(peers: impl IntoIterator<Item = Peer>, ports: &[u16]) -> Flow {
     Flow { peers: peers.into_iter().collect(), ports: ports.to_vec() }
@@ -30,6 +30,21 @@ fn prober(blueprint: &Blueprint) -> Option<Peer> {
 fn callers(blueprint: &Blueprint, reference: &str, picks: impl Fn(&Need) -> bool) -> Vec<Peer> {
     let all = calls::callers(blueprint, reference).into_iter();
     all.filter(|(_, need)| picks(need)).map(|(service, _)| Peer::Service(service.name.clone())).collect()
+}
+
+/// Who reaches a service. Each flow has peers of one kind.
+pub fn to_service(blueprint: &Blueprint, service: &Service) -> Vec<Flow> {
+    let (callers, port) = (callers(blueprint, &format!("services.{}", service.name), |_| true), [service.spec.port]);
+    let waypoint = (!callers.is_empty() && edge::has_waypoint(blueprint)).then_some(Peer::Waypoint);
+    // A Prometheus that the blueprint does not describe may scrape it, too.
+    let scraper = Peer::Namespace(Some(blueprint.spec.platform.monitoring.namespace.to_string()));
+    let inbound = vec![
+        flow(callers, &port),
+        flow(waypoint, &port),
+        flow(service.is_public().then_some(Peer::Edge), &port),
+        flow([scraper], &[service.metrics_port()]),
+    ];
+    traffic(inbound, Vec::new()).inbound
 }
 
 /// The object stores of a backup. A self-hosted one may have a private address. GCS and Azure take a workload identity from the

@@ -44,8 +44,8 @@ pub fn render(
         (Family::Kubernetes, kubernetes::jobs),
         (Family::Patroni, patroni::jobs),
         (Family::Redis, redis::jobs),
-        (Family::Dns, |plan, jobs| dns::jobs(plan.blueprint, jobs)),
-        (Family::Alerts, |plan, jobs| alerts::jobs(plan.blueprint, jobs)),
+        (Family::Dns, dns::jobs),
+        (Family::Alerts, alerts::jobs),
     ];
     let plan = Plan::new(blueprint);
     let renderer = Renderer { engine, selection };

@@ -21,19 +21,20 @@ use super::{ArtifactKind, File, Jobs};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Flavour, Monitoring};
 use crate::path;
+use crate::plan::Plan;
+use crate::plan::alerts::Topic;
 use crate::plan::alerts::context::Context;
-use crate::plan::alerts::{Topic, global_topic, region_topics};
 use rules::{Common, Group, Test};
 
 /// All files of this part of the output; none without `monitoring`.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    let Some(monitoring) = &blueprint.spec.monitoring else {
+pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
+    let (Some(monitoring), Some(global)) = (&blueprint.spec.monitoring, plan.global_topic()) else {
         return;
     };
     let of_regions =
-        jobs.each_region(blueprint, |region, jobs| region_jobs(&Context { blueprint, monitoring, region }, jobs));
+        jobs.each_region(blueprint, |region, jobs| region_jobs(plan, &Context { blueprint, monitoring, region }, jobs));
     let mut told: Vec<readme::Told> = of_regions.into_iter().flatten().collect();
-    let global = global_topic(blueprint, monitoring);
     global_jobs(blueprint, monitoring, &global, jobs);
     told.push(readme::told(monitoring, None, global));
     let page = readme::page(blueprint, monitoring, told);
@@ -88,13 +89,13 @@ pub(crate) fn objects_path(region: &str) -> String {
 }
 
 /// The files of a region. Each topic is thrown away when its files are rendered, but for what the page tells about it.
-fn region_jobs(context: &Context<'_>, jobs: &mut Jobs<'_>) -> Vec<readme::Told> {
+fn region_jobs(plan: &Plan<'_>, context: &Context<'_>, jobs: &mut Jobs<'_>) -> Vec<readme::Told> {
     let (blueprint, monitoring, region) = (context.blueprint, context.monitoring, context.region);
     let common = Common { blueprint, monitoring, region: Some(region) };
     let operator = monitoring.prometheus.flavour == Flavour::Operator;
     let (mut objects, mut origins) = (Vec::new(), vec![path!["monitoring"], path!["regions", &region.name]]);
     let mut told = Vec::new();
-    for topic in region_topics(*context) {
+    for topic in plan.topics(region) {
         if !(topic.alerts.is_empty() && topic.records.is_empty()) {
             let groups = topic.groups(&common);
             if operator {

@@ -8,9 +8,9 @@ use std::path::PathBuf;
 
 use promql_parser::parser::{self, Expr, LabelModifier, VectorSelector};
 
-use super::{Context, Flavour, Topic, global_topic, region_topics};
+use super::{Context, Flavour, Topic};
 use crate::blueprint::{Blueprint, names, raw, resolve};
-use crate::plan::alerts::alert_names;
+use crate::plan::alerts::{alert_names, global_topic, region_topics};
 use crate::plan::problems;
 use crate::render::{Engine, Family, Renderer, Selection};
 

@@ -31,21 +31,21 @@ use serde::Serialize;
 
 use super::{ArtifactKind, File, Jobs};
 use crate::blueprint::raw::LoadBalancer;
-use crate::blueprint::{Blueprint, Region, dns};
+use crate::blueprint::{Blueprint, Region};
 use crate::path;
 
 use health::Check;
 use records::{Batch, RecordSet};
 
 /// All files of this part of the output.
-pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+pub fn jobs(plan: &crate::plan::Plan<'_>, jobs: &mut Jobs<'_>) {
+    let (blueprint, records) = (plan.blueprint, &plan.records);
     let Some(spec) = &blueprint.spec.dns else { return };
-    let records = dns::records(&blueprint.spec, &blueprint.regions);
     if records.is_empty() {
         return;
     }
-    let checks = health::checks(blueprint, &records);
-    let batches = records::batches(blueprint, &records, &checks);
+    let checks = health::checks(blueprint, records);
+    let batches = records::batches(blueprint, records, &checks);
     let zone = Zone { name: spec.zone.as_str(), id: &spec.hosted_zone_id };
     for check in checks.all() {
         push_check(check, jobs);
@@ -82,7 +82,7 @@ pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
         },
         &script,
     );
-    let page = page::page(blueprint, &records, &checks, &batches);
+    let page = page::page(blueprint, records, &checks, &batches);
     jobs.push(
         File {
             path: "global/dns/README.md".to_owned(),

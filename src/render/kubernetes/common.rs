@@ -9,7 +9,6 @@ use serde_json::{Map, Value, json};
 
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
-use crate::plan::calls::callers;
 
 /// The label that says which region an object is for.
 pub(crate) const REGION: &str = "hagen.dev/region";
@@ -246,12 +245,6 @@ pub(crate) fn network_policy(
         }
     }
     policy
-}
-
-/// The network peers of the services that call something.
-pub(crate) fn caller_peers(blueprint: &Blueprint, reference: &str) -> Vec<Value> {
-    let callers = callers(blueprint, reference).into_iter();
-    callers.map(|(service, _)| pods(&selector(blueprint, Identity::service(&service.name)))).collect()
 }
 
 /// Waiting before SIGTERM, until no balancer sends any more (R-K8-20). Kubernetes waits by itself since 1.30; before,

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::common::{self, Identity};
+use super::{edge, mesh};
 use crate::blueprint::Blueprint;
 use crate::plan::{Flow, Kind, Peer};
 
@@ -41,6 +42,8 @@ pub(super) fn peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
             pods(Identity::store(component, name, object))
         }
         Peer::RedisJobs(object) => pods(Identity::store("job", "redis", object)),
+        Peer::Waypoint => vec![mesh::waypoint_peer()],
+        Peer::Edge => edge::peers(blueprint).1,
         Peer::Namespace(Some(name)) => vec![common::namespace(name)],
         Peer::Namespace(None) => vec![json!({"podSelector": {}})],
         Peer::Metadata => vec![json!({"ipBlock": {"cidr": "169.254.0.0/16"}})],

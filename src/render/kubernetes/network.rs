@@ -6,11 +6,9 @@ use super::common::{self};
 use super::flows::peers;
 use super::traffic::{HBONE, Rule, wire};
 use super::{edge, mesh};
-use crate::blueprint::{Blueprint, NeedTarget, Service};
-use crate::plan::Peer;
-use crate::plan::calls;
+use crate::blueprint::{Blueprint, NeedTarget};
 use crate::plan::connections::Client;
-use crate::plan::edge::has_waypoint;
+use crate::plan::{Flow, Peer};
 
 /// Both directions of a service.
 #[derive(Serialize)]
@@ -21,32 +19,31 @@ pub(super) struct Policy {
 
 /// The NetworkPolicy of a service in a region.
 pub(super) fn policy(blueprint: &Blueprint, client: &Client<'_>) -> Policy {
-    Policy { ingress: ingress(blueprint, client.service), egress: egress(blueprint, client) }
+    let ingress = client.inbound.iter().filter_map(|flow| ingress(blueprint, flow)).collect();
+    Policy { ingress, egress: egress(blueprint, client) }
 }
 
-fn ingress(blueprint: &Blueprint, service: &Service) -> Vec<Rule> {
-    let reference = format!("services.{}", service.name);
-    let callers = calls::callers(blueprint, &reference);
-    let names: Vec<&str> = callers.iter().map(|(caller, _)| caller.name.as_str()).collect();
-    let ports = wire(blueprint, service.spec.port);
-    let mut rules = vec![Rule::new(
-        format!("needs of {}", names.join(", ")),
-        common::caller_peers(blueprint, &reference),
-        ports.clone(),
-    )];
-    if has_waypoint(blueprint) && !callers.is_empty() {
-        rules.push(Rule::new("the waypoint, which calls on their behalf", vec![mesh::waypoint_peer()], ports.clone()));
-    }
-    if service.is_public() {
-        let (why, peers) = edge::peers(blueprint);
-        rules.push(Rule::new(why, peers, ports));
-    }
-    let mut metrics = wire(blueprint, service.metrics_port());
-    if mesh::has_sidecars(blueprint) {
-        metrics.extend(mesh::METRICS);
-    }
-    rules.push(Rule::new("metrics", vec![common::monitoring(blueprint)], metrics));
-    rules.into_iter().flatten().collect()
+/// The rule for an inbound flow, with the ports that the mesh adds.
+fn ingress(blueprint: &Blueprint, flow: &Flow) -> Option<Rule> {
+    let mut ports: Vec<u16> = flow.ports.iter().flat_map(|port| wire(blueprint, *port)).collect();
+    let why = match flow.peers.first()? {
+        Peer::Waypoint => "the waypoint, which calls on their behalf".to_owned(),
+        Peer::Edge => edge::peers(blueprint).0.to_owned(),
+        Peer::Namespace(_) => {
+            if mesh::has_sidecars(blueprint) {
+                ports.extend(mesh::METRICS);
+            }
+            "metrics".to_owned()
+        }
+        _ => {
+            let names = flow.peers.iter().filter_map(|peer| match peer {
+                Peer::Service(name) => Some(name.as_str()),
+                _ => None,
+            });
+            format!("needs of {}", names.collect::<Vec<_>>().join(", "))
+        }
+    };
+    Rule::new(why, flow.peers.iter().flat_map(|peer| peers(blueprint, peer)).collect(), ports)
 }
 
 fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
