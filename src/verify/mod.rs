@@ -14,6 +14,7 @@ mod kubernetes;
 mod leaks;
 mod patroni;
 mod prometheus;
+mod prune;
 mod redis;
 mod route53;
 mod schema;
@@ -129,6 +130,7 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     let (mut verified, mut problems, mut lists) = (Verified::default(), Vec::new(), Vec::new());
     // A tree takes several times the memory of its text, so only the objects of one region are held at a time.
     for (region, indices) in by_region {
+        release_memory(set);
         let reads: Vec<Kept> = indices.into_par_iter().map(|index| kept(artifacts[index as usize], index)).collect();
         let mut manifests = Vec::new();
         for Kept { faults, objects, file } in reads {
@@ -145,6 +147,7 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
         }
         manifests.into_par_iter().for_each(drop);
     }
+    release_memory(set);
     if is_whole {
         problems.extend(cross::verify_file_lists(&artifacts, &lists));
     }
@@ -162,6 +165,16 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     verified.problems.sort();
     verified.problems.dedup();
     verified
+}
+
+/// Returns freed memory to the system. The allocator would keep it for a while, and the next step would add its own on top.
+fn release_memory(set: &ArtifactSet) {
+    /// With fewer files there is little to return.
+    const MANY: usize = 1000;
+    if set.len() >= MANY {
+        rayon::spawn_broadcast(|_| mimalloc::collect(true));
+        mimalloc::collect(true);
+    }
 }
 
 /// What is kept of a file while others are read.
@@ -209,27 +222,8 @@ fn read(artifact: &Artifact) -> Read<'_> {
         ArtifactKind::Markdown | ArtifactKind::Text => Read::default(),
     };
     leaks::find_leaks(artifact, &mut read);
-    let_go(artifact.kind, &mut read.documents);
+    prune::prune(artifact.kind, &mut read.documents);
     read
-}
-
-/// Drops what no other file is held against: it is many times the text, and all files are read before one is compared.
-fn let_go(kind: ArtifactKind, documents: &mut Vec<Node<'_>>) {
-    match kind {
-        ArtifactKind::Kubernetes => {
-            // Rules name nothing that another file has, and are most of what is read.
-            for document in documents {
-                match document.text_at(&["kind"]) {
-                    Some("PrometheusRule") => document.remove("spec"),
-                    Some("ConfigMap") => document.empty("data"),
-                    _ => {}
-                }
-            }
-        }
-        ArtifactKind::Kustomization => {}
-        ArtifactKind::PrometheusTests => documents.iter_mut().for_each(|document| document.remove("tests")),
-        _ => documents.clear(),
-    }
 }
 
 const fn lines<'a>(faults: Vec<Fault>) -> Read<'a> {

@@ -49,10 +49,17 @@ impl<'a> Node<'a> {
         self.entries().iter().find(|(k, _)| k.text == key).map(|(_, value)| value)
     }
 
-    /// Takes a key with its value out of a map.
-    pub(super) fn remove(&mut self, key: &str) {
-        if let Value::Map(entries) = &mut self.value {
-            entries.retain(|(known, _)| known.text != key);
+    /// Removes the entry at the end of a path of keys, from every item of the lists on the way.
+    pub(super) fn remove(&mut self, path: &[&str]) {
+        match (&mut self.value, path) {
+            (Value::List(items), _) => items.iter_mut().for_each(|item| item.remove(path)),
+            (Value::Map(entries), [key]) => entries.retain(|(known, _)| known.text != *key),
+            (Value::Map(entries), [key, rest @ ..]) => {
+                if let Some((_, value)) = entries.iter_mut().find(|(known, _)| known.text == *key) {
+                    value.remove(rest);
+                }
+            }
+            _ => {}
         }
     }
 

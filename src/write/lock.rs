@@ -129,7 +129,9 @@ impl Lock {
     /// Its text. git takes changes of neighbouring lines for a conflict, so what changes with the content of a file stands on
     /// one line between two that stay.
     pub fn text(&self) -> String {
-        let mut text = String::with_capacity(128 + self.files.len() * 256);
+        // Growing would leave copies of several megabytes behind; capacity that stays unused takes no memory.
+        let size: usize = self.files.iter().map(|file| 384 + 160 * file.objects.len() + 48 * file.from.len()).sum();
+        let mut text = String::with_capacity(128 + size);
         let _ = writeln!(text, "{{");
         let _ = writeln!(text, "  \"format\": {},", self.format);
         let _ = writeln!(text, "  \"hagen\": {},", json(&self.hagen));

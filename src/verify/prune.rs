@@ -1,0 +1,50 @@
+//! Drops the parts of a verified file that no check between files reads.
+//!
+//! A tree takes several times the memory of its text, and all files of a region are read before one is compared. A check that
+//! begins to read one of these parts must take it off the list.
+
+use super::tree::Node;
+use crate::render::ArtifactKind;
+
+/// Paths of keys. A list on the way stands for each of its items.
+type Paths = &'static [&'static [&'static str]];
+
+/// Only the labels of namespaces, Services and workloads select anything or decide a finding.
+const LABELS: &[&str] = &["metadata", "labels"];
+
+/// What refers to no other object, by kind.
+fn unread(kind: &str) -> Paths {
+    match kind {
+        "ConfigMap" | "PodDisruptionBudget" | "ServiceAccount" => &[LABELS],
+        "Deployment" => &[
+            &["spec", "strategy"],
+            &["spec", "template", "spec", "securityContext"],
+            &["spec", "template", "spec", "tolerations"],
+            &["spec", "template", "spec", "containers", "securityContext"],
+        ],
+        "HorizontalPodAutoscaler" => &[LABELS, &["spec", "behavior"], &["spec", "metrics"]],
+        "NetworkPolicy" => &[LABELS, &["spec", "ingress", "ports"], &["spec", "egress", "ports"]],
+        "PrometheusRule" => &[&["spec"]],
+        "ServiceMonitor" => &[LABELS, &["spec", "endpoints", "relabelings"]],
+        _ => &[],
+    }
+}
+
+/// Reduces the documents of a file to what other files are compared with.
+pub fn prune(kind: ArtifactKind, documents: &mut Vec<Node<'_>>) {
+    match kind {
+        ArtifactKind::Kubernetes => documents.iter_mut().for_each(prune_object),
+        ArtifactKind::Kustomization => {}
+        ArtifactKind::PrometheusTests => documents.iter_mut().for_each(|document| document.remove(&["tests"])),
+        _ => documents.clear(),
+    }
+}
+
+fn prune_object(object: &mut Node<'_>) {
+    let kind = object.text_at(&["kind"]).unwrap_or_default();
+    let paths = unread(kind);
+    if kind == "ConfigMap" {
+        object.empty("data");
+    }
+    paths.iter().for_each(|path| object.remove(path));
+}
