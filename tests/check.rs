@@ -1,11 +1,12 @@
 //! `hagen check` as CI and people meet it: what fails, who decided so, what is accepted until when, and what is printed.
 
 use crate::cli::Shell;
+use crate::support::small_base;
 
 /// A blueprint with one finding that is a warning (K8012) and one that is an error (RD008), and a policy.
 fn shell(policy: &str) -> Shell {
     let shell = Shell::new();
-    shell.write("base.yaml", include_str!("rules/base.yaml"));
+    shell.write("base.yaml", &small_base());
     let policy = if policy.is_empty() { String::new() } else { format!("policy:\n{policy}") };
     shell.write(
         "over.yaml",
@@ -365,6 +366,7 @@ fn nothing_is_found_in_what_is_shipped_that_nobody_answers_for() {
 #[test]
 fn the_rules_look_at_what_is_rendered_and_point_at_the_blueprint() {
     let shell = shell("");
+    shell.write("base.yaml", include_str!("rules/base.yaml"));
     let template = include_str!("../templates/patroni/kubernetes/pool.yaml.tera");
     let without = template.replace("  unhealthyPodEvictionPolicy: AlwaysAllow\n", "");
     assert_ne!(without, template);

@@ -57,6 +57,8 @@ impl Shell {
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_hagen"));
         command.args(line.split_whitespace()).current_dir(self.directory.path()).env_remove("NO_COLOR");
+        // With RUST_BACKTRACE set, the policy engine records a backtrace for each error that it handles. Panics keep theirs.
+        command.env("RUST_LIB_BACKTRACE", "0");
         command
     }
 

@@ -231,8 +231,8 @@ fn what_a_message_says_to_write_ends_the_complaint() {
                 let new: Vec<String> = new.map(|((id, _, title), _)| format!("{id} {title}")).collect();
                 (after.get(&own) < before.get(&own)).then_some(new)
             };
-            let least = followed.par_iter().filter_map(new).min_by_key(Vec::len);
-            if least.as_ref().is_none_or(|new| !new.is_empty()) {
+            if !followed.iter().filter_map(new).any(|new| new.is_empty()) {
+                let least = followed.par_iter().filter_map(new).min_by_key(Vec::len);
                 let name = case.file_name().unwrap().to_string_lossy();
                 let fix = problem.fix.as_deref().unwrap_or_default();
                 left.push(format!("{name}: {} {}: {fix}\n    {least:?}", own.0, own.2));

@@ -4,13 +4,14 @@
 use std::path::Path;
 
 use crate::cli::{Ran, Shell};
+use crate::support::small_base;
 
 const CHECK: &str = "check base.yaml --policy policy --now 2027-01-15";
 
 /// A blueprint in which hagen's own rules find nothing, beside policies.
 fn shell(policies: &[(&str, &str)]) -> Shell {
     let shell = Shell::new();
-    shell.write("base.yaml", include_str!("rules/base.yaml"));
+    shell.write("base.yaml", &small_base());
     for (name, text) in policies {
         shell.write(&format!("policy/{name}"), text);
     }
@@ -322,7 +323,9 @@ fn a_function_that_hides_that_it_calls_itself_is_given_up() {
             "package main\nimport rego.v1\nf(x) := y if {{ y := {calls} }}\ndeny contains m if {{ m := f(\"a\") }}\n"
         );
         let said = said(&policy, 2);
-        assert!(said.contains("1024 MiB of memory") || said.contains("longer than"), "{calls}: {said}");
+        // The speed of the machine decides which limit comes first.
+        let limits = ["1024 MiB of memory", "longer than", "exceeded time limit"];
+        assert!(limits.iter().any(|limit| said.contains(limit)), "{calls}: {said}");
         assert!(said.contains("policy/a.rego:") && !said.contains("panicked"), "{calls}: {said}");
     }
 }

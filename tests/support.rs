@@ -39,6 +39,13 @@ pub fn loaded(path: &str, environment: Option<&str>) -> Blueprint {
     loaded.blueprint.unwrap_or_else(|| panic!("{path}: {:#?}", loaded.problems))
 }
 
+/// The base of the rules' fixtures without PostgreSQL, which takes a third of the time of a check. No rule finds anything in it.
+pub fn small_base() -> String {
+    let (before, rest) = include_str!("rules/base.yaml").split_once("\npostgres:\n").unwrap();
+    let before: Vec<&str> = before.lines().filter(|line| !line.contains("postgres.main")).collect();
+    before.join("\n") + &rest[rest.find("\nredis:\n").unwrap()..]
+}
+
 /// The files of a fixture: one, or all of a directory.
 pub fn fixture(path: &Path) -> Vec<PathBuf> {
     if path.is_file() {
