@@ -194,6 +194,10 @@ pub const METRIC_RESTORE: &str = "hagen_restore_verified_timestamp_seconds";
 pub const METRIC_REDIS_SNAPSHOT: &str = "hagen_redis_snapshot_last_success_timestamp_seconds";
 /// When a drill last succeeded, pushed by people or their own job: label `drill`.
 pub const METRIC_DRILL: &str = "hagen_drill_last_success_timestamp_seconds";
+/// The recovery time that the last successful drill measured: pushed with [`METRIC_DRILL`], with its labels.
+pub const METRIC_DRILL_DURATION: &str = "hagen_drill_duration_seconds";
+/// A drill is in progress while this time is in the future: label `drill`.
+pub const METRIC_DRILL_UNTIL: &str = "hagen_drill_until_timestamp_seconds";
 
 /// Where a job pushes the results about a data store, to which it adds further labels. The namespace tells systems apart
 /// that share a Pushgateway, as it does in Patroni's scope: without it one would overwrite the other's results.

@@ -19,6 +19,7 @@ postgres:
     backup:
       full: "0 2 * * *"
       from: primary
+      checks: {rows: {sql: SELECT true}}  # expect: BP165
       to:
         - backup.disk
         - backup.offsite  # expect: BP256

@@ -1,10 +1,12 @@
 //! Where backups go, and how PostgreSQL's are made.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::postgres::seconds;
-use super::{AbsolutePath, Cron, Host, Reference, SecretRef};
+use super::{AbsolutePath, Cron, Host, Name, Reference, SecretRef, SqlName};
 use crate::blueprint::units::Duration;
 
 /// What a destination is for one region: the bucket and the provider's region that a cluster there uses.
@@ -169,15 +171,36 @@ pub struct PostgresBackup {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
-    /// The schedule of test restores.
+    /// The schedule of test restores. Each restores a random moment and counts as the drill `restore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 4 1 * *"]))]
     pub verify: Option<Cron>,
+    /// Queries that must return true on the data of each test restore, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"has-orders": {"sql": "SELECT count(*) > 0 FROM orders"}}]))]
+    pub checks: BTreeMap<Name, DataCheck>,
     /// The member that backups read from.
     /// Default: a standby if the cluster has one, otherwise the primary. On hosts, reading from a standby also needs `tls`, because
     /// members read each other's files through the pgBackRest server, which requires a client certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<BackupSource>,
+}
+
+/// A query that tests restored data.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("examples" = [{"sql": "SELECT count(*) > 0 FROM orders"}]))]
+#[non_exhaustive]
+pub struct DataCheck {
+    /// The query. It must return one row with the value true, at any moment within the retention.
+    /// It runs as the superuser in a read-only transaction. `current_setting('hagen.moment')` is the restored moment.
+    #[schemars(regex(pattern = r"^[\t\n ]*[!-~][^\x00-\x08\x0B-\x1F\x7F-\x9F\u2028\u2029\uFEFF]*$"))]
+    #[schemars(extend("examples" = ["SELECT count(*) > 0 FROM orders"]))]
+    pub sql: String,
+    /// The database to query. Default: the cluster's `database`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = ["shop"]))]
+    pub database: Option<SqlName>,
 }
 
 fn default_retention() -> Duration {

@@ -10,6 +10,7 @@ impl Resolver<'_> {
     pub(super) fn unrendered(&mut self, postgres: &[Postgres]) {
         for cluster in postgres.iter().filter(|cluster| cluster.is_rendered()) {
             self.backup_port(cluster);
+            self.data_checks(cluster);
         }
         let spec = self.spec;
         if spec.monitoring.as_ref().is_some_and(|monitoring| monitoring.dashboards) {
@@ -94,6 +95,16 @@ impl Resolver<'_> {
                     }
                 }
             }
+        }
+    }
+
+    fn data_checks(&mut self, cluster: &Postgres) {
+        if cluster.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_none() && !backup.checks.is_empty()) {
+            self.silent(
+                path!["postgres", &cluster.name, "backup", "checks"],
+                "these data checks never run",
+                "only a test restore runs them, and `verify` schedules none",
+            );
         }
     }
 

@@ -3,7 +3,7 @@
 use crate::blueprint::raw::{FOREIGN_NAME, LINE};
 
 /// Forms by a part of their pattern that none before has: what they are, and what to write.
-const FORMS: [(&str, &str, &str); 29] = [
+const FORMS: [(&str, &str, &str); 30] = [
     (
         "^[0-9a-f]{8}(-",
         "it must be the UID of the namespace `kube-system`",
@@ -21,6 +21,7 @@ const FORMS: [(&str, &str, &str); 29] = [
         "use letters, digits, `-`, `_` and `.`, with `/` between the parts",
     ),
     ("|[0-9A-Fa-f:]+)$", "it must be a host name or an IP address, without a port", "use only the name or the address"),
+    (" ]*[!-~]", "it must be a query without control characters", "write something like `SELECT true`"),
     ("^https?://", "it must be a full URL", "use the prefix `https://` or `http://`"),
     ("\\.)+[a-z]", "it must be a lower-case domain name, not an address", "use the domain name"),
     ("^[a-z0-9-]+$", "it must be the provider's name for a region", "write something like `us-east-1`"),

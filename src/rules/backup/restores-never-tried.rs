@@ -16,7 +16,7 @@
 //! ```
 //!
 //! # Fix
-//! Write `verify: "0 4 1 * *"`. hagen's job restores the newest backup of every destination, reads every row and reports how long
+//! Write `verify: "0 4 1 * *"`. hagen's job restores a random moment from every destination, reads every row and reports how long
 //! it took.
 //!
 //! # Source

@@ -46,6 +46,7 @@ postgres:
       retention: 7d
       to: [backup.disk, backup.store]
       verify: "0 4 1 * *"
+      checks: {rows: {sql: SELECT true}}
 
 redis:
   cache:

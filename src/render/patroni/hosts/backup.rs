@@ -11,6 +11,7 @@ use crate::plan::address::host_port;
 use crate::render::ArtifactKind;
 use crate::render::calendar::on_calendar;
 use crate::render::patroni::dcs;
+use crate::render::patroni::drill::Drill;
 use crate::render::patroni::repository::Setting;
 
 #[derive(Serialize)]
@@ -83,6 +84,8 @@ struct Script {
     metric_backup: &'static str,
     metric_standby: &'static str,
     metric_restore: &'static str,
+    #[serde(flatten)]
+    drill: Drill,
 }
 
 #[derive(Serialize)]
@@ -168,6 +171,7 @@ pub fn files(out: &mut Output<'_, '_, '_>, host: &Host, member: &Member) {
         metric_backup: names::METRIC_BACKUP,
         metric_standby: names::METRIC_BACKUP_STANDBY,
         metric_restore: names::METRIC_RESTORE,
+        drill: Drill::of(site.cluster),
     };
     out.host(host, "backup.sh", ArtifactKind::Shell, "patroni/hosts/backup.sh.tera", &script);
     if reads_standby(site) {

@@ -12,6 +12,7 @@ use crate::plan::platform;
 use crate::render::Jobs;
 use crate::render::kubernetes::common::Labels;
 use crate::render::patroni::dcs;
+use crate::render::patroni::drill::Drill;
 
 /// Where a restored copy lies while it is looked at.
 pub(super) const RESTORED: &str = "/restore";
@@ -39,6 +40,8 @@ struct Context {
 #[derive(Serialize)]
 struct Verify {
     stanza: String,
+    #[serde(flatten)]
+    drill: Drill,
 }
 
 /// The certificate that members and jobs show each other, where cert-manager makes it.
@@ -110,7 +113,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         name,
     };
     site.push(jobs, Part::Backup, "patroni/kubernetes/backup.yaml.tera", context);
-    let verify = Verify { stanza: names::stanza(&site.cluster.name) };
+    let verify = Verify { stanza: names::stanza(&site.cluster.name), drill: Drill::of(site.cluster) };
     jobs.part("verify.sh", "patroni/kubernetes/verify.sh.tera", &verify);
 }
 

@@ -191,6 +191,7 @@ fn section(alert: &str) -> &'static str {
         | "PostgresDifferentialBackupOverdue"
         | "PostgresIncrementalBackupOverdue"
         | "BackupRepositoryStale"
+        | "RestoreTooSlow"
         | "RestoreVerificationOverdue" => "Backups and the archive",
         "PgbouncerClientsWait"
         | "PgbouncerDown"

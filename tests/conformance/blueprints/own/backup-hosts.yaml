@@ -24,6 +24,14 @@ postgres:
       incremental: "0 * * * *"
       to: [backup.disk, backup.far]
       verify: "0 4 1 * *"
+      checks:
+        nothing-wrong: {database: postgres, sql: "SELECT to_regclass('wrong') IS NULL"}
+        text:
+          database: postgres
+          sql: |
+            -- Neither the shell nor psql may expand this.
+            SELECT length($$'"$(id)`id`:USER\$$) = 17
+              AND current_setting('hagen.moment')::timestamptz > now() - interval '1 day'
 backup:
   disk: {kind: directory, path: /tmp/hagen-kept/backups, encryption: none}
   far: {kind: directory, path: /tmp/hagen-kept/far, encryption: aes-256-cbc, passphrase: {secret: far, key: passphrase}}

@@ -17,5 +17,13 @@ postgres:
       incremental: "0 * * * *"
       to: [backup.store]
       verify: "0 4 1 * *"
+      checks:
+        all-rows: {database: postgres, sql: "SELECT count(*) = 20000 FROM copied"}
+        text:
+          database: postgres
+          sql: |
+            -- Neither the shell nor psql may expand this.
+            SELECT length($$'"$(id)`id`:USER\$$) = 17
+              AND current_setting('hagen.moment')::timestamptz > now() - interval '1 day'
 backup:
   store: {kind: s3, bucket: backups, region: eu-central-1, encryption: none}

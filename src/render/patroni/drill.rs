@@ -1,0 +1,32 @@
+//! What the restore drill is told, on hosts and on Kubernetes alike.
+
+use serde::Serialize;
+
+use crate::blueprint::{Postgres, names, raw};
+
+/// The data checks of a cluster, and the metrics that record the drill.
+#[derive(Serialize)]
+pub(super) struct Drill {
+    checks: Vec<Check>,
+    metric_drill: &'static str,
+    metric_duration: &'static str,
+}
+
+#[derive(Serialize)]
+struct Check {
+    name: String,
+    database: String,
+    sql: String,
+}
+
+impl Drill {
+    pub(super) fn of(cluster: &Postgres) -> Self {
+        let check = |(name, check): (&raw::Name, &raw::DataCheck)| Check {
+            name: name.to_string(),
+            database: check.database.as_ref().map_or_else(|| cluster.database.clone(), ToString::to_string),
+            sql: check.sql.clone(),
+        };
+        let checks = cluster.spec.backup.iter().flat_map(|backup| &backup.checks).map(check).collect();
+        Self { checks, metric_drill: names::METRIC_DRILL, metric_duration: names::METRIC_DRILL_DURATION }
+    }
+}
