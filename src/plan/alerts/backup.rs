@@ -313,8 +313,32 @@ fn jobs(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
                 .silent("one was restored", series(0))
                 .fires_without_series(scope.equalities()),
         );
+        alerts.extend(slow_restore(cluster));
     }
     alerts
+}
+
+/// The restore drill took longer than the RTO for corrupted data; no alert without that RTO.
+fn slow_restore(cluster: &Cluster<'_>) -> Option<Alert> {
+    let (context, name, spec) = (&cluster.context, &cluster.spec.name, &cluster.spec.spec);
+    let rto = context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::DataCorruption)).rto?;
+    let limit = context.above("RestoreTooSlow", rto);
+    let scope = Scope::default().is("namespace", &context.blueprint.namespace).is("cluster", name);
+    let scope = scope.is("drill", "restore").instance(&[]);
+    let took = |seconds: u64| vec![constant(scope.series(names::METRIC_DRILL_DURATION, 0, &[]), seconds)];
+    let expr = format!("max({}) > {}", scope.metric(names::METRIC_DRILL_DURATION), seconds(limit));
+    let alert = cluster
+        .alert("RestoreTooSlow", Severity::Warning, expr)
+        .minutes(15)
+        .timed()
+        .says(
+            format!("A restore of PostgreSQL {name} takes longer than its target"),
+            "The last restore drill needed too long to copy a backup and replay its WAL. Its log has both times (R-BK-13).",
+        )
+        .because(context.why("RestoreTooSlow", format!("{rto}, the RTO for corrupted data")))
+        .fires("it took too long", took(limit.secs() + 1), Labels::new())
+        .silent("it met the target", took(limit.secs()));
+    Some(alert)
 }
 
 /// The youngest full backup in each repository, on which all others there rest: a second repository that is never written to looks healthy to everything else.

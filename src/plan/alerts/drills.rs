@@ -1,4 +1,4 @@
-//! Overdue drills. A drill covers the whole system, so only the primary region has these alerts.
+//! Drills that run, and drills that are overdue.
 
 use super::backup::pushes;
 use super::context::Context;
@@ -10,8 +10,40 @@ use crate::blueprint::raw::Severity;
 use crate::blueprint::units::Duration;
 use crate::path;
 
+/// The alert that announces a drill.
+pub const IN_PROGRESS: &str = "DrillInProgress";
+
 /// The alerts about drills, and remarks on what is left out.
 pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
+    let (mut alerts, remarks) = calendar(context);
+    alerts.extend(pushes(context).then(|| in_progress(context)));
+    (alerts, remarks)
+}
+
+/// A template that ends an alert's summary and is empty outside of drills. A label would change the alert's identity.
+pub fn mark(namespace: &str) -> String {
+    let until = Scope::default().is("namespace", namespace).metric(names::METRIC_DRILL_UNTIL);
+    format!("{{{{ if query `{until} > time()` }}}} (a drill is running){{{{ end }}}}")
+}
+
+/// Every region has it, because a drill may stop any other.
+fn in_progress(context: &Context<'_>) -> Alert {
+    let (scope, drill) = (context.namespace(), [("drill", "region-failover")]);
+    let until = |time: u32| vec![constant(scope.series(names::METRIC_DRILL_UNTIL, 0, &drill), time)];
+    let expr = format!("max by (drill) ({}) > time()", scope.metric(names::METRIC_DRILL_UNTIL));
+    Alert::new(IN_PROGRESS, Severity::Info, expr)
+        .about(labels(&[("component", "drill")]), &path!["monitoring", "exporters", "pushgateway"])
+        .says(
+            "The drill {{ $labels.drill }} is running",
+            "Somebody is causing a failure on purpose. Other alerts still page, because a real failure can happen meanwhile.",
+        )
+        .because("the announced end of a drill is in the future")
+        .fires("a drill runs", until(u32::MAX), labels(&drill))
+        .silent("its time is over", until(60))
+}
+
+/// Overdue drills. A drill covers the whole system, so only the primary region has these alerts.
+fn calendar(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     let drills = &context.blueprint.spec.operations.drills;
     if !context.region.is_primary() || drills.is_empty() {
         return (Vec::new(), Vec::new());

@@ -10,7 +10,7 @@ mod compliance;
 pub(crate) mod context;
 mod disk;
 mod dns;
-mod drills;
+pub(crate) mod drills;
 mod etcd;
 pub(crate) mod global;
 mod kubernetes;

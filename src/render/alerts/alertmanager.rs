@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Monitoring, Operations, SecretRef, Severity};
 use crate::blueprint::units::Duration;
+use crate::plan::alerts::drills::IN_PROGRESS;
 use crate::plan::alerts::global::{WATCHDOG, readable};
 use crate::plan::alerts::time::group_wait;
 use crate::plan::paging;
@@ -60,7 +61,10 @@ pub fn config(blueprint: &Blueprint, monitoring: &Monitoring) -> Config {
     let operations = &blueprint.spec.operations;
     let (critical, warning) = ways(operations);
     let mut receivers = vec![json!({"name": NOBODY})];
-    for (name, channels) in [("critical", &critical), ("warning", &warning)] {
+    // A drill is announced in the chat, or by mail if there is none.
+    let drill: Vec<Channel> =
+        monitoring.exporters.pushgateway.as_ref().and(warning.first()).cloned().into_iter().collect();
+    for (name, channels) in [("critical", &critical), ("warning", &warning), ("drill", &drill)] {
         if !channels.is_empty() {
             receivers.push(receiver(name, channels));
         }
@@ -91,7 +95,7 @@ pub fn config(blueprint: &Blueprint, monitoring: &Monitoring) -> Config {
         critical: who("A critical alert", &critical, "page"),
         warning: who("A warning", &warning, "notify"),
         dead_man,
-        route: route(operations, &switches, !critical.is_empty(), !warning.is_empty()),
+        route: route(operations, &switches, !critical.is_empty(), !warning.is_empty(), !drill.is_empty()),
         inhibit: inhibit(),
         receivers: Value::Array(receivers),
     }
@@ -210,7 +214,7 @@ fn globals(operations: &Operations, receivers: &[Value]) -> Value {
     Value::Object(map)
 }
 
-fn route(operations: &Operations, switches: &[Switch], critical: bool, warning: bool) -> Value {
+fn route(operations: &Operations, switches: &[Switch], critical: bool, warning: bool, drill: bool) -> Value {
     let to = |there: bool, name: &str| if there { name.to_owned() } else { NOBODY.to_owned() };
     let severity = |name: &str, receiver: String, wait: Severity, repeat: &str| {
         json!({
@@ -235,6 +239,10 @@ fn route(operations: &Operations, switches: &[Switch], critical: bool, warning: 
         }));
     }
     routes.push(json!({"matchers": [watchdog], "receiver": NOBODY}));
+    if drill {
+        let matchers = [format!("alertname=\"{IN_PROGRESS}\"")];
+        routes.push(json!({"matchers": matchers, "receiver": "drill", "group_wait": "0s", "group_interval": "1m"}));
+    }
     routes.push(severity("critical", to(critical, "critical"), Severity::Critical, "1h"));
     routes.push(severity("warning", to(warning, "warning"), Severity::Warning, "12h"));
     json!({

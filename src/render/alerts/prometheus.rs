@@ -49,7 +49,7 @@ pub fn global(blueprint: &Blueprint, monitoring: &Monitoring) -> Option<Config> 
     }
     let of_region = |(region, address): &(&crate::blueprint::Region, String)| json!({"targets": [address], "labels": {names::REGION_LABEL: region.name}});
     let targets: Vec<Value> = regions.iter().map(of_region).collect();
-    let wanted = r#"{__name__=~"up|patroni_primary|patroni_standby_leader|probe_success|service:.+",job!="federate"}"#;
+    let wanted = r#"{__name__=~"up|patroni_primary|patroni_standby_leader|patroni_xlog_location|hagen_drill_.+|probe_success|service:.+",job!="federate"}"#;
     // Alerts are no metrics of a job: whether a region's switch fires, and whether it can tell what fires.
     let told = format!(r#"ALERTS{{alertname=~"{}"}}"#, FEDERATED_ALERTS.join("|"));
     let jobs = vec![
@@ -58,7 +58,7 @@ pub fn global(blueprint: &Blueprint, monitoring: &Monitoring) -> Option<Config> 
             job: json!({"job_name": "prometheus", "static_configs": [{"targets": ["localhost:9090"]}]}),
         },
         Entry {
-            comment: "Each regional Prometheus, for the metrics that the global rules use. This job adds the region label. honor_timestamps is off because /federate sends timestamps, and such series get no staleness marker: a dead member would count as primary for five more minutes.",
+            comment: "Each regional Prometheus, for the metrics that the global rules and `hagen recover` use. This job adds the region label. honor_timestamps is off because /federate sends timestamps, and such series get no staleness marker: a dead member would count as primary for five more minutes.",
             job: json!({
                 "job_name": "federate",
                 "honor_labels": true,

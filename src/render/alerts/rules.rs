@@ -11,10 +11,10 @@ use crate::blueprint::raw::{Monitoring, Severity};
 use crate::blueprint::{Blueprint, Region, names};
 use crate::document::Path;
 use crate::plan::alerts::Topic;
-use crate::plan::alerts::batch;
 use crate::plan::alerts::model::{Alert, Series};
 use crate::plan::alerts::promql::Labels;
 use crate::plan::alerts::slo::Record;
+use crate::plan::alerts::{batch, drills};
 
 /// The name of a severity, as the label carries it.
 pub const fn severity(severity: Severity) -> &'static str {
@@ -142,13 +142,18 @@ impl Common<'_> {
 
     fn alert(&self, alert: &Alert) -> Rule {
         let labels: Labels = self.labels(alert).into_iter().map(|(label, value)| (label, literal(value))).collect();
+        let mut annotations = self.annotations(alert);
+        let notifies = alert.severity != Severity::Info && alert.name != drills::IN_PROGRESS;
+        if notifies && self.monitoring.exporters.pushgateway.is_some() {
+            annotations.entry("summary").or_default().push_str(&drills::mark(&self.blueprint.namespace));
+        }
         Rule {
             kind: "alert",
             name: alert.name.into(),
             expr: alert.expr.as_str().into(),
             hold: Some(alert.hold.go()),
             labels: marked(labels, alert.batch.as_ref().map(|batch| batch.group.as_str())),
-            annotations: Some(self.annotations(alert).into()),
+            annotations: Some(annotations.into()),
         }
     }
 

@@ -73,6 +73,8 @@ impl Catalogue {
             (names::METRIC_RESTORE, &["namespace", "cluster"]),
             (names::METRIC_REDIS_SNAPSHOT, &["namespace", "cluster", "shard"]),
             (names::METRIC_DRILL, &["namespace", "drill"]),
+            (names::METRIC_DRILL_DURATION, &["namespace", "drill"]),
+            (names::METRIC_DRILL_UNTIL, &["namespace", "drill"]),
             ("probe_success", &["host", "probe"]),
             ("probe_ssl_earliest_cert_expiry", &["host", "probe"]),
         ];

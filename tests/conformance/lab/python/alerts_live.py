@@ -16,6 +16,7 @@ from watched import Watched
 
 # Selectors without a series while all is well: why, and the label without whose matcher there must be one.
 EMPTY = {
+    "hagen_drill_until_timestamp_seconds": "only a drill that breaks something announces itself",
     "pg_replication_slots_wal_status": "postgres_exporter 0.20 calls it so; the other name is that of 0.17",
     "pg_replication_slot_wal_status": ("wal_status", "only a slot that is about to be lost has these values"),
 }
