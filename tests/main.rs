@@ -12,6 +12,7 @@ mod combinations;
 mod config;
 mod contexts;
 mod diff;
+mod drills;
 mod environments;
 mod examples;
 mod fixes;

@@ -9,14 +9,15 @@ use super::kubernetes::{Against, object, parse, subject};
 use super::{Change, Comparison, Difference, Graded, Hunk, Risk, What};
 use crate::blueprint::Blueprint;
 use crate::blueprint::version::VERSION;
+use crate::render::artifact::is_chaos;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet, Selection};
 use crate::state::ObjectId as Id;
 use crate::state::{LockedFile, Tree, Written};
 
-/// Compares each file with that of the tree.
+/// Compares each file with that of the tree, except chaos experiments, which are never deployed.
 pub fn compare(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<Comparison, String> {
     let mut all = Comparison::default();
-    for artifact in set.values() {
+    for artifact in set.values().filter(|artifact| !is_chaos(&artifact.path)) {
         match tree.files.get(&artifact.path) {
             Some((_, text)) if *text == artifact.text => all.same += 1,
             Some((_, text)) if artifact.kind == ArtifactKind::Kubernetes => all.add(objects(artifact, text)?),
@@ -38,7 +39,8 @@ pub fn compare(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<
     }
     // What was not asked for was not rendered, and is not left over.
     let asked = |file: &LockedFile| file.family().is_none_or(|family| selection.picks(family, file.region.as_deref()));
-    for (path, (file, text)) in tree.files.iter().filter(|(path, (file, _))| !set.contains_key(*path) && asked(file)) {
+    let is_left = |path: &str| !set.contains_key(path) && !is_chaos(path);
+    for (path, (file, text)) in tree.files.iter().filter(|(path, (file, _))| is_left(path) && asked(file)) {
         if file.kind == ArtifactKind::Kubernetes.name() {
             all.differences.extend(gone(path, file, text)?);
             continue;

@@ -118,6 +118,18 @@ pub struct Artifact {
     pub template: &'static str,
 }
 
+impl Artifact {
+    /// The kind whose reader checks it. Chaos experiments are Kubernetes objects, although nothing deploys them.
+    pub(crate) fn syntax(&self) -> ArtifactKind {
+        if is_chaos(&self.path) && self.template.ends_with(".yaml.tera") { ArtifactKind::Kubernetes } else { self.kind }
+    }
+}
+
+/// Whether a path of the tree lies in `REGION/chaos/`.
+pub(crate) fn is_chaos(path: &str) -> bool {
+    path.split('/').nth(1) == Some("chaos")
+}
+
 /// A Kubernetes object in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

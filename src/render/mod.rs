@@ -11,6 +11,7 @@ pub mod yaml;
 
 pub(crate) mod alerts;
 mod calendar;
+mod chaos;
 mod dns;
 mod docs;
 mod epoch;
@@ -40,8 +41,9 @@ pub fn render(
     engine: &Engine,
     selection: &Selection,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
-    let targets: [(Family, Target); 5] = [
+    let targets: [(Family, Target); 6] = [
         (Family::Kubernetes, kubernetes::jobs),
+        (Family::Kubernetes, |plan, jobs| chaos::jobs(plan.blueprint, jobs)),
         (Family::Patroni, patroni::jobs),
         (Family::Redis, redis::jobs),
         (Family::Dns, dns::jobs),

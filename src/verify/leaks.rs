@@ -18,7 +18,7 @@ pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
     for (line, what) in credential::lines_with_key_material(text) {
         read.faults.push(Fault::at(line, format!("this line contains {what}; refer to secrets by name")));
     }
-    match artifact.kind {
+    match artifact.syntax() {
         ArtifactKind::Markdown | ArtifactKind::Text | ArtifactKind::Shell => {}
         ArtifactKind::Haproxy | ArtifactKind::Redis | ArtifactKind::Systemd => lines(artifact, &mut read.faults),
         ArtifactKind::Pgbouncer | ArtifactKind::Pgbackrest => {

@@ -200,7 +200,7 @@ fn read(artifact: &Artifact) -> Read<'_> {
         let line = text[..at].matches('\n').count() as u32 + 1;
         return Read { faults: vec![Fault::at(line, "the file contains a NUL character")], documents: Vec::new() };
     }
-    let mut read = match artifact.kind {
+    let mut read = match artifact.syntax() {
         ArtifactKind::Kubernetes => trees(text, kubernetes::verify_object),
         ArtifactKind::Kustomization => tree(text, "kustomization", |_, _| {}),
         ArtifactKind::PrometheusRules => tree(text, "prometheus-rules", prometheus::rules),

@@ -9,7 +9,7 @@ use crate::render::{Artifact, ArtifactKind};
 pub fn skeleton(artifact: &Artifact) -> Result<Vec<String>, Fault> {
     let text = artifact.text.as_str();
     let mut parts = Vec::new();
-    match artifact.kind {
+    match artifact.syntax() {
         ArtifactKind::Kubernetes
         | ArtifactKind::Kustomization
         | ArtifactKind::PrometheusRules

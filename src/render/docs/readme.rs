@@ -103,6 +103,7 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
                 "PostgreSQL: the runbook of each cluster; on hosts also a directory for each member, etcd member and router"
             }
             "redis" => "Redis: the role and zone of each node; on hosts also the scripts and a directory for each node",
+            "chaos" => "chaos experiments, which you start one at a time; never apply this directory",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
             "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",

@@ -19,6 +19,7 @@ mod settings;
 use serde::Serialize;
 
 use super::{ArtifactKind, Jobs};
+use crate::blueprint::Redis;
 use crate::plan::Plan;
 use layout::Layout;
 use place::Place;
@@ -39,6 +40,20 @@ pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             }
         }
     }
+}
+
+/// A shell command that succeeds only in the container of a primary.
+pub(super) fn is_primary_command(redis: &Redis) -> String {
+    let mut command = format!("timeout 3 redis-cli -p {}", redis.spec.ports.redis);
+    if redis.spec.auth.enabled {
+        let (secrets, key, user) = (pods::SECRETS, &redis.operator.key, settings::OPERATOR_USER);
+        command = format!("REDISCLI_AUTH=$(cat {secrets}/{key}) {command} --user {user}");
+    }
+    if redis.spec.tls.is_some() {
+        let at = pods::CERTIFICATES;
+        command = format!("{command} --tls --cacert {at}/ca.crt --cert {at}/tls.crt --key {at}/tls.key");
+    }
+    format!("{command} info replication | grep -q ^role:master")
 }
 
 /// The layout, for people and for programs.

@@ -1,0 +1,210 @@
+//! `REGION/chaos/`: Chaos Mesh objects, the script that runs one experiment, and their page.
+//!
+//! A script joins the objects, because a Workflow passes when its fault selects no pod, and can neither find a primary nor push
+//! a measured time. The files have the kind `Text`, so nothing that deploys Kubernetes objects takes them.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{ArtifactKind, File, Jobs, redis};
+use crate::blueprint::raw::Scenario;
+use crate::blueprint::units::Duration;
+use crate::blueprint::{Blueprint, PostgresRole, Service, names};
+use crate::path;
+use crate::plan::chaos::{Experiment, Fault, Ground, readiness};
+
+/// The label that the script puts on the one pod that it has chosen.
+const MARK: &str = "hagen.dev/chaos-target";
+/// For so many seconds the system must answer under the fault.
+const STEADY: u64 = 120;
+/// A fault ends by itself so many seconds after its limit: an outage may begin late, and the steady time follows it.
+const SLACK: u64 = 3 * STEADY;
+
+#[derive(Serialize)]
+struct Object<'a> {
+    name: &'a str,
+    what: &'a str,
+    kind: &'static str,
+    namespace: &'a str,
+    spec: Value,
+}
+
+#[derive(Serialize)]
+struct Directory<'a> {
+    region: &'a str,
+    system: &'a str,
+    context: Option<String>,
+    namespace: &'a str,
+    domain: String,
+    mark: &'static str,
+    steady: u64,
+    slack: u64,
+    allows_region: bool,
+    push: Option<String>,
+    metric_drill: &'static str,
+    metric_duration: &'static str,
+    metric_until: &'static str,
+    experiments: Vec<Row>,
+    services: Vec<Victim<'a>>,
+}
+
+/// An experiment in the script and on the page. What the blueprint does not give is empty.
+#[derive(Serialize)]
+struct Row {
+    name: String,
+    drill: &'static str,
+    what: String,
+    limit: String,
+    url: String,
+    store: Option<Store>,
+}
+
+#[derive(Serialize)]
+struct Victim<'a> {
+    name: &'a str,
+    limit: String,
+    ready: String,
+}
+
+/// How the script finds the leader of a store.
+#[derive(Serialize)]
+struct Store {
+    selector: String,
+    container: &'static str,
+    /// A shell command that succeeds only in the leader's container.
+    question: String,
+}
+
+/// The experiments of all regions.
+pub fn jobs(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+    jobs.each_region(blueprint, |region, jobs| directory(Ground { blueprint, region }, jobs));
+}
+
+fn directory(ground: Ground<'_>, jobs: &mut Jobs<'_>) {
+    let Ground { blueprint, region } = ground;
+    let namespace = blueprint.namespace.as_str();
+    let file = |name: &str, kind, template, origin| {
+        let path = format!("{}/chaos/{name}", region.name);
+        File { path, kind, region: Some(region), template, origins: vec![origin] }
+    };
+    let seconds = |limit: Option<Duration>| limit.map(|limit| limit.secs().to_string()).unwrap_or_default();
+    let mut experiments = Vec::new();
+    for Experiment { drill, name, fault, limit, url, origin } in ground.experiments() {
+        let (what, mut spec) = (describe(&fault), spec(blueprint, &fault));
+        spec["duration"] = json!(format!("{}s", limit.map_or(0, |limit| limit.secs()) + SLACK));
+        let kind = if matches!(fault, Fault::Pod) { "PodChaos" } else { "NetworkChaos" };
+        let object = Object { name: &name, what: &what, kind, namespace, spec };
+        jobs.push(file(&format!("{name}.yaml"), ArtifactKind::Text, "chaos/fault.yaml.tera", origin), &object);
+        let (limit, url) = (seconds(limit), url.unwrap_or_default());
+        experiments.push(Row { name, drill, what, limit, url, store: store(ground, &fault) });
+    }
+    if experiments.is_empty() {
+        return;
+    }
+    let gateway = blueprint.spec.monitoring.as_ref().and_then(|m| m.exporters.pushgateway.as_ref());
+    let services = ground.services().map(|service| Victim {
+        name: &service.name,
+        limit: seconds(ground.limit(service, Scenario::PodLoss)),
+        ready: readiness(service).unwrap_or_default(),
+    });
+    let context = Directory {
+        region: &region.name,
+        system: &blueprint.name,
+        context: region.spec.kube_context.clone(),
+        namespace,
+        domain: ground.domain(),
+        mark: MARK,
+        steady: STEADY,
+        slack: SLACK,
+        allows_region: blueprint.spec.operations.recovery.allow_drills,
+        push: gateway.map(|gateway| format!("http://{gateway}/metrics/job/hagen_drill/namespace/{namespace}/drill")),
+        metric_drill: names::METRIC_DRILL,
+        metric_duration: names::METRIC_DRILL_DURATION,
+        metric_until: names::METRIC_DRILL_UNTIL,
+        experiments,
+        services: services.collect(),
+    };
+    for (name, kind, template) in [
+        ("probe.yaml", ArtifactKind::Text, "chaos/probe.yaml.tera"),
+        ("admit.yaml", ArtifactKind::Text, "chaos/admit.yaml.tera"),
+        ("run.sh", ArtifactKind::Shell, "chaos/run.sh.tera"),
+        ("README.md", ArtifactKind::Markdown, "chaos/README.md.tera"),
+    ] {
+        jobs.push(file(name, kind, template, path!["regions", &region.name]), &context);
+    }
+}
+
+fn describe(fault: &Fault<'_>) -> String {
+    match fault {
+        Fault::Pod => "One pod of a service is killed".to_owned(),
+        Fault::Zone(zone) => format!("All pods of the namespace in {zone} lose their network"),
+        Fault::Region => "All pods of the namespace lose their network".to_owned(),
+        Fault::Primary(cluster) => format!("The leader of PostgreSQL {} loses its network", cluster.name),
+        Fault::Partition(cluster) => {
+            format!("The leader of PostgreSQL {} keeps its clients, but loses the rest of its cluster", cluster.name)
+        }
+        Fault::Etcd(cluster) => format!("All etcd members of PostgreSQL {} lose their network", cluster.name),
+        Fault::Api(cluster) => format!("The members of PostgreSQL {} cannot reach the Kubernetes API", cluster.name),
+        Fault::Redis(store) => format!("The primary of the first shard of Redis {} loses its network", store.name),
+        Fault::Dependency(_, host) => format!("The callers of {host} cannot reach it"),
+    }
+}
+
+/// The spec of a fault. It cuts the network because `pod-failure` stops containers gracefully, and a primary then hands over.
+fn spec(blueprint: &Blueprint, fault: &Fault<'_>) -> Value {
+    let with = |mut object: Value, key: &str, value: Value| {
+        object[key] = value;
+        object
+    };
+    let running = || json!({"namespaces": [blueprint.namespace], "podPhaseSelectors": ["Running"]});
+    let pods = |labels: Value| with(running(), "labelSelectors", with(labels, names::PART_OF, json!(blueprint.name)));
+    let part = |object: String, component: &str| json!({names::INSTANCE: object, names::COMPONENT: component});
+    let services = || json!({names::COMPONENT: "service"});
+    let marked = |labels: Value| pods(with(labels, MARK, json!("chosen")));
+    let cut =
+        |selector: Value| json!({"action": "partition", "direction": "both", "mode": "all", "selector": selector});
+    let block =
+        |selector, host: &str| with(with(cut(selector), "direction", json!("to")), "externalTargets", json!([host]));
+    match fault {
+        Fault::Pod => json!({"action": "pod-kill", "mode": "one", "selector": marked(services())}),
+        Fault::Zone(zone) => cut(with(running(), "nodeSelectors", json!({names::ZONE: zone}))),
+        Fault::Region => cut(running()),
+        Fault::Primary(cluster) => cut(marked(part(cluster.object(), "database"))),
+        Fault::Partition(cluster) => {
+            let others = json!([
+                {"key": names::COMPONENT, "operator": "In", "values": ["consensus", "database"]},
+                {"key": MARK, "operator": "DoesNotExist"},
+            ]);
+            let others = with(pods(json!({names::INSTANCE: cluster.object()})), "expressionSelectors", others);
+            with(cut(marked(part(cluster.object(), "database"))), "target", json!({"mode": "all", "selector": others}))
+        }
+        Fault::Etcd(cluster) => cut(pods(part(cluster.object(), "consensus"))),
+        Fault::Api(cluster) => block(pods(part(cluster.object(), "database")), "kubernetes.default.svc"),
+        Fault::Redis(store) => cut(marked(part(store.object(), "cache"))),
+        Fault::Dependency(callers, host) => {
+            let callers: Vec<_> = callers.iter().map(|Service { name, .. }| name).collect();
+            let named = json!([{"key": names::NAME, "operator": "In", "values": callers}]);
+            block(with(pods(services()), "expressionSelectors", named), host)
+        }
+    }
+}
+
+/// No label names the leader under etcd or in Redis, so the script asks each pod.
+fn store(ground: Ground<'_>, fault: &Fault<'_>) -> Option<Store> {
+    let part = |object: String, part: &str| format!("{}={object},{}={part}", names::INSTANCE, names::COMPONENT);
+    match fault {
+        Fault::Primary(cluster) | Fault::Partition(cluster) | Fault::Etcd(cluster) | Fault::Api(cluster) => {
+            let scheme = if cluster.spec.tls.is_some() { "https" } else { "http" };
+            let stands_by = cluster.role(ground.region) == Some(PostgresRole::Standby);
+            let (port, role) = (cluster.spec.ports.rest, if stands_by { "standby-leader" } else { "primary" });
+            let question = format!("curl -fsk -m 3 -o /dev/null {scheme}://127.0.0.1:{port}/{role}");
+            Some(Store { selector: part(cluster.object(), "database"), container: "patroni", question })
+        }
+        Fault::Redis(store) => Some(Store {
+            selector: format!("{},{}=0", part(store.object(), "cache"), names::SHARD),
+            container: "redis",
+            question: redis::is_primary_command(store),
+        }),
+        Fault::Pod | Fault::Zone(_) | Fault::Region | Fault::Dependency(..) => None,
+    }
+}
