@@ -30,6 +30,10 @@ pub struct Operations {
     /// The communication channels for incidents.
     #[serde(default)]
     pub channels: Channels,
+    /// Who is kept informed during an incident, by the name of the audience.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"customers": {"via": "the status page", "every": "30m"}}]))]
+    pub updates: BTreeMap<Name, Updates>,
     /// How often a drill takes place: `weekly`, `monthly`, `quarterly`, `yearly`, `every 2 months`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"restore": "monthly"}]))]
@@ -70,6 +74,7 @@ impl Default for Operations {
             contacts: BTreeMap::new(),
             escalation: Vec::new(),
             channels: Channels::default(),
+            updates: BTreeMap::new(),
             drills: BTreeMap::new(),
             checks: BTreeMap::new(),
             recovery: Recovery::default(),
@@ -153,14 +158,43 @@ pub struct Contact {
     #[schemars(regex(pattern = super::text::MAIL))]
     #[schemars(extend("examples" = ["on-call@example.com"]))]
     pub email: Option<String>,
-    /// A phone number, for runbooks only. Alertmanager cannot make calls.
+    /// The Secret that holds a phone number, for runbooks only. It may be unreadable in an outage, so prefer `number`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [{"secret": "contacts", "key": "on-call"}]))]
     pub phone: Option<SecretRef>,
+    /// A phone number that the runbooks print. Everyone who can read the rendered tree sees it. Alertmanager cannot make calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[+(0-9][-0-9 ()./x]{1,38}[0-9]$"))]
+    #[schemars(extend("examples" = ["+1 202 555 0100"]))]
+    pub number: Option<String>,
+    /// Whether this contact coordinates incidents and decides on steps that lose data. Default: the first who answers does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [true]))]
+    pub coordinates: Option<bool>,
     /// The contact's response time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["5m"]))]
     pub respond_within: Option<Duration>,
+}
+
+/// The updates that one audience gets during an incident.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("examples" = [{"via": "the status page", "every": "30m"}]))]
+#[non_exhaustive]
+pub struct Updates {
+    /// Where the updates go: a channel, an address or a page.
+    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(extend("examples" = ["the status page"]))]
+    pub via: String,
+    /// The longest time between two updates.
+    #[schemars(extend("examples" = ["30m"]))]
+    pub every: Duration,
+    /// What this audience needs to know.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(extend("examples" = ["what does not work"]))]
+    pub about: Option<String>,
 }
 
 /// The communication channels for incidents.

@@ -116,6 +116,9 @@ pub fn form(pattern: &str) -> (String, String) {
     if pattern.starts_with("^[A-Z][A-Za-z0-9]*$") {
         return say("alert names look like `ServiceDown`", "use letters and digits, beginning with a capital");
     }
+    if pattern.starts_with("^[+(0-9]") {
+        return say("it must be a phone number", "write it in quotes: \"+1 202 555 0100\"");
+    }
     if pattern == LINE {
         return say(
             "it must be a single line that is not blank",

@@ -92,6 +92,7 @@ operations:
     manager: {phone: {secret: contacts, key: manager}, respondWithin: 1h}
   escalation: [on-call, manager]
   channels: {incidents: "#incidents", status: "https://status.example.com"}
+  updates: {customers: {via: the status page, every: 30m, about: what does not work}}
   smtp:
     host: smtp.example.com:587
     from: alertmanager@example.com
