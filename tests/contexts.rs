@@ -17,7 +17,8 @@ const OF_ALL: [&str; 7] =
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 1] = ["listeners"];
+const EARLIER: [&str; 8] =
+    ["listeners", "fellows", "fence", "fenced", "fence_undo", "new_endpoint", "drop_endpoint", "old_slot"];
 
 type Words = BTreeSet<String>;
 

@@ -8,7 +8,7 @@ use hagen::render::{ArtifactKind, ArtifactSet, Engine, Selection, render};
 use hagen::rules::Group;
 use hagen::rules::elsewhere::{self, Why};
 
-use crate::support::{blueprint, shipped};
+use crate::support::shipped;
 
 /// What is wrong in what a blueprint renders to. Some of it a rule finds in hand-written files, too.
 type Holds = fn(&Blueprint, &ArtifactSet) -> Vec<String>;
@@ -143,21 +143,19 @@ fn nodes_announce_themselves(_: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     wrong
 }
 
-/// The parts of the documents that tell how to promote a region, with their paths.
+/// The pages that tell how to promote a region after a loss, by path.
 fn promotions(set: &ArtifactSet) -> BTreeMap<&str, &str> {
-    let part = |text: &str| text.find("\n## Promote ").map(|at| at + 1);
-    texts(set, "README.md").filter_map(|(path, text)| Some((path, &text[part(text)?..]))).collect()
+    texts(set, "runbooks/region-").filter(|(_, text)| text.contains(PROMOTE)).collect()
 }
+
+const PROMOTE: &str = "\n### pg.promote";
 
 fn promotion_begins_with_the_fence(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let promotions = promotions(set);
     let streams = blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && cluster.spec.cross_region.is_some());
     let mut wrong: Vec<String> = promotions
         .iter()
-        .filter(|(_, text)| {
-            let first = text.lines().find(|line| line.starts_with("1. ")).unwrap_or_default();
-            !first.contains("Fence") && !first.contains("fence")
-        })
+        .filter(|(_, text)| !text.split(PROMOTE).next().unwrap().contains("\n### fence."))
         .map(|(path, _)| format!("{path} promotes before the old primary is fenced"))
         .collect();
     if streams && promotions.is_empty() {
@@ -189,7 +187,7 @@ fn restores_are_tried(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
 fn there_is_a_way_back(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<String> {
     let mut wrong: Vec<String> = promotions(set)
         .into_iter()
-        .filter(|(_, text)| !text.contains("way back") && !text.contains("comes back"))
+        .filter(|(_, text)| !text.contains("\n### decide.home"))
         .map(|(path, _)| format!("{path} tells how to promote, and no way back"))
         .collect();
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
@@ -209,45 +207,6 @@ fn every_region_is_rendered(blueprint: &Blueprint, set: &ArtifactSet) -> Vec<Str
         !set.values().any(|artifact| artifact.path.starts_with(&directory))
     });
     without.map(|region| format!("{} is declared, and nothing is rendered for it", region.name)).collect()
-}
-
-/// What an alert's `runbook_url` leads to is on the page, with a pool and without, in a region that writes and in one that stands by.
-#[test]
-fn every_alert_leads_to_a_section_that_is_there() {
-    let engine = Engine::embedded().unwrap();
-    let more =
-        ["kubernetes-files", "logical"].map(|name| (name.to_owned(), blueprint(&format!("../tests/alerts/{name}"))));
-    let mut led = BTreeSet::new();
-    for (name, blueprint) in shipped().into_iter().chain(more) {
-        let set = render(&blueprint, &engine, &Selection::default()).unwrap();
-        for (path, text) in texts(&set, "README.md").filter(|(_, text)| text.contains("\n| alert | section |\n")) {
-            let there: BTreeSet<&str> = text
-                .lines()
-                .filter(|line| line.starts_with('#'))
-                .map(|line| line.trim_start_matches(['#', ' ']))
-                .collect();
-            let rows =
-                text.split("\n| alert | section |\n").nth(1).unwrap().lines().take_while(|line| line.starts_with('|'));
-            for row in rows.skip(1) {
-                let [alert, sections] = row.trim_matches(['|', ' ']).split(" | ").collect::<Vec<_>>()[..] else {
-                    panic!("{row}")
-                };
-                led.insert(alert.to_owned());
-                for section in sections.split(", ") {
-                    assert!(
-                        there.contains(section),
-                        "{name}: {path}: {alert} leads to `{section}`, which is not there"
-                    );
-                }
-                let copies = sections.contains("A member is lost");
-                assert!(
-                    !copies || !["StandbyRegionCutOff", "RegionMonitoringDown"].contains(&alert),
-                    "{path}: {alert}"
-                );
-            }
-        }
-    }
-    assert!(led.contains("StandbyRegionCutOff") && led.contains("RegionMonitoringDown"), "{led:?}");
 }
 
 #[test]

@@ -31,6 +31,7 @@ mod readme;
 mod released;
 mod reports;
 mod rules;
+mod runbooks;
 mod scripts;
 mod stakes;
 mod support;

@@ -35,25 +35,6 @@ fn a_planned_change_hands_over_while_the_pool_holds_its_clients() {
 }
 
 #[test]
-fn a_promotion_waits_for_no_lost_api_restores_writes_first_and_forgets_no_region() {
-    let three = PODS
-        .replacen("\n\npostgres:", "\n  south: {role: secondary, zones: [south-a, south-b, south-c]}\n\npostgres:", 1)
-        .replacen("to: [west]", "to: [west, south]", 1)
-        .replacen("endpoints: {", "endpoints: {south: main.south.db.example.com, ", 1);
-    let page = rendered(&three).read("out/west/patroni/main/README.md");
-    let steps = [
-        "\n## Promote this region",
-        "--replicas=0 --request-timeout=10s && ",
-        "standby_cluster=null",
-        "the pool here still leads",
-        "Backups run here now",
-        "slots.standby_south.type=physical",
-        "\n## east comes back",
-    ];
-    in_order(&page, &steps);
-}
-
-#[test]
 fn a_new_authority_restarts_etcd() {
     let pods = rendered(PODS).read("out/east/patroni/main/README.md");
     in_order(&pods, &["A new AUTHORITY", "k rollout restart statefulset/postgres-main-etcd"]);

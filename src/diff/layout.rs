@@ -124,7 +124,7 @@ fn membership(
                     .by(if declared.watched() {
                         "start it: it rejoins automatically, with its old data directory or an empty one"
                     } else {
-                        "start it: with its old data directory it rejoins automatically; the README explains how to add an empty node"
+                        "start it: with its old data directory it rejoins automatically; runbooks/replica-lost.md explains how to add an empty node"
                     });
                 push(at, None, Some(node.clone()), graded);
             }
@@ -174,7 +174,7 @@ fn changes(declared: &Declared, live: &Layout) -> Vec<Change> {
             let graded =
                 Graded::new(Risk::BriefOutage, "no node serves these slots: their keys cannot be read or written").by(
                     if declared.watched() {
-                        "start the nodes; README.md explains what to do when every copy is lost"
+                        "start the nodes; runbooks/data-corruption.md explains what to do when every copy is lost"
                     } else {
                         "start the nodes of the shard; bootstrap.sh assigns unassigned slots"
                     },
@@ -190,7 +190,7 @@ fn changes(declared: &Declared, live: &Layout) -> Vec<Change> {
                 } else if declared.by_script {
                     "failback.sh gives each shard its declared primary, one after the other, without losing a write"
                 } else {
-                    "the failback job gives each shard its declared primary (README.md beside roles.json)"
+                    "the failback job gives each shard its declared primary (runbooks/primary-lost.md)"
                 },
             );
             push(

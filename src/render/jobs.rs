@@ -149,6 +149,13 @@ impl<'e> Jobs<'e> {
             .collect()
     }
 
+    /// What a function pushes belongs to another part of the output.
+    pub(super) fn in_family(&mut self, family: Family, push: impl FnOnce(&mut Self)) {
+        let own = std::mem::replace(&mut self.family, family);
+        push(self);
+        self.family = own;
+    }
+
     /// All files, rendered.
     pub fn done(mut self) -> Vec<Job> {
         self.render_pending();

@@ -19,6 +19,7 @@ mod jobs;
 mod kubernetes;
 mod patroni;
 mod redis;
+mod runbooks;
 mod selection;
 
 use rayon::prelude::*;
@@ -41,7 +42,8 @@ pub fn render(
     engine: &Engine,
     selection: &Selection,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
-    let targets: [(Family, Target); 6] = [
+    let targets: [(Family, Target); 7] = [
+        (Family::Docs, runbooks::jobs),
         (Family::Kubernetes, kubernetes::jobs),
         (Family::Kubernetes, |plan, jobs| chaos::jobs(plan.blueprint, jobs)),
         (Family::Patroni, patroni::jobs),

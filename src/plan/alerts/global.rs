@@ -61,7 +61,7 @@ pub fn alerts(blueprint: &Blueprint, monitoring: &Monitoring) -> (Vec<Alert>, Ve
 fn unreadable(blueprint: &Blueprint, region: &Region) -> Alert {
     let written = |p: &Postgres| p.is_rendered() && p.primary_region == region.name && p.spec.cross_region.is_some();
     let steps = match blueprint.postgres.iter().any(written) {
-        true => " If the region is lost, follow PostgreSQL's README.md in the region that takes over.",
+        true => " If the region is lost, follow its runbook to promote PostgreSQL in another region.",
         false => "",
     };
     let scope =

@@ -37,6 +37,7 @@ pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let mut told: Vec<readme::Told> = of_regions.into_iter().flatten().collect();
     global_jobs(blueprint, monitoring, &global, jobs);
     told.push(readme::told(monitoring, None, global));
+    super::runbooks::alert_pages(blueprint, told.iter().map(|told| &told.notes), jobs);
     let page = readme::page(blueprint, monitoring, told);
     let origins = vec![path!["monitoring"], path!["operations"]];
     jobs.push(

@@ -12,6 +12,7 @@ use crate::blueprint::{Blueprint, Region};
 use crate::plan::alerts::Topic;
 use crate::plan::alerts::model::Alert;
 use crate::plan::alerts::time::page_latency;
+use crate::render::runbooks::Notes;
 
 /// The page, for the template.
 #[derive(Serialize)]
@@ -44,6 +45,8 @@ struct Row {
 
 /// What the page tells about a topic.
 pub struct Told {
+    /// What the runbooks tell about it.
+    pub(super) notes: Notes,
     region: Option<String>,
     title: &'static str,
     rows: Vec<Row>,
@@ -53,6 +56,7 @@ pub struct Told {
 /// What the page tells about a topic of a region, or of all of them.
 pub fn told(monitoring: &Monitoring, region: Option<&Region>, topic: Topic) -> Told {
     Told {
+        notes: Notes::of(&topic, region, named),
         region: region.map(|region| region.name.clone()),
         title: topic.title,
         rows: topic.alerts.iter().map(|alert| row(monitoring, alert)).collect(),

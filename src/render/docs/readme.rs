@@ -97,10 +97,17 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
     for job in jobs {
         let mut parts = job.path.split('/');
         let (Some(first), Some(second)) = (parts.next(), parts.next()) else { continue };
+        if first == "runbooks" {
+            counts
+                .entry(format!("{first}/"))
+                .or_insert((0, "what to do in an incident, and a page for each alert"))
+                .0 += 1;
+            continue;
+        }
         let what = match second {
             "kubernetes" => "everything that kubectl applies to the cluster of this region",
             "patroni" => {
-                "PostgreSQL: the runbook of each cluster; on hosts also a directory for each member, etcd member and router"
+                "PostgreSQL: the manual of each cluster; on hosts also a directory for each member, etcd member and router"
             }
             "redis" => "Redis: the role and zone of each node; on hosts also the scripts and a directory for each node",
             "chaos" => "chaos experiments, which you start one at a time; never apply this directory",
@@ -153,7 +160,7 @@ mod tests {
         let page_of = page;
         let page = page_of(text);
         // Neither the table nor what is said about a command is typed.
-        let said = ["| ", "2. Apply it in the same order", "3. A single service"];
+        let said = ["| ", "2. Apply it in the same order"];
         let typed = page.lines().filter(|line| !said.iter().any(|start| line.starts_with(start)));
         let bare: Vec<&str> =
             typed.filter(|line| line.contains("kubectl ") && !line.contains("kubectl --context ")).collect();

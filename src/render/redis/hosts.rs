@@ -54,7 +54,7 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
         place.push(jobs, "secrets.sh", ArtifactKind::Shell, "redis/secrets.sh.tera", &readme.secrets);
     }
     let page = if redis.spec.is_sentinel() { "redis/sentinel/hosts.md.tera" } else { "redis/hosts.md.tera" };
-    place.push(jobs, "README.md", ArtifactKind::Markdown, page, &readme);
+    place.pages(jobs, page, &readme);
 }
 
 /// Where the secret files of a node lie.

@@ -214,7 +214,7 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
         place.push(jobs, "secrets.sh", ArtifactKind::Shell, "redis/secrets.sh.tera", &secrets::secrets(redis));
     }
     let page = either("redis/kubernetes.md.tera", "redis/sentinel/kubernetes.md.tera");
-    place.push(jobs, "README.md", ArtifactKind::Markdown, page, &page::readme(place, layout));
+    place.pages(jobs, page, &page::readme(place, layout));
 }
 
 fn files(redis: &Redis, certificates: &Option<Tls>) -> Files {

@@ -69,7 +69,7 @@ fn roles(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
     // On Kubernetes the scripts stand in a ConfigMap, and jobs run them.
     let (bootstrap, failback) = if place.redis.on_kubernetes() {
         let failback = crate::blueprint::names::redis_failback(&place.redis.name);
-        ("the bootstrap Job".to_owned(), format!("a Job of the CronJob {failback} (README.md)"))
+        ("the bootstrap Job".to_owned(), format!("a Job of the CronJob {failback} (runbooks/primary-lost.md)"))
     } else {
         ("bootstrap.sh".to_owned(), "failback.sh".to_owned())
     };

@@ -6,6 +6,7 @@ use crate::blueprint::{Blueprint, Redis, Region};
 use crate::document::Path;
 use crate::path;
 use crate::plan::RegionPlan;
+use crate::render::runbooks::Store;
 use crate::render::{ArtifactKind, File, Jobs};
 
 /// One cluster in one region.
@@ -25,6 +26,12 @@ impl Place<'_> {
     /// The parts of the blueprint that its files come from.
     pub(super) fn origins(&self) -> Vec<Path> {
         vec![path!["redis", &self.redis.name], path!["regions", &self.region.name]]
+    }
+
+    /// Its README and its runbooks.
+    pub(super) fn pages(&self, jobs: &mut Jobs<'_>, template: &'static str, context: &impl Serialize) {
+        self.push(jobs, "README.md", ArtifactKind::Markdown, template, context);
+        Store::redis(self.redis, self.region).runbooks(context, jobs);
     }
 
     pub(super) fn push(

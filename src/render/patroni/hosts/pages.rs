@@ -12,6 +12,7 @@ use crate::plan::Unit;
 use crate::render::ArtifactKind;
 use crate::render::patroni::versions::{self, Needed};
 use crate::render::patroni::{dcs, login};
+use crate::render::runbooks::Store;
 
 /// An environment variable of a host.
 #[derive(Serialize)]
@@ -363,6 +364,7 @@ fn variables(site: &Site<'_>) -> Vec<Variable> {
 pub fn readme(out: &mut Output<'_, '_, '_>) {
     let context = page(out.site);
     out.push("README.md", ArtifactKind::Markdown, "patroni/hosts/README.md.tera", &context);
+    Store::postgres(out.site.cluster, out.site.region).runbooks(&context, out.jobs);
 }
 
 fn page(site: &Site<'_>) -> Readme {

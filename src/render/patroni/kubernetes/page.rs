@@ -12,6 +12,7 @@ use crate::blueprint::{BackupType, PostgresRole, names};
 use crate::plan::alerts::of_postgres;
 use crate::plan::platform;
 use crate::render::patroni::{dcs, login};
+use crate::render::runbooks::Store;
 use crate::render::{ArtifactKind, File, Jobs};
 
 #[derive(Serialize)]
@@ -98,6 +99,7 @@ struct Reader {
 #[derive(Serialize)]
 struct Row {
     name: &'static str,
+    /// Only copies of earlier templates read this: they have these sections.
     section: String,
 }
 
@@ -120,7 +122,9 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs) {
     let template = "patroni/kubernetes/README.md.tera";
     let file =
         File { path, kind: ArtifactKind::Markdown, region: Some(site.region), template, origins: site.origins() };
-    jobs.push(file, &page(site));
+    let page = page(site);
+    jobs.push(file, &page);
+    Store::postgres(site.cluster, site.region).runbooks(&page, jobs);
 }
 
 /// What `patronictl list` calls a member that may take over without a loss, where not every one may.

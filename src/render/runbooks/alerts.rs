@@ -1,0 +1,143 @@
+//! The page that an alert's `runbook_url` opens. It is `NAME/README.md`, because the URL has no suffix and both repository
+//! browsers and site generators show a directory's README.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::scenario::{self, Scenario, page};
+use super::stores::Store;
+use super::system::scenarios;
+use crate::blueprint::{Blueprint, Region, names};
+use crate::path;
+use crate::plan::alerts::Topic;
+use crate::render::{Family, Jobs};
+
+/// What the pages need to know of one topic's alerts, by name. It is small, so the topic can be dropped.
+pub(in crate::render) struct Notes(BTreeMap<&'static str, Note>);
+
+struct Note {
+    topic: &'static str,
+    /// `None` for the global Prometheus.
+    region: Option<String>,
+    /// The summary and the description of the first rule with this name.
+    says: (String, String),
+    /// Whether other rules with this name say something else.
+    varies: bool,
+    /// The section and the name of each store that the rules watch.
+    stores: BTreeSet<(&'static str, String)>,
+}
+
+impl Notes {
+    /// Takes notes of a topic. `readable` replaces the templates in an alert's text.
+    pub(in crate::render) fn of(topic: &Topic, region: Option<&Region>, readable: fn(&str) -> String) -> Self {
+        let mut notes = BTreeMap::new();
+        for alert in &topic.alerts {
+            let says = (readable(&alert.summary), readable(&alert.description));
+            let note = notes.entry(alert.name).or_insert_with(|| Note {
+                topic: topic.name,
+                region: region.map(|region| region.name.clone()),
+                says: says.clone(),
+                varies: false,
+                stores: BTreeSet::new(),
+            });
+            note.varies |= note.says != says;
+            let redis =
+                alert.labels.get("component").is_some_and(|part| ["redis", "sentinel"].contains(&part.as_str()));
+            let section = if redis { "redis" } else { "postgres" };
+            note.stores.extend(alert.labels.get(names::CLUSTER_LABEL).map(|name| (section, name.clone())));
+        }
+        Self(notes)
+    }
+}
+
+impl Note {
+    fn watches(&self, store: &Store<'_>) -> bool {
+        self.region.as_ref().is_none_or(|region| *region == store.region.name)
+            && self.stores.contains(&(store.section, store.name.to_owned()))
+    }
+}
+
+#[derive(Serialize)]
+struct Context<'a> {
+    alert: &'static str,
+    summary: &'a str,
+    description: &'a str,
+    varies: bool,
+    /// The regions whose loss the alert may mean.
+    lost: Vec<&'a str>,
+    /// The page that holds the steps, and the watched stores that have such a page of their own.
+    title: &'static str,
+    scenario: &'static str,
+    stores: Vec<&'a Store<'a>>,
+}
+
+/// The scenario of an alert. Its topic decides unless it is named here, so a new alert needs no entry.
+fn scenario_of(alert: &str, topic: &str) -> Option<Scenario> {
+    Some(match (alert, topic) {
+        ("StandbyRegionCutOff" | "CrossRegionReplicationLag" | "PostgresWriterCount", _) => scenario::PARTITION,
+        ("ZoneLost" | "NodeNotReady" | "PodsUnschedulable", _) => scenario::ZONE,
+        ("PostgresConnectionsHigh" | "RedisMemoryHigh", _) => scenario::OVERLOAD,
+        _ if alert.starts_with("Pgbouncer") || alert.starts_with("Autoscaler") => scenario::OVERLOAD,
+        _ if alert.starts_with("Restore") => scenario::BACKUPS,
+        _ if alert.starts_with("RedisReplica") => scenario::REPLICA,
+        ("PostgresSynchronousStandbyMissing" | "PatroniMemberMissing" | "PostgresServerDown", _)
+        | ("PostgresTimelinesDiffer" | "RedisNodeDown" | "StatefulSetReplicasMissing", _)
+        | (_, "replication") => scenario::REPLICA,
+        ("RedisPersistenceFailing", _) | (_, "disk") => scenario::DISK,
+        ("AllRegionsDown", _) => scenario::SERVICE,
+        ("KubeStateMetricsAbsent" | "NodeZonesUnknown", _) | (_, "monitoring" | "dead-man" | "global") => {
+            scenario::MONITORING
+        }
+        (_, "postgres" | "etcd" | "redis") => scenario::PRIMARY,
+        (_, "slo" | "kubernetes" | "dns") => scenario::SERVICE,
+        (_, "backup") => scenario::BACKUPS,
+        (_, "certificates") => scenario::CERTIFICATE,
+        (_, "drills") => scenario::DRILL,
+        _ => return None,
+    })
+}
+
+/// Whether an alert may mean that this region is lost.
+fn may_be_lost(alert: &str, region: &Region) -> bool {
+    match alert {
+        "RegionMonitoringDown" | "RegionEndpointDown" | "RegionWatchdogMissing" | "Watchdog" => true,
+        "StandbyRegionCutOff" | "PostgresWriterCount" => region.is_primary(),
+        "CrossRegionReplicationLag" => !region.is_primary(),
+        _ => false,
+    }
+}
+
+/// Renders one page for each name among the notes.
+pub(in crate::render) fn alert_pages<'a>(
+    blueprint: &Blueprint,
+    notes: impl Iterator<Item = &'a Notes>,
+    jobs: &mut Jobs<'_>,
+) {
+    let mut by_name: BTreeMap<&'static str, Vec<&Note>> = BTreeMap::new();
+    for (name, note) in notes.flat_map(|notes| &notes.0) {
+        by_name.entry(name).or_default().push(note);
+    }
+    let stores = Store::all(blueprint);
+    let rendered = scenarios(blueprint, &stores);
+    jobs.in_family(Family::Docs, |jobs| {
+        for (alert, notes) in by_name {
+            let Some(first) = notes.first() else { continue };
+            let scenario = scenario_of(alert, first.topic).filter(|scenario| rendered.contains(scenario));
+            let with_page =
+                stores.iter().filter(|store| scenario.and_then(|scenario| store.template(scenario)).is_some());
+            let lost = blueprint.regions.iter().filter(|region| may_be_lost(alert, region));
+            let context = Context {
+                alert,
+                summary: &first.says.0,
+                description: &first.says.1,
+                varies: notes.iter().any(|note| note.varies || note.says != first.says),
+                lost: lost.map(|region| region.name.as_str()).collect(),
+                title: scenario.map_or("Runbooks", |scenario| scenario.title),
+                scenario: scenario.map_or("README", |scenario| scenario.name),
+                stores: with_page.filter(|store| notes.iter().any(|note| note.watches(store))).collect(),
+            };
+            jobs.push(page(&format!("{alert}/README"), "runbooks/alert.md.tera", vec![path!["monitoring"]]), &context);
+        }
+    });
+}

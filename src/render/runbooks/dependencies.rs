@@ -1,0 +1,85 @@
+//! A page for each dependency that others run: an external service, or a data store that hagen does not render.
+
+use serde::Serialize;
+
+use super::scenario::page;
+use crate::blueprint::Blueprint;
+use crate::blueprint::raw::SecretRef;
+use crate::path;
+use crate::plan::address::shell_word;
+use crate::render::Jobs;
+
+/// Something that others run.
+#[derive(Serialize)]
+pub(super) struct Dependency<'a> {
+    /// Its section of the blueprint.
+    pub section: &'static str,
+    name: &'a str,
+    /// The name of its page, without `.md`.
+    page: String,
+    /// Its URL as one shell word, without the query, which may hold a key.
+    url: Option<String>,
+    critical: bool,
+    credential: Option<&'a SecretRef>,
+}
+
+/// A service that calls a dependency, and what protects it.
+#[derive(Serialize)]
+struct Caller<'a> {
+    name: &'a str,
+    timeout: Option<String>,
+    /// How long its circuit breaker stays open.
+    breaker: Option<String>,
+    fallback: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct Context<'a> {
+    dependency: &'a Dependency<'a>,
+    callers: Vec<Caller<'a>>,
+    /// Whether a caller runs on Kubernetes.
+    pods: bool,
+}
+
+/// All dependencies that others run.
+pub(super) fn all(blueprint: &Blueprint) -> Vec<Dependency<'_>> {
+    let external = blueprint.spec.external.iter().map(|(name, external)| Dependency {
+        section: "external",
+        name: name.as_str(),
+        page: format!("external-{name}"),
+        url: external.url.as_str().split('?').next().map(|url| shell_word(url).into_owned()),
+        critical: external.critical,
+        credential: external.credential.as_ref(),
+    });
+    let postgres = blueprint.postgres.iter().filter(|p| !p.is_rendered()).map(|p| ("postgres", p.name.as_str()));
+    let redis = blueprint.redis.iter().filter(|r| !r.is_rendered()).map(|r| ("redis", r.name.as_str()));
+    let managed = postgres.chain(redis).map(|(section, name)| Dependency {
+        section,
+        name,
+        page: format!("managed-{section}-{name}"),
+        url: None,
+        critical: false,
+        credential: None,
+    });
+    external.chain(managed).collect()
+}
+
+/// Renders their pages.
+pub(super) fn pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
+    for dependency in &all(blueprint) {
+        let reference = format!("{}.{}", dependency.section, dependency.name);
+        let mut context = Context { dependency, callers: Vec::new(), pods: false };
+        for service in &blueprint.services {
+            let Some(need) = service.needs.iter().find(|need| need.reference == reference) else { continue };
+            context.pods |= service.on_kubernetes();
+            context.callers.push(Caller {
+                name: &service.name,
+                timeout: need.spec.timeout.map(|time| time.to_string()),
+                breaker: need.spec.breaker.as_ref().map(|breaker| breaker.open.to_string()),
+                fallback: need.spec.fallback.as_ref().map(|other| other.as_str()),
+            });
+        }
+        let origins = vec![path![dependency.section, dependency.name]];
+        jobs.push(page(&dependency.page, "runbooks/dependency.md.tera", origins), &context);
+    }
+}

@@ -1,0 +1,23 @@
+//! `runbooks/`: the pages that people follow in an incident.
+//!
+//! `SCENARIO.md` holds the steps for the whole system, and `STORE/REGION/SCENARIO.md` those for one data store. `ALERT/README.md`
+//! leads from an alert to them. The renderers of stores and alerts call this module with what they have already derived.
+
+mod alerts;
+mod dependencies;
+mod people;
+mod scenario;
+mod stores;
+mod system;
+
+pub(super) use alerts::{Notes, alert_pages};
+pub(super) use stores::Store;
+
+use super::Jobs;
+use crate::plan::Plan;
+
+/// The pages that belong to no data store and no alert.
+pub(super) fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    system::pages(plan, jobs);
+    dependencies::pages(plan.blueprint, jobs);
+}

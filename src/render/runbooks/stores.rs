@@ -1,0 +1,144 @@
+//! The pages of one data store in one region. A page never mixes the commands of two stores or regions.
+
+use serde::Serialize;
+
+use super::scenario::{self, Scenario, page};
+use crate::blueprint::{Blueprint, Postgres, Redis, Region, names};
+use crate::path;
+use crate::render::{Family, File, Jobs};
+
+/// A rendered data store in a region.
+#[derive(Serialize)]
+pub(in crate::render) struct Store<'a> {
+    /// Its section of the blueprint.
+    pub(super) section: &'static str,
+    pub(super) name: &'a str,
+    #[serde(skip)]
+    pub(super) region: &'a Region,
+    pub(super) title: String,
+    /// The directory of its pages, below `runbooks/`. The hyphen keeps it apart from every alert's, whatever the case.
+    pub(super) pages: String,
+    /// The directory of its scripts and its reference page.
+    directory: String,
+    pods: bool,
+    backup: bool,
+    tls: bool,
+    /// PostgreSQL: the stanza of its backups, and its members on hosts.
+    stanza: Option<String>,
+    hosts: Vec<Host>,
+    /// The regions that copy from this one.
+    followers: &'a [String],
+    /// Redis: the name of the file with the operator's password.
+    password_file: Option<&'a str>,
+}
+
+/// Where a PostgreSQL member keeps its files.
+#[derive(Serialize)]
+struct Host {
+    name: String,
+    address: String,
+    config: String,
+    bin: String,
+    data: String,
+    run: String,
+    port: u16,
+}
+
+/// What a page sees: everything that the store's reference page sees, and the store.
+#[derive(Serialize)]
+struct Context<'a, T> {
+    #[serde(flatten)]
+    reference: &'a T,
+    store: &'a Store<'a>,
+    title: &'static str,
+    scenario: &'static str,
+}
+
+impl<'a> Store<'a> {
+    /// A PostgreSQL cluster.
+    pub(in crate::render) fn postgres(cluster: &'a Postgres, region: &'a Region) -> Self {
+        let (name, pods, backup) = (&cluster.name, cluster.on_kubernetes(), cluster.spec.backup.is_some());
+        let copied = cluster.spec.cross_region.as_ref().filter(|_| cluster.primary_region == region.name);
+        let hosts = cluster.members(region).into_iter().map(|member| Host {
+            name: member.name,
+            address: member.address,
+            config: member.config,
+            bin: member.bin,
+            data: member.data,
+            run: member.run,
+            port: member.ports.postgres,
+        });
+        Self {
+            section: "postgres",
+            name,
+            region,
+            title: format!("PostgreSQL {name} in {}", region.name),
+            pages: format!("postgres-{name}/{}", region.name),
+            directory: format!("{}/patroni/{name}", region.name),
+            pods,
+            backup,
+            // Backup jobs in pods always reach the members over TLS.
+            tls: cluster.spec.tls.as_ref().is_some_and(|tls| pods || tls.certificates.is_some()) || (pods && backup),
+            stanza: Some(names::stanza(name)),
+            hosts: hosts.collect(),
+            followers: copied.map_or(&[], |cross| &cross.to),
+            password_file: None,
+        }
+    }
+
+    /// A Redis store.
+    pub(in crate::render) fn redis(redis: &'a Redis, region: &'a Region) -> Self {
+        let (name, pods, tls) = (&redis.name, redis.on_kubernetes(), redis.spec.tls.as_ref());
+        Self {
+            section: "redis",
+            name,
+            region,
+            title: format!("Redis {name} in {}", region.name),
+            pages: format!("redis-{name}/{}", region.name),
+            directory: format!("{}/redis/{name}", region.name),
+            pods,
+            backup: redis.spec.backup.is_some(),
+            tls: tls.is_some_and(|tls| if pods { tls.secret.is_some() } else { tls.certificates.is_some() }),
+            stanza: None,
+            hosts: Vec::new(),
+            followers: &[],
+            password_file: Some(&redis.operator.key),
+        }
+    }
+
+    /// All stores, region by region.
+    pub(super) fn all(blueprint: &'a Blueprint) -> Vec<Self> {
+        let mut all = Vec::new();
+        for region in &blueprint.regions {
+            let postgres = blueprint.postgres.iter().filter(|p| p.is_rendered() && p.role(region).is_some());
+            all.extend(postgres.map(|cluster| Self::postgres(cluster, region)));
+            let redis = blueprint.redis.iter().filter(|r| r.is_rendered() && r.in_region(region));
+            all.extend(redis.map(|redis| Self::redis(redis, region)));
+        }
+        all
+    }
+
+    /// The template of its page for a scenario, if it has such a page.
+    pub(super) fn template(&self, scenario: Scenario) -> Option<&'static str> {
+        let (postgres, redis) = scenario.of_stores?;
+        let applies = match scenario {
+            scenario::BACKUPS => self.backup,
+            scenario::CERTIFICATE => self.tls,
+            _ => true,
+        };
+        applies.then_some(if self.section == "postgres" { postgres } else { redis })
+    }
+
+    /// Renders its pages. `reference` is the context of its README.
+    pub(in crate::render) fn runbooks(&self, reference: &impl Serialize, jobs: &mut Jobs<'_>) {
+        jobs.in_family(Family::Docs, |jobs| {
+            for scenario in scenario::ALL {
+                let Some(template) = self.template(*scenario) else { continue };
+                let file =
+                    page(&format!("{}/{}", self.pages, scenario.name), template, vec![path![self.section, self.name]]);
+                let context = Context { reference, store: self, title: scenario.title, scenario: scenario.name };
+                jobs.push(File { region: Some(self.region), ..file }, &context);
+            }
+        });
+    }
+}

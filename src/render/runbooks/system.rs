@@ -1,0 +1,182 @@
+//! The start page, and the page of each scenario that the blueprint's components allow.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::dependencies::{self, Dependency};
+use super::people::{People, people};
+use super::scenario::{self, Scenario, page};
+use super::stores::Store;
+use crate::blueprint::raw::{GitOps, GitOpsTool};
+use crate::blueprint::{Blueprint, Region, Service, names};
+use crate::path;
+use crate::plan::address::shell_word;
+use crate::plan::{Plan, RegionPlan, Runs, platform};
+use crate::render::Jobs;
+
+/// What these pages see. It lists no services, so the pages do not grow with their number.
+#[derive(Serialize)]
+struct Context<'a> {
+    title: &'static str,
+    scenario: &'static str,
+    /// The stores that have a page for this scenario; all stores if the scenario has no such pages.
+    stores: Vec<&'a Store<'a>>,
+    system: &'a str,
+    environment: Option<&'a str>,
+    scenarios: Vec<Row>,
+    regions: Vec<Place<'a>>,
+    dependencies: Vec<Dependency<'a>>,
+    people: People<'a>,
+    /// The interval of each drill, and the command that records one.
+    drills: Vec<(&'a str, &'a str)>,
+    record_drill: Option<String>,
+    has: Has,
+}
+
+/// What the blueprint has.
+#[derive(Serialize)]
+struct Has {
+    kubernetes: bool,
+    hosts: bool,
+    services: bool,
+    public: bool,
+    stores: bool,
+    backups: bool,
+    cert_manager: bool,
+    monitoring: bool,
+    gitops: bool,
+}
+
+#[derive(Serialize)]
+struct Row {
+    name: &'static str,
+    title: &'static str,
+    symptom: &'static str,
+}
+
+/// A region.
+#[derive(Serialize)]
+struct Place<'a> {
+    name: &'a str,
+    primary: bool,
+    kubectl: Option<String>,
+    no_context: bool,
+    /// The zones that have hosts.
+    zones: Vec<Zone<'a>>,
+    gitops: Option<Hold>,
+}
+
+#[derive(Serialize)]
+struct Zone<'a> {
+    name: &'a str,
+    hosts: BTreeSet<&'a str>,
+}
+
+/// The commands that suspend and resume the GitOps tool.
+#[derive(Serialize)]
+struct Hold {
+    suspend: String,
+    resume: String,
+}
+
+/// The scenarios that can happen to a blueprint with these stores.
+pub(super) fn scenarios(blueprint: &Blueprint, stores: &[Store<'_>]) -> Vec<Scenario> {
+    let services = blueprint.services.iter().any(Service::on_kubernetes);
+    let applies = |scenario: &Scenario| {
+        let of_store = stores.iter().any(|store| store.template(*scenario).is_some());
+        match *scenario {
+            scenario::INCIDENT => true,
+            scenario::ZONE | scenario::DEPLOYMENT | scenario::OVERLOAD | scenario::PARTITION => {
+                services || !stores.is_empty()
+            }
+            scenario::SERVICE => services,
+            scenario::CERTIFICATE => of_store || blueprint.services.iter().any(Service::is_public),
+            scenario::CORRUPTION => !(blueprint.postgres.is_empty() && blueprint.redis.is_empty()),
+            scenario::MONITORING => blueprint.spec.monitoring.is_some(),
+            scenario::DRILL => blueprint.spec.monitoring.is_some() || !blueprint.spec.operations.drills.is_empty(),
+            _ => of_store,
+        }
+    };
+    scenario::ALL.iter().copied().filter(applies).collect()
+}
+
+/// Renders the pages.
+pub(super) fn pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let (blueprint, operations) = (plan.blueprint, &plan.blueprint.spec.operations);
+    let stores = Store::all(blueprint);
+    let scenarios = scenarios(blueprint, &stores);
+    let regions: Vec<Place<'_>> = plan.regions.iter().map(|here| place(blueprint, here)).collect();
+    let mut context = Context {
+        title: "Runbooks",
+        scenario: "README",
+        stores: stores.iter().collect(),
+        system: &blueprint.name,
+        environment: blueprint.environment.as_deref(),
+        scenarios: scenarios.iter().map(|one| Row { name: one.name, title: one.title, symptom: one.symptom }).collect(),
+        dependencies: dependencies::all(blueprint),
+        people: people(operations),
+        drills: operations.drills.iter().map(|(name, interval)| (name.as_str(), interval.0.as_str())).collect(),
+        record_drill: record_drill(blueprint),
+        has: Has {
+            kubernetes: regions.iter().any(|region| region.kubectl.is_some()),
+            hosts: regions.iter().any(|region| !region.zones.is_empty()),
+            services: scenarios.contains(&scenario::SERVICE),
+            public: blueprint.services.iter().any(Service::is_public),
+            stores: !stores.is_empty(),
+            backups: scenarios.contains(&scenario::BACKUPS),
+            cert_manager: platform::has_cert_manager(blueprint),
+            monitoring: blueprint.spec.monitoring.is_some(),
+            gitops: operations.gitops.is_some(),
+        },
+        regions,
+    };
+    jobs.push(page("README", "runbooks/README.md.tera", vec![path!["metadata"]]), &context);
+    for scenario in scenarios {
+        (context.title, context.scenario) = (scenario.title, scenario.name);
+        context.stores =
+            stores.iter().filter(|store| scenario.of_stores.is_none() || store.template(scenario).is_some()).collect();
+        jobs.push(page(scenario.name, scenario.template, vec![path!["operations"], path!["regions"]]), &context);
+    }
+}
+
+fn place<'a>(blueprint: &Blueprint, here: &'a RegionPlan<'_>) -> Place<'a> {
+    let region = here.region;
+    let mut hosts: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for component in &here.components {
+        if let (Runs::Host { name, .. }, [zone]) = (&component.runs, component.zones.as_slice()) {
+            hosts.entry(zone).or_default().insert(name);
+        }
+    }
+    Place {
+        name: &region.name,
+        primary: region.is_primary(),
+        kubectl: here.on_kubernetes.then(|| platform::kubectl_inside(blueprint, region)),
+        no_context: region.spec.kube_context.is_none(),
+        zones: hosts.into_iter().map(|(name, hosts)| Zone { name, hosts }).collect(),
+        gitops: blueprint.spec.operations.gitops.as_ref().map(|gitops| hold(gitops, region)),
+    }
+}
+
+fn hold(gitops: &GitOps, region: &Region) -> Hold {
+    let name = gitops.name.replace("{region}", &region.name);
+    let namespace = gitops.namespace.as_ref().map(|name| name.as_str());
+    match gitops.tool {
+        GitOpsTool::ArgoCd => {
+            let set = format!("argocd app set {}/{name} --sync-policy", namespace.unwrap_or("argocd"));
+            Hold { suspend: format!("{set} none"), resume: format!("{set} automated") }
+        }
+        GitOpsTool::Flux => {
+            let context = gitops.kube_context.as_deref().or(region.spec.kube_context.as_deref());
+            let context = context.map(|name| format!(" --context {}", shell_word(name))).unwrap_or_default();
+            let object = format!("kustomization {name} --namespace {}{context}", namespace.unwrap_or("flux-system"));
+            Hold { suspend: format!("flux suspend {object}"), resume: format!("flux resume {object}") }
+        }
+    }
+}
+
+fn record_drill(blueprint: &Blueprint) -> Option<String> {
+    let gateway = blueprint.spec.monitoring.as_ref()?.exporters.pushgateway.as_ref()?;
+    let url = format!("http://{gateway}/metrics/job/hagen_drill/namespace/{}/drill/NAME", blueprint.namespace);
+    Some(format!("echo \"{} $(date +%s)\" | curl --fail --data-binary @- {url}", names::METRIC_DRILL))
+}
