@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import runbooks
 from failures import BACKUPS, Expected, down, rounds, table
 from postgres import Failure, ok, say, wait
 from watched import Watched
@@ -138,6 +139,10 @@ class Judge:
             failure.since = time.time()
         fired = self.until_fired(failures)
         self.told({alert.name for alert in expected if id(alert) in fired})
+        try:
+            runbooks.from_alerts(self.tier, [alert for alert in expected if id(alert) in fired])
+        except Failure as misled:
+            self.complain(str(misled))
         lasting = self.repair(failures)
         self.lingering += lasting
         self.report += [{"failure": failure.what, "alerts": [

@@ -14,6 +14,7 @@ import subprocess
 import time
 import urllib.request
 
+import runbooks
 from postgres import Failure, ok, wait
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -122,7 +123,7 @@ def switchover(cluster, leader):
 
 def lose_leader(cluster, leader):
     cluster.lose(leader)
-    return lambda: cluster.start(leader, "patroni")
+    return lambda: runbooks.bring_back(cluster, leader, "primary-lost")
 
 
 def lose_leader_ahead(cluster, leader):
@@ -198,7 +199,7 @@ def lose_standby(cluster, leader):
     standbys = [h for h in cluster.members if h is not leader]
     chosen = next((h for h in standbys if roles[h.name][0] in ("sync_standby", "quorum_standby")), standbys[0])
     cluster.lose(chosen)
-    return lambda: cluster.start(chosen, "patroni")
+    return lambda: runbooks.bring_back(cluster, chosen, "replica-lost")
 
 
 def lose_standbys(cluster, leader):
@@ -256,8 +257,8 @@ def once(cluster, complete, patroni, what):
         wait("writes go on", bound + 10, lambda: (taken := writer.told()[0]) and taken[-1][0] > moved_at + 0.5)
     else:
         time.sleep(2 * number(leader, "loop_wait") + 3)
-    repaired = time.monotonic()
     repair()
+    repaired = time.monotonic()
     wait(f"healed after: {what}", 180, complete)
     healed, healed_at = time.monotonic(), time.time()
     # Whatever has no end yet is an outage too.

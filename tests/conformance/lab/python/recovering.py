@@ -2,6 +2,7 @@
 import json
 import re
 
+import runbooks
 from postgres import Failure, ok, wait
 from subscribing import client, sql
 
@@ -24,13 +25,14 @@ def archived(cluster, what):
 
 def prove(cluster, follower, recover, report):
     run = lambda *words, status=0: follower.command(recover, *words, status=status)
+    page = runbooks.in_pod(follower, recover.parent, cluster.leader(), "data-corruption")
     full = f"{cluster.name}-full"
     wait("every container of the members runs", 60, lambda: all(f"{pod}:pgbackrest" in cluster.kubelet.processes for pod in cluster.pods))
     # What could not be archived before there was a stanza is tried again after a minute.
     archived(cluster, "the WAL is archived")
     cluster.api.kubectl("--namespace", cluster.space, "create", "job", "first", f"--from=cronjob/{full}")
     wait("the rendered job has made a full backup", 240, lambda: jobs_end(cluster, "first"))
-    if "full backup" not in run("--list"):
+    if "full backup" not in page.run("--list"):
         raise Failure("recover.sh --list names no backup")
     client(cluster, "CREATE TABLE kept (n int PRIMARY KEY, said text)")
     client(cluster, "INSERT INTO kept SELECT n, 'before' FROM generate_series(1, 100) n")
@@ -49,7 +51,7 @@ def prove(cluster, follower, recover, report):
             raise Failure(f"recover.sh {' '.join(words)}: {said}")
     if "there is no backup 20200101-000000F" not in (said := run("--latest", "--backup", "20200101-000000F", "--look", status=3)):
         raise Failure(f"recover.sh --look of a backup that is not there: {said}")
-    said = run("--time", moment, "--look")
+    said = page.run("' --look", TIME=moment)
     if "at the target" not in said:
         raise Failure(f"recover.sh --look: {said}")
     look = next(name for name, (_, pod, _) in cluster.kubelet.processes.items() if pod["metadata"]["labels"].get("job-name") == f"{cluster.name}-look")
@@ -57,14 +59,14 @@ def prove(cluster, follower, recover, report):
     found = cluster.kubelet.execute(look, "psql", "-X", "-A", "-t", "--host=/tmp", "--username=postgres", f"--dbname={cluster.database}", "--command", query).strip()
     if found != before or rows(cluster) != damaged:
         raise Failure("recover.sh --look shows other rows than were there at that moment, or has changed what runs")
-    run("--end-look")
+    page.run("--end-look")
     wait("--end-look ends it", 60, lambda: look not in cluster.kubelet.processes)
     ok("recover.sh --look: the rows of that moment, and nothing of what came behind it")
 
     run("--go-on", status=3)
     volumes = lambda: {v["metadata"]["name"]: v for v in cluster.api.items("/api/v1/persistentvolumes") if v["spec"].get("claimRef", {}).get("namespace") == cluster.space}
     old = {name for name, v in volumes().items() if v["spec"]["claimRef"]["name"].startswith("data-")}
-    told = run("--time", moment, "--replace")
+    told = page.run("' --replace", TIME=moment)
     wait("clients find the rows of that moment", 60, lambda: rows(cluster) == before)
     kept = {name for name, v in volumes().items() if v["status"]["phase"] == "Released" and v["spec"]["persistentVolumeReclaimPolicy"] == "Retain"}
     if not old or not old <= kept:
@@ -77,10 +79,10 @@ def prove(cluster, follower, recover, report):
     wait("the new history has a full backup", 240, lambda: jobs_end(cluster, "second"))
     # All of it back: along the history that was given up, to its end.
     timeline = re.search(r"^given up: timeline (\d+)\.", told, re.M)[1]
-    run("--latest", "--timeline", timeline, "--replace")
+    page.run("--timeline N", N=timeline)
     wait("along the former timeline everything is as it was before", 60, lambda: rows(cluster) == damaged)
     client(cluster, "INSERT INTO kept VALUES (102, 'new')")
-    run("--go-on")
+    page.run("--go-on")
     wait("all members follow, labels and Services in step", 60, cluster.whole)
     new = rows(cluster)
     if new != f"{damaged},102 new":
