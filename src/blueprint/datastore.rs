@@ -298,7 +298,9 @@ impl Postgres {
             None => self.role(region) == Some(PostgresRole::Subscriber),
         };
         let own = if subscribes { format!("-{}", region.name) } else { String::new() };
-        format!("{base}/{system}/pgbackrest{own}")
+        let generation = self.spec.backup.as_ref().map(|backup| backup.generation).filter(|number| *number > 0);
+        let generation = generation.map(|number| format!("-g{number}")).unwrap_or_default();
+        format!("{base}/{system}/pgbackrest{own}{generation}")
     }
 
     /// Patroni's scope.

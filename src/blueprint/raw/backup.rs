@@ -171,6 +171,11 @@ pub struct PostgresBackup {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
+    /// A number above 0 starts new repositories, in the directory `pgbackrest-gNUMBER`. The former ones stay and no longer expire.
+    /// `hagen recover` raises it after the loss of the primary region, because an old primary that returns writes into its archive.
+    #[serde(default)]
+    #[schemars(range(max = 1_000_000))]
+    pub generation: u32,
     /// The schedule of test restores. Each restores a random moment and counts as the drill `restore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 4 1 * *"]))]

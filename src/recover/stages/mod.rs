@@ -114,6 +114,9 @@ fn staged(view: &Loaded, intent: &Intent, stage: Stage, notes: &mut Notes) -> Re
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
     if let Some(to) = to.filter(|to| !to.is_primary()) {
         region::promote(&mut edit, to);
+        if lost.is_some() {
+            stores::leave_archives(&mut edit, to);
+        }
     }
     match (lost, intent.new.as_ref().filter(|_| stage != Stage::Alone)) {
         (Some(lost), Some(new)) => region::replace(&mut edit, lost, new, stage),

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use super::edit::Edit;
 use super::names::{Move, replaced};
-use crate::blueprint::Region;
 use crate::blueprint::raw::CrossRegionMode;
+use crate::blueprint::{PostgresRole, Region};
 
 /// Where a data store lists hosts.
 const HOSTS: [&str; 4] = ["hosts", "consensus.hosts", "router.hosts", "sentinel.hosts"];
@@ -38,6 +38,17 @@ pub fn promote(edit: &mut Edit<'_>, change: Move<'_>) {
         let at = format!("redis.{}", cluster.name);
         relocate(edit, &at, change);
         edit.notes.guess(format!("`{at}` moves to {to} and starts empty: it ran beside the primary, and not there."));
+    }
+}
+
+/// Gives promoted standbys an archive of their own. A lost primary that starts again opens a newer timeline in the old one, and
+/// no standby that reads that archive can start any more.
+pub fn leave_archives(edit: &mut Edit<'_>, to: &Region) {
+    let blueprint = edit.blueprint;
+    for cluster in blueprint.postgres_in_pods().filter(|cluster| cluster.role(to) == Some(PostgresRole::Standby)) {
+        let Some(backup) = &cluster.spec.backup else { continue };
+        let why = "new backups go to a new path, which the lost primary cannot spoil; the former ones stay";
+        edit.derive(&format!("postgres.{}.backup.generation", cluster.name), backup.generation + 1, why);
     }
 }
 

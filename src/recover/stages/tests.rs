@@ -83,14 +83,14 @@ fn fields(view: &Loaded) -> Value {
     fields
 }
 
-/// Where the clusters of a region keep their backups.
+/// Where the clusters of a region keep their backups, in any generation.
 fn repositories(blueprint: &Blueprint, region: &str) -> Vec<String> {
     let region = blueprint.region(region).unwrap();
     let mut all = Vec::new();
     for store in blueprint.spec.backup.values() {
         let near = region.near(store);
         let paths: Vec<_> = blueprint.postgres.iter().map(|it| it.repository(&blueprint.name, region, store)).collect();
-        all.push(format!("{:?} {:?} {paths:?}", near.bucket, near.region));
+        all.push(format!("{:?} {:?} {paths:?}", near.bucket, near.region).replace("-g1", "").replace("-g2", ""));
     }
     all
 }
@@ -187,9 +187,9 @@ fn highest(blueprint: &Blueprint, set: &ArtifactSet, deployed: &[Value]) -> (Ris
 
 #[test]
 fn a_tree_that_undoes_a_promotion_loses_data() {
-    let texts = read("tests/conformance/blueprints/own/promotion-kubernetes.yaml");
+    let texts = read("tests/conformance/blueprints/own/recover.yaml");
     let alone = &inputs(&texts, &loss(&base(&texts), "east", "south"))[&Stage::Alone];
-    let renamed = vec![texts[0].replace("east", "south")];
+    let renamed = vec![texts[0].replace("east", "south").replace("us-south-1", "us-west-2")];
     let later = with(&renamed, "apiVersion: hagen.dev/v1\nkind: Overlay\nmetadata: {epoch: 2}\n");
     let rated = |applied: &[String], deployed: &[String]| {
         highest(&base(applied), &tree(&base(applied)), &objects(&tree(&base(deployed)), "west"))
@@ -198,7 +198,7 @@ fn a_tree_that_undoes_a_promotion_loses_data() {
         assert_eq!((risk, subjects.len()), (Risk::DataLoss, 2), "Patroni and the pool: {subjects:?}");
     }
     let (risk, subjects) = rated(&texts, alone);
-    assert!(risk == Risk::DataLoss && subjects.contains(&"Namespace promotion".to_owned()));
+    assert!(risk == Risk::DataLoss && subjects.contains(&"Namespace recover".to_owned()));
     assert_eq!(rated(&[texts[0].replace("main.east.", "pg.east.")], &texts).0, Risk::RollingRestart);
 }
 
