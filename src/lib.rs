@@ -4,6 +4,7 @@
 //!
 //! ```text
 //! text → document → blueprint → plan ─┬─ rules → findings
+//!                                     ├─ assess → procedure → recover
 //!                                     └─ render → verify ─┬─ write
 //!                                                         └─ diff ← state
 //! ```
@@ -19,7 +20,9 @@
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
 //! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | [`render`] | turns the plan into files, with one module for each family of files | `blueprint`, `document`, `diagnostics`, `plan` |
+//! | `assess` | derives how long things take, each time with its source | `blueprint`, `plan` |
+//! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure` |
 //! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
 //! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
@@ -27,13 +30,15 @@
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
 //! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify` |
+//! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
 //! | [`report`] | formats findings and differences for people and programs | `diagnostics`, `diff`, `document`, `blueprint`, `rules` |
-//! | [`mod@env`] | touches the output directory and the clock, and limits long work | nothing |
+//! | [`mod@env`] | touches the output directory and the clock, starts programs, and limits long work | nothing |
 //! | [`cli`] | parses arguments, reads the named files and sets the exit status | everything |
 //!
 //! `templates/` holds the embedded templates and `schemas/` the schemas of `verify`. `tests/` is one integration binary, and
 //! `tests/conformance/` runs the real programs. `examples/` holds blueprints with the trees that they must render.
 
+mod assess;
 pub mod blueprint;
 pub mod cli;
 pub mod diagnostics;

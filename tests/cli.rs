@@ -50,11 +50,11 @@ impl Shell {
         self.read("bad.yaml").lines().position(|line| line.contains("rto: 30,")).unwrap() + 1
     }
 
-    fn there(&self, name: &str) -> bool {
+    pub fn there(&self, name: &str) -> bool {
         self.directory.path().join(name).exists()
     }
 
-    fn command(&self, line: &str) -> Command {
+    pub fn command(&self, line: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_hagen"));
         command.args(line.split_whitespace()).current_dir(self.directory.path()).env_remove("NO_COLOR");
         // With RUST_BACKTRACE set, the policy engine records a backtrace for each error that it handles. Panics keep theirs.
@@ -100,7 +100,7 @@ pub struct Ran {
 }
 
 impl Ran {
-    fn of(line: &str, output: Output) -> Self {
+    pub fn of(line: &str, output: Output) -> Self {
         let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
         let status = output.status.code().unwrap_or(-1);
         Self { line: line.to_owned(), status, out: text(output.stdout), err: text(output.stderr) }

@@ -28,6 +28,7 @@ mod policies;
 mod proof;
 mod pull_requests;
 mod readme;
+mod recover;
 mod released;
 mod reports;
 mod rules;

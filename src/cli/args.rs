@@ -1,5 +1,7 @@
 //! The arguments, and nothing else.
 
+pub mod recover;
+
 use std::path::PathBuf;
 
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
@@ -92,6 +94,11 @@ pub enum Command {
     ///
     /// Exit status: 0 no difference (with --max-risk: none above it), 1 differences, 2 a source that cannot be read or an invalid blueprint.
     Diff(Diff),
+    /// Plan and run the failover and rebuild of a region.
+    ///
+    /// Exit status: 0 done, 1 a step waits for a person or a check does not hold, 2 hagen could not do its work.
+    #[command(subcommand)]
+    Recover(recover::Recover),
     /// Explain a blueprint field, or the id of a check, fact, formula or rule.
     Explain(Explain),
     /// Print the JSON Schema of blueprints, for editors.

@@ -9,11 +9,22 @@ pub fn today() -> String {
 
 /// The seconds since 1970: when a comparison was made, which its metrics say.
 pub fn seconds() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
+    millis() / 1000
+}
+
+/// The milliseconds since 1970.
+pub(crate) fn millis() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
+}
+
+/// A moment in UTC, as `2027-06-30T03:15:00`.
+pub(crate) fn moment(millis: u64) -> String {
+    let seconds = millis / 1000;
+    format!("{}T{:02}:{:02}:{:02}", day(seconds / 86_400), seconds / 3600 % 24, seconds / 60 % 60, seconds % 60)
 }
 
 /// The day that is so many days after 1970-01-01, in the proleptic Gregorian calendar.
-fn day(days: u64) -> String {
+pub(crate) fn day(days: u64) -> String {
     // Years begin on 1 March, so that the leap day is the last of its year: 400 years have 146,097 days.
     let shifted = days + 719_468;
     let (era, of_era) = (shifted / 146_097, shifted % 146_097);

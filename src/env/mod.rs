@@ -6,6 +6,8 @@ pub mod bounded;
 pub mod clock;
 pub mod memory;
 pub mod os;
+#[cfg(feature = "live")]
+pub(crate) mod process;
 
 use std::any::Any;
 use std::io::Result;

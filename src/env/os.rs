@@ -106,6 +106,14 @@ impl Env for Os {
     }
 }
 
+/// Appends to a file in one write, and waits until it is on the disk.
+#[cfg(feature = "live")]
+pub(crate) fn append(path: &Path, text: &str) -> Result<()> {
+    let mut file = OpenOptions::new().append(true).create(true).open(path)?;
+    std::io::Write::write_all(&mut file, text.as_bytes())?;
+    file.sync_all()
+}
+
 /// A lock that is held; it goes with the file, also when the process is killed.
 struct Held {
     path: PathBuf,

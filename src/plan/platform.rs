@@ -34,3 +34,11 @@ pub fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
         || blueprint.redis.iter().any(|r| r.on_kubernetes() && r.in_region(region))
         || has_operator(blueprint)
 }
+
+/// The StorageClasses that volumes ask for. `None` is the cluster's default.
+pub fn storage_classes(blueprint: &Blueprint) -> std::collections::BTreeSet<Option<&str>> {
+    let postgres =
+        blueprint.postgres_in_pods().flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
+    let redis = blueprint.redis.iter().filter(|store| store.on_kubernetes()).map(|store| &store.spec.storage);
+    postgres.chain(redis).flatten().map(|storage| storage.class.as_ref().map(|class| class.as_str())).collect()
+}

@@ -1,6 +1,6 @@
 //! What people must provide in and around a Kubernetes cluster before they apply the rendered tree.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use super::edge::{has_waypoint, ingress};
@@ -399,11 +399,8 @@ fn volumes(blueprint: &Blueprint) -> Vec<Entry> {
     let has_volumes = |region: &Region| {
         blueprint.postgres_in(region).next().is_some() || redis().any(|store| store.in_region(region))
     };
-    let classes: BTreeSet<String> = storages
-        .iter()
-        .map(|(_, storage)| storage.class.as_ref().map_or_else(|| "the default one".to_owned(), ToString::to_string))
-        .collect();
-    let classes: Vec<String> = classes.into_iter().collect();
+    let classes = platform::storage_classes(blueprint).into_iter().map(|class| class.unwrap_or("the default one"));
+    let classes: Vec<&str> = classes.collect();
     let text = format!(
         "StorageClass: {}, with volumeBindingMode WaitForFirstConsumer, so that each volume is created in its pod's zone. Every zone needs nodes.",
         classes.join(", ")

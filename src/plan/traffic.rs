@@ -91,7 +91,16 @@ impl OfPostgres<'_> {
 
     fn callers(&self, pooled: bool) -> Vec<Peer> {
         let reference = format!("postgres.{}", self.cluster.name);
-        callers(self.blueprint, &reference, |need| calls::through_pool(self.blueprint, need) == pooled)
+        let mut all = callers(self.blueprint, &reference, |need| calls::through_pool(self.blueprint, need) == pooled);
+        if self.is_probed() && pooled == self.cluster.has_pool() {
+            all.extend(self.part(Kind::Member));
+        }
+        all
+    }
+
+    /// Whether a recovery tests the clients' way. It does so from a member, the only pod that is known to have psql.
+    fn is_probed(&self) -> bool {
+        self.blueprint.spec.metadata.epoch > 0
     }
 
     /// Who connects past the pool: some services, the pool itself, and other regions. Those come from private addresses that the
@@ -135,6 +144,10 @@ impl OfPostgres<'_> {
             raw::ConsensusKind::Kubernetes => flow([Peer::Anywhere], &[443, 6443]),
         };
         let mut outbound = vec![peers, consensus, self.to_primary_region()];
+        outbound.extend(self.is_probed().then(|| match self.cluster.has_pool() {
+            true => flow(self.part(Kind::Pool), &[spec.pool.port]),
+            false => flow(self.part(Kind::front_of(self.cluster)), &[ports.postgres]),
+        }));
         if let Some(backup) = &spec.backup {
             inbound
                 .extend([flow(self.part(Kind::Job), &[ports.backup]), flow(prober(self.blueprint), &[ports.backup])]);

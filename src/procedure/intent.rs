@@ -16,6 +16,15 @@ pub struct Intent {
     pub new: Option<NewRegion>,
 }
 
+impl Intent {
+    /// The region that is primary after a loss: the primary if it lives, or else the one with most databases.
+    pub fn survivor(blueprint: &crate::blueprint::Blueprint, lost: &str) -> Option<String> {
+        let living = blueprint.regions.iter().filter(|region| region.name != lost);
+        let best = living.min_by_key(|region| blueprint.postgres.iter().filter(|p| p.role(region).is_none()).count());
+        best.map(|region| region.name.clone())
+    }
+}
+
 /// A region that is built in place of a lost one. It may have the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -1,3 +1,122 @@
 //! The steps of a region's recovery, as values. `hagen recover` runs them, and the runbooks print them.
+//!
+//! Every check and every action is a command that a person can paste, so the page and the run cannot differ.
 
+pub mod call;
+pub mod drill;
+pub mod gitops;
 pub mod intent;
+pub mod site;
+pub mod step;
+
+mod credentials;
+mod database;
+mod edge;
+mod failover;
+mod planned;
+mod rebuild;
+mod script;
+mod takeover;
+mod traffic;
+
+use serde::{Deserialize, Serialize};
+
+use crate::assess::{self, Estimate};
+use crate::blueprint::raw::GitOps;
+use crate::plan::Plan;
+use call::Check;
+use intent::Intent;
+pub use script::Inputs;
+use script::Script;
+use site::Site;
+use step::{Mark, Mode, Step};
+
+/// A whole recovery.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Procedure {
+    pub system: String,
+    pub environment: Option<String>,
+    /// The epoch of the blueprint that it starts from.
+    pub epoch: u32,
+    pub intent: Intent,
+    /// The targets, in seconds.
+    pub rto: Option<u64>,
+    pub rpo: Option<u64>,
+    /// The time before the first step.
+    pub notice: Estimate,
+    pub gitops: Option<GitOps>,
+    /// The Kubernetes clusters.
+    pub sites: Vec<Site>,
+    /// What a dry run asks to prove that the credentials work.
+    pub credentials: Vec<Check>,
+    pub steps: Vec<Step>,
+}
+
+impl Procedure {
+    /// Derives the steps from the plan of the system as it runs before the recovery.
+    pub fn new(plan: &Plan<'_>, intent: &Intent, inputs: &Inputs<'_>) -> Self {
+        let blueprint = plan.blueprint;
+        let mut script = Script::new(plan, intent, inputs);
+        drill::announce(&mut script);
+        if intent.lost.is_some() {
+            failover::add(&mut script);
+        } else {
+            planned::add(&mut script);
+        }
+        drill::record(&mut script);
+        rebuild::add(&mut script);
+        traffic::add(&mut script);
+        drill::end(&mut script);
+        let targets = assess::region::targets(blueprint);
+        let notice = match intent.lost {
+            Some(_) => assess::region::notice(blueprint),
+            None => Estimate::of(0, "a planned move needs no alert"),
+        };
+        Self {
+            system: blueprint.name.clone(),
+            environment: blueprint.environment.clone(),
+            epoch: blueprint.spec.metadata.epoch,
+            intent: intent.clone(),
+            rto: targets.rto.map(|time| time.secs()),
+            rpo: targets.rpo.map(|time| time.secs()),
+            notice,
+            gitops: blueprint.spec.operations.gitops.clone(),
+            credentials: credentials::all(&script),
+            sites: script.sites(),
+            steps: script.steps,
+        }
+    }
+
+    pub fn step(&self, id: &str) -> Option<&Step> {
+        self.steps.iter().find(|step| step.id == id)
+    }
+
+    /// The steps of a drill, or of a real run.
+    pub fn steps_of(&self, is_drill: bool) -> impl DoubleEndedIterator<Item = &Step> {
+        let other = if is_drill { Mode::Incident } else { Mode::Drill };
+        self.steps.iter().filter(move |step| step.mode != other)
+    }
+
+    /// The expected time from the start of the outage to the last step with one of these marks.
+    pub fn expected(&self, marks: &[Mark], is_drill: bool) -> Option<Estimate> {
+        let is_needed =
+            |step: &Step| step.people.is_some() && self.steps.iter().any(|later| later.needs.contains(&step.id));
+        let steps: Vec<&Step> = self.steps_of(is_drill).filter(|step| step.blocks || is_needed(step)).collect();
+        let last = steps.iter().rposition(|step| step.mark.is_some_and(|mark| marks.contains(&mark)))?;
+        let stops = steps.iter().position(|step| step.mark == Some(Mark::Stops));
+        let (first, before) = match stops.filter(|_| is_drill || self.intent.lost.is_none()) {
+            Some(first) => (first, Estimate::of(0, "the run itself stops the writes")),
+            None => (0, self.notice.clone()),
+        };
+        Some(steps.get(first..=last)?.iter().fold(before, |sum, step| sum.then(step.expected.clone())))
+    }
+
+    /// What it does, as a heading.
+    pub fn title(&self) -> String {
+        match (&self.intent.lost, &self.intent.to) {
+            (Some(lost), _) => format!("{lost} is lost"),
+            (None, to) => format!("Move the primary to {}", to.as_deref().unwrap_or_default()),
+        }
+    }
+}

@@ -35,6 +35,7 @@ fn stamped(text: &str, entry: &str) -> String {
             }
         }
     }
+    out.shrink_to_fit();
     out
 }
 

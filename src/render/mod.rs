@@ -18,6 +18,7 @@ mod epoch;
 mod jobs;
 mod kubernetes;
 mod patroni;
+pub(crate) mod recovery;
 mod redis;
 mod runbooks;
 mod selection;
@@ -42,8 +43,9 @@ pub fn render(
     engine: &Engine,
     selection: &Selection,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
-    let targets: [(Family, Target); 7] = [
+    let targets: [(Family, Target); 8] = [
         (Family::Docs, runbooks::jobs),
+        (Family::Docs, recovery::jobs),
         (Family::Kubernetes, kubernetes::jobs),
         (Family::Kubernetes, |plan, jobs| chaos::jobs(plan.blueprint, jobs)),
         (Family::Patroni, patroni::jobs),

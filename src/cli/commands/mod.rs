@@ -15,6 +15,7 @@ mod overwrites;
 mod own;
 mod past;
 mod policy;
+mod recover;
 mod render;
 mod rendering;
 mod rules;
@@ -60,6 +61,7 @@ pub fn run(cli: &mut Cli, output: &mut Output) -> Result<ExitStatus, Failure> {
         Command::Policy(args) => policy::run(args, output),
         Command::Render(args) => render::run(args, output),
         Command::Diff(args) => diff::run(args, output),
+        Command::Recover(args) => recover::run(args, output),
         Command::Explain(args) => explain::run(args, output),
         Command::Schema(args) => schema::run(args, output),
         Command::Completions(args) => Ok(shell::completions(args, output)),

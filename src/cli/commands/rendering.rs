@@ -13,13 +13,18 @@ use crate::verify::verify;
 
 /// The one blueprint that was named, loaded.
 pub(super) fn one(named: &args::Blueprint) -> Result<Loaded, Failure> {
-    let files = load::parse_decoded(inputs::read(&named.files)?);
+    loaded(inputs::read(&named.files)?, named.environment.as_deref())
+}
+
+/// The one blueprint among these texts, loaded.
+pub(super) fn loaded(texts: Vec<load::Decoded>, environment: Option<&str>) -> Result<Loaded, Failure> {
+    let files = load::parse_decoded(texts);
     if files.bases() > 1 {
         return Err(Failure::new("more than one blueprint was named")
             .hint("`kind: Overlay` makes a file a patch for the first one; name one blueprint at a time"));
     }
-    super::known_environment(&files, named.environment.as_deref())?;
-    Ok(loading::load(&files, 0, named.environment.as_deref()))
+    super::known_environment(&files, environment)?;
+    Ok(loading::load(&files, 0, environment))
 }
 
 /// What is rendered, accepted by the readers.
@@ -31,13 +36,7 @@ pub(super) struct Rendered {
 
 /// Renders what was asked for. What the real system would refuse goes nowhere.
 pub(super) fn rendered(args: &Rendering, blueprint: &Blueprint) -> Result<Rendered, Failure> {
-    for region in &args.region {
-        if blueprint.region(region).is_none() {
-            let names: Vec<&str> = blueprint.regions.iter().map(|r| r.name.as_str()).collect();
-            return Err(Failure::new(format!("there is no region `{region}`"))
-                .hint(format!("the blueprint has: {}", names.join(", "))));
-        }
-    }
+    args.region.iter().try_for_each(|region| known_region(blueprint, region))?;
     let engine = templates::engine(args.templates.as_deref())?;
     let selection = Selection { only: args.only.clone(), skip: args.skip.clone(), regions: args.region.clone() };
     let set = render(blueprint, &engine, &selection).map_err(|errors| templates::failure(&errors))?;
@@ -46,4 +45,13 @@ pub(super) fn rendered(args: &Rendering, blueprint: &Blueprint) -> Result<Render
         return Err(templates::refused(&verified.problems));
     }
     Ok(Rendered { set, objects: verified.objects, selection })
+}
+
+/// A region that the blueprint does not have is a slip in the command.
+pub(super) fn known_region(blueprint: &Blueprint, region: &str) -> Result<(), Failure> {
+    let names: Vec<&str> = blueprint.regions.iter().map(|r| r.name.as_str()).collect();
+    if names.contains(&region) {
+        return Ok(());
+    }
+    Err(Failure::new(format!("there is no region `{region}`")).hint(format!("the blueprint has: {}", names.join(", "))))
 }

@@ -14,7 +14,7 @@ pub(super) fn engine(directory: Option<&Path>) -> Result<Engine, Failure> {
 }
 
 /// The templates of a directory, by their path in it.
-fn overrides(directory: Option<&Path>) -> Result<BTreeMap<String, String>, Failure> {
+pub(super) fn overrides(directory: Option<&Path>) -> Result<BTreeMap<String, String>, Failure> {
     let mut found = BTreeMap::new();
     let Some(directory) = directory else { return Ok(found) };
     // A mounted directory may hold links to its files.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::Config;
+use crate::cli::args::recover::Recover;
 use crate::cli::args::{Check, Cli, Command, FindingsFormat, check_format};
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Output;
@@ -18,6 +19,7 @@ pub fn complete(cli: &mut Cli, output: &mut Output) -> Result<(), Failure> {
         Command::Render(args) => (&args.blueprint.config, args.format == FindingsFormat::Github && !args.stdout),
         Command::Check(args) => (&args.config, args.formats.contains(&(CheckFormat::Github, None))),
         Command::Diff(args) => (&args.blueprint.config, false),
+        Command::Recover(Recover::Plan(args)) if !args.again => (&args.blueprint.config, false),
         _ => return Ok(()),
     };
     let file = Config::find(flags);
@@ -43,6 +45,7 @@ fn missing(command: &Command) -> Option<(&'static str, &'static str, &'static st
     Some(match command {
         Command::Validate(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Diff(args) if args.blueprint.files.is_empty() => BLUEPRINT,
+        Command::Recover(Recover::Plan(args)) if args.blueprint.files.is_empty() && !args.again => BLUEPRINT,
         Command::Render(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Render(args) if args.output.is_none() && args.others.is_empty() && !args.stdout => {
             let field = if args.blueprint.environment.is_some() {
@@ -95,6 +98,10 @@ impl Config {
                 self.fill_blueprint(&mut args.blueprint.files);
                 self.fill_path(&mut args.rendering.templates, settings.templates.as_ref());
                 args.field_manager = args.field_manager.take().or_else(|| settings.field_manager.clone());
+            }
+            Command::Recover(Recover::Plan(args)) => {
+                self.fill_blueprint(&mut args.blueprint.files);
+                self.fill_path(&mut args.templates, settings.templates.as_ref());
             }
             Command::Check(args) => self.fill_check(args),
             _ => {}

@@ -312,7 +312,7 @@ fn without_monitoring_nothing_is_rendered() {
     blueprint.spec.monitoring = None;
     let (engine, selection) = (Engine::embedded().unwrap(), Selection::default());
     let mut jobs = super::Jobs::new(Family::Alerts, Renderer { engine: &engine, selection: &selection });
-    super::jobs(&blueprint, &mut jobs);
+    super::jobs(&crate::plan::Plan::new(&blueprint), &mut jobs);
     assert!(jobs.done().is_empty());
     assert_eq!(Flavour::default(), Flavour::Operator);
 }

@@ -31,7 +31,7 @@ use serde::Serialize;
 
 use super::{ArtifactKind, File, Jobs};
 use crate::blueprint::raw::LoadBalancer;
-use crate::blueprint::{Blueprint, Region};
+use crate::blueprint::{Blueprint, Region, dns};
 use crate::path;
 
 use health::Check;
@@ -71,7 +71,7 @@ pub fn jobs(plan: &crate::plan::Plan<'_>, jobs: &mut Jobs<'_>) {
         },
         &plan,
     );
-    let script = script(blueprint, &records, zone, checks.prefix());
+    let script = script(blueprint, records, zone, checks.prefix());
     jobs.push(
         File {
             path: "global/dns/apply.sh".to_owned(),

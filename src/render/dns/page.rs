@@ -4,15 +4,11 @@ use serde::Serialize;
 
 use super::health::{Check, Checks};
 use super::records::Batch;
+use crate::assess::region::{CHECK_TIMEOUT, TTL, detection};
 use crate::blueprint::dns::{self, Answered, Location, Record};
 use crate::blueprint::raw::{Continent, DnsFailover, Ingress, LoadBalancer, LoadBalancerKind, Provider, Routing};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names};
-
-/// What a health check over HTTP waits for: 4 s to connect, then 2 s for the answer (F-DN-02).
-const CHECK_TIMEOUT: u64 = 6;
-/// What an answer of a load balancer lives (F-DN-08).
-const TTL: u64 = 60;
 
 /// How long a load balancer takes to see that its targets are gone, in seconds (X-LB-1), and where that comes from.
 fn target(blueprint: &Blueprint) -> (u64, u64, &'static str) {
@@ -222,7 +218,7 @@ fn host<'a>(blueprint: &'a Blueprint, record: &'a Record<'a>) -> Host<'a> {
 /// X-DN-1: a check fails after `[(f-1)·i, f·i + timeout]`; X-DN-2 adds what resolvers keep.
 fn timing(record: &Record) -> Timing {
     let (interval, failures) = (record.spec.health.interval.secs(), u64::from(record.spec.health.failures));
-    let high = failures * interval + CHECK_TIMEOUT;
+    let high = detection(&record.spec.health);
     let low = failures.saturating_sub(1) * interval;
     Timing { interval, failures, timeout: CHECK_TIMEOUT, low, high, clients: high + TTL }
 }

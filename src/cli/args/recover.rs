@@ -1,0 +1,146 @@
+//! The arguments of `hagen recover`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+
+use super::Blueprint;
+use crate::procedure::step::Phase;
+
+/// What to do with a recovery.
+#[derive(Debug, Subcommand)]
+#[allow(clippy::large_enum_variant, reason = "a run has one")]
+pub enum Recover {
+    /// Write the steps and the rendered stages into a directory. This needs no network and no credentials.
+    Plan(Plan),
+    /// Begin the recovery, or go on where it stopped.
+    Run(Run),
+    /// Record a decision, confirm a manual step, or overrule a check that failed.
+    Approve(Decide),
+    /// Leave out the commands of a step, because you did it another way. Its checks after must still hold.
+    Skip(Decide),
+    /// Show where the recovery stands.
+    Status(Status),
+    /// Show the measured times beside the targets. Several directories give a table of drills and incidents.
+    Report(Report),
+}
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("what").required(true).args(["lost", "planned", "again"]))]
+pub struct Plan {
+    #[command(flatten)]
+    pub blueprint: Blueprint,
+    /// The region that is lost.
+    #[arg(long, value_name = "REGION")]
+    pub lost: Option<String>,
+    /// Move a living primary to the region of `--to`, without losing a row.
+    #[arg(long, requires = "to")]
+    pub planned: bool,
+    /// Make the plan in the output directory again, from its own copy of the blueprint.
+    #[arg(long, conflicts_with_all = ["files", "environment", "to", "new", "templates", "with"])]
+    pub again: bool,
+    /// The region that becomes primary. Default: the surviving region that has most databases.
+    #[arg(long, value_name = "REGION")]
+    pub to: Option<String>,
+    /// Build this region in place of the lost one. Without it, the plan ends after the failover.
+    #[arg(long = "as", value_name = "REGION", conflicts_with = "planned")]
+    pub new: Option<String>,
+    /// The zones of the new region. Default: guessed from those of the lost one.
+    #[arg(long, value_name = "ZONES", value_delimiter = ',', requires = "new")]
+    pub zones: Vec<String>,
+    /// The DNS name of the new region's load balancer. Default: the run reads it from the cluster.
+    #[arg(long, value_name = "NAME", conflicts_with = "planned")]
+    pub balancer: Option<String>,
+    /// An overlay that corrects what was guessed about the new region.
+    #[arg(long, value_name = "FILE")]
+    pub with: Vec<PathBuf>,
+    /// A directory of templates. Each replaces the built-in template with the same path.
+    #[arg(long, value_name = "DIR")]
+    pub templates: Option<PathBuf>,
+    /// The directory of the plan.
+    #[arg(short, long, value_name = "DIR")]
+    pub output: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct Run {
+    /// The directory of the plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
+    /// Stop after this step.
+    #[arg(long, value_name = "STEP")]
+    pub until: Option<String>,
+    /// Stop after this phase.
+    #[arg(long, value_enum)]
+    pub phase: Option<Phase>,
+    /// Ask every check and try every credential, and change nothing.
+    #[arg(long, conflicts_with_all = ["take_over", "wait", "until", "phase"])]
+    pub dry_run: bool,
+    /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
+    #[arg(long)]
+    pub drill: bool,
+    /// Take the recovery over from somebody who runs it now.
+    #[arg(long)]
+    pub take_over: bool,
+    /// Keep running while people decide, and keep watching the lost region. Approve from another terminal.
+    #[arg(long)]
+    pub wait: bool,
+    /// How stages reach the clusters. Default: `direct`, and after the failover `git` if the blueprint has `operations.gitops`.
+    #[arg(long, value_enum, value_name = "HOW")]
+    pub apply: Option<Apply>,
+    /// Run the plan although the blueprint has changed since it was made.
+    #[arg(long)]
+    pub keep_plan: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Apply {
+    /// With kubectl.
+    Direct,
+    /// Push a branch, wait for its merge, and let the GitOps tool apply it.
+    Git,
+}
+
+#[derive(Debug, Args)]
+pub struct Decide {
+    /// The directory of the plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
+    /// The id of the step.
+    pub step: String,
+    /// The reason, for the journal and the report.
+    #[arg(long, value_name = "TEXT")]
+    pub because: String,
+    /// The region's name, for a decision that cannot be undone. Default: hagen asks for it.
+    #[arg(long, value_name = "REGION")]
+    pub confirm: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct Status {
+    /// The directory of the plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
+    /// Print again whenever something changes, until all steps are done.
+    #[arg(long)]
+    pub watch: bool,
+    /// The output format.
+    #[arg(long, default_value = "human", value_parser = ["human", "json"])]
+    pub format: String,
+}
+
+#[derive(Debug, Args)]
+pub struct Report {
+    /// The directories of plans.
+    #[arg(value_name = "DIR", required = true)]
+    pub directories: Vec<PathBuf>,
+    /// Show the table of drills and incidents, and when the next drills are due, also for one directory.
+    #[arg(long)]
+    pub history: bool,
+    /// Add the restores and drills of the last 400 days that this Prometheus knows.
+    #[arg(long, value_name = "URL")]
+    pub prometheus: Option<String>,
+    /// The output format.
+    #[arg(long, default_value = "markdown", value_parser = ["markdown", "json"])]
+    pub format: String,
+}

@@ -1,0 +1,60 @@
+//! Checks the regions that `hagen recover plan` was given.
+
+use crate::blueprint::Blueprint;
+use crate::cli::Failure;
+use crate::cli::args::recover::Plan;
+use crate::cli::commands::rendering;
+use crate::procedure::intent::{Intent, NewRegion};
+
+pub fn intent(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Failure> {
+    let refuse = |what: String, hint: &str| Err(Failure::new(what).hint(hint));
+    for region in args.lost.iter().chain(&args.to) {
+        rendering::known_region(blueprint, region)?;
+    }
+    let primary = &blueprint.primary().name;
+    let to = args.to.clone().or_else(|| Intent::survivor(blueprint, args.lost.as_ref()?));
+    match (&args.lost, &to) {
+        (Some(lost), Some(to)) if lost == to => {
+            return refuse(format!("{lost} is lost, so it cannot take over"), "leave out --to");
+        }
+        (Some(lost), Some(to)) if lost != primary && to != primary => {
+            return refuse(
+                format!("{primary} lives and stays primary"),
+                "leave out --to; move the primary later with --planned",
+            );
+        }
+        (None, Some(to)) if to == primary => {
+            return refuse(
+                format!("{to} is primary already"),
+                "to move back, also name the overlay of the last move: overlays/moved.yaml",
+            );
+        }
+        (None, Some(to)) => {
+            let mut rendered = blueprint.postgres.iter().filter(|cluster| cluster.is_rendered());
+            if let Some(cluster) =
+                rendered.find(|cluster| blueprint.region(to).and_then(|to| cluster.role(to)).is_none())
+            {
+                return refuse(
+                    format!("PostgreSQL {} has no copy in {to}", cluster.name),
+                    "add the region to its `crossRegion.to` first",
+                );
+            }
+        }
+        _ => {}
+    }
+    if let Some(name) =
+        args.new.as_ref().filter(|name| args.lost.as_ref() != Some(name) && blueprint.region(name).is_some())
+    {
+        return refuse(
+            format!("the region {name} exists already"),
+            "--as names a new region; --to names the one that takes over",
+        );
+    }
+    // Without a survivor there is no failover, so the region is built again in its place.
+    let name = args.new.clone().or_else(|| args.lost.clone().filter(|_| to.is_none()));
+    if name.is_none() && !args.planned && (args.balancer.is_some() || !args.with.is_empty()) {
+        return refuse("--balancer and --with are about a new region".to_owned(), "name it with --as");
+    }
+    let zones = args.zones.iter().map(|zone| zone.trim().to_owned()).filter(|zone| !zone.is_empty()).collect();
+    Ok(Intent { lost: args.lost.clone(), to, new: name.map(|name| NewRegion { name, zones, balancer: None }) })
+}

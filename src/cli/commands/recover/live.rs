@@ -1,0 +1,168 @@
+//! `hagen recover run`, `approve` and `skip`, and what `status` and `report` ask of running systems.
+
+use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+
+use super::directory;
+use crate::blueprint::names::METRIC_DRILL;
+use crate::cli::args::recover::{Apply, Decide, Run};
+use crate::cli::output::Output;
+use crate::cli::{ExitStatus, Failure, paths};
+use crate::diagnostics::nearest;
+use crate::env::{Env, Os, clock};
+use crate::plan::address::shell_word;
+use crate::procedure::call::Call;
+use crate::procedure::step::Step;
+use crate::recover::journal::{Entry, Event, Journal};
+use crate::recover::live::book::Book;
+use crate::recover::live::run::{self, Options, Outcome};
+use crate::recover::live::{identity, lease, rehearse};
+use crate::recover::saved::Saved;
+use crate::report::said;
+
+/// The longest reason, in bytes. The journal must fit into a ConfigMap.
+const REASON: usize = 2000;
+
+fn step<'a>(steps: &[&'a Step], id: &str) -> Result<&'a Step, Failure> {
+    steps.iter().copied().find(|step| step.id == id).ok_or_else(|| {
+        let near = nearest(id, steps.iter().map(|step| step.id.as_str()));
+        let hint = near.map_or_else(
+            || "`hagen recover status` lists the steps".to_owned(),
+            |near| format!("did you mean `{near}`?"),
+        );
+        Failure::new(format!("this run has no step `{id}`")).hint(hint)
+    })
+}
+
+/// Why the plan may not be run as it is.
+fn objection(args: &Run, root: &Path, saved: &Saved) -> Option<String> {
+    let differs = |(name, digest): &(&String, &String)| directory::digest(&paths::plain(&root.join(name))) != **digest;
+    if let Some((part, _)) = saved.parts.iter().find(differs) {
+        return Some(format!(
+            "the plan is stale: {part}/ is not as it was planned; plan again, which keeps what is done"
+        ));
+    }
+    // A plan that was copied without its repository has nothing to compare with.
+    let mut sources =
+        saved.sources.iter().filter(|(name, _)| !args.keep_plan && paths::plain(&root.join(name)).exists());
+    if let Some((name, _)) = sources.find(differs) {
+        let file = paths::from_here(&root.join(name));
+        return Some(format!(
+            "the plan is stale: {} has changed; plan again, which keeps what is done, or pass --keep-plan",
+            file.display()
+        ));
+    }
+    let is_forbidden = args.drill && !saved.allows_drills;
+    is_forbidden.then(|| "a drill really stops the primary; set `operations.recovery.allowDrills: true` in an environment that may be broken".to_owned())
+}
+
+pub fn run(args: &Run, output: &mut Output) -> Result<ExitStatus, Failure> {
+    let (root, named) = (paths::plain(&args.directory), args.directory.display().to_string());
+    let output = Mutex::new(output);
+    let say = |text: &str| output.lock().unwrap_or_else(PoisonError::into_inner).result(&format!("{}\n", said(text)));
+    let refuse = |why: &str| {
+        say(&format!("refused: {why}"));
+        Ok(ExitStatus::DoesNotPass)
+    };
+    loop {
+        let saved = directory::saved(&args.directory)?;
+        let steps: Vec<&Step> = saved.procedure.steps_of(args.drill).collect();
+        args.until.iter().try_for_each(|id| step(&steps, id).map(drop))?;
+        if args.apply == Some(Apply::Git) && saved.procedure.gitops.is_none() {
+            return Err(
+                Failure::new("`--apply git` needs `operations.gitops`").hint("add it to the blueprint, and plan again")
+            );
+        }
+        if let Some(why) = objection(args, &root, &saved) {
+            return refuse(&why);
+        }
+        let book = Book::new(&saved, &root);
+        if args.dry_run {
+            let problems = rehearse::rehearse(&book, &steps, &say);
+            say(&format!("Nothing was changed. Problems that would stop a run: {problems}."));
+            return Ok(if problems == 0 { ExitStatus::Ok } else { ExitStatus::DoesNotPass });
+        }
+        let lock = root.join(".running");
+        let Some(_lock) = Os.lock(&lock).map_err(|error| Failure::system("lock", &lock, &error))? else {
+            return refuse("another hagen runs in this directory; follow it with `status --watch`");
+        };
+        let Run { phase, drill: is_drill, take_over, wait, .. } = *args;
+        let by_git = args.apply.map(|how| how == Apply::Git);
+        let options = Options { named: &named, until: args.until.as_deref(), phase, is_drill, take_over, wait, by_git };
+        let hint = "run the same command again when that works; README.md in the plan has the steps by hand";
+        match run::run(&book, &options, &say).map_err(|why| Failure::new(why).hint(hint))? {
+            Outcome::Replanned => {}
+            Outcome::Refused(why) => return refuse(&why),
+            Outcome::Open => {
+                say("Not done yet. Run the same command again to go on.");
+                return Ok(ExitStatus::DoesNotPass);
+            }
+            Outcome::Done => {
+                say(&format!("Done. The times: hagen recover report {}", shell_word(&named)));
+                return Ok(ExitStatus::Ok);
+            }
+        }
+    }
+}
+
+/// Records an approval or a skip.
+pub fn decide(args: &Decide, event: Event, output: &mut Output) -> Result<ExitStatus, Failure> {
+    let saved = directory::saved(&args.directory)?;
+    let step = step(&saved.procedure.steps.iter().collect::<Vec<_>>(), &args.step)?;
+    let (id, because) = (&step.id, args.because.trim());
+    if because.is_empty() || because.len() > REASON {
+        return Err(Failure::new(format!("--because needs 1 to {REASON} bytes")).hint("say in a sentence why"));
+    }
+    if event == Event::Skipped && step.approval {
+        return Err(
+            Failure::new(format!("{id} is for people, so it cannot be skipped")).hint("use `hagen recover approve`")
+        );
+    }
+    let book = Book::new(&saved, &paths::plain(&args.directory));
+    let right = book.keeper().map(|site| identity::identify(&book, site)).transpose();
+    let reached = right.map_err(|seen| seen.complaint().unwrap_or_default().to_owned()).and_then(|_| book.sync());
+    let failing = book.journal().latest(id).map(|entry| entry.checks.clone()).unwrap_or_default();
+    let checks = if event == Event::Approved { failing } else { Vec::new() };
+    if event == Event::Approved && !step.approval && checks.is_empty() {
+        let hint =
+            "the step is done when its checks hold; `hagen recover run` asks them, and says if you may overrule one";
+        return Err(Failure::new(format!("{id} has nothing to approve")).hint(hint));
+    }
+    checks.iter().for_each(|check| output.note(&format!("You overrule this check: {check}")));
+    if let Some(region) = step.confirm.as_ref().filter(|_| event == Event::Approved) {
+        let typed = args.confirm.clone().unwrap_or_else(|| {
+            output.aside(&format!("{}\nWhat follows cannot be undone. Type {region} to confirm: ", said(&step.title)));
+            std::io::stdin().lines().next().and_then(Result::ok).unwrap_or_default()
+        });
+        if typed.trim() != region {
+            return Err(Failure::new("the name does not match, so nothing was approved")
+                .hint(format!("type {region}, or pass `--confirm {region}`")));
+        }
+    }
+    book.write(&Entry { checks, ..book.entry(id, event, because) }).map_err(Failure::new)?;
+    if let Err(why) = reached.and_then(|()| book.sync()) {
+        output.note(&format!("Only this computer knows it so far: {why}"));
+    }
+    output.note(&format!("{id}: recorded. A run with --wait goes on now; otherwise run the plan again."));
+    Ok(ExitStatus::Ok)
+}
+
+/// The journal with what others added, and who runs the recovery.
+pub fn shared(directory: &Path, saved: &Saved) -> Result<(Journal, Option<String>), String> {
+    let book = Book::new(saved, &paths::plain(directory));
+    Ok((book.shared()?, lease::runner(&book)))
+}
+
+/// What a Prometheus knows of past drills.
+pub fn drills(address: &str, saved: &Saved) -> Result<serde_json::Value, Failure> {
+    let query = format!(
+        "query={{__name__=~\"{METRIC_DRILL}|hagen_drill_duration_seconds\",namespace=\"{}\"}}",
+        saved.namespace
+    );
+    let range = format!("start={}&end={}&step=6h", clock::seconds().saturating_sub(400 * 86_400), clock::seconds());
+    let url = format!("{}/api/v1/query_range", address.trim_end_matches('/'));
+    let call = Call::curl(60, &["--get", "--data-urlencode", &query, "--data", &range, "--url", &url]);
+    let answer = Book::new(saved, Path::new(".")).world.output(&call);
+    let answer = answer.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()));
+    answer.map_err(|why| Failure::new(format!("cannot ask Prometheus: {why}")).hint("check --prometheus"))
+}

@@ -1,0 +1,30 @@
+//! Stands in for `live.rs` in a build without the feature `live`.
+
+use std::path::Path;
+
+use crate::cli::args::recover::{Decide, Run};
+use crate::cli::output::Output;
+use crate::cli::{ExitStatus, Failure};
+use crate::recover::journal::{Event, Journal};
+use crate::recover::saved::Saved;
+
+fn absent() -> Failure {
+    Failure::new("this hagen was built without the feature `live`, so it cannot reach running systems")
+        .hint("use a published binary or `cargo install --path . --features live`; README.md in the plan has the steps by hand")
+}
+
+pub fn run(_: &Run, _: &mut Output) -> Result<ExitStatus, Failure> {
+    Err(absent())
+}
+
+pub fn decide(_: &Decide, _: Event, _: &mut Output) -> Result<ExitStatus, Failure> {
+    Err(absent())
+}
+
+pub fn shared(_: &Path, _: &Saved) -> Result<(Journal, Option<String>), String> {
+    Err(absent().message)
+}
+
+pub fn drills(_: &str, _: &Saved) -> Result<serde_json::Value, Failure> {
+    Err(absent())
+}

@@ -1,0 +1,24 @@
+//! `hagen recover`: plan, run and report the recovery of a region.
+
+mod directory;
+mod intent;
+#[cfg_attr(not(feature = "live"), path = "live_absent.rs")]
+mod live;
+mod plan;
+mod show;
+
+use crate::cli::args::recover::Recover;
+use crate::cli::output::Output;
+use crate::cli::{ExitStatus, Failure};
+use crate::recover::journal::Event;
+
+pub fn run(command: &Recover, output: &mut Output) -> Result<ExitStatus, Failure> {
+    match command {
+        Recover::Plan(args) => plan::run(args, output),
+        Recover::Run(args) => live::run(args, output),
+        Recover::Approve(args) => live::decide(args, Event::Approved, output),
+        Recover::Skip(args) => live::decide(args, Event::Skipped, output),
+        Recover::Status(args) => show::status(args, output),
+        Recover::Report(args) => show::report(args, output),
+    }
+}

@@ -1,0 +1,236 @@
+//! `hagen recover plan`: makes the stages and the steps, and writes them into a directory.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use super::{directory, intent};
+use crate::blueprint::Blueprint;
+use crate::blueprint::load::{Decoded, Loaded};
+use crate::blueprint::version::VERSION;
+use crate::cli::args::{FindingsFormat, Rendering, recover::Plan as Args};
+use crate::cli::commands::rendering::{self, Rendered};
+use crate::cli::commands::templates;
+use crate::cli::output::Output;
+use crate::cli::{ExitStatus, Failure, inputs, paths};
+use crate::env::{Os, clock};
+use crate::plan::Plan;
+use crate::plan::address::shell_word;
+use crate::procedure::intent::Stage;
+use crate::procedure::step::Mark;
+use crate::procedure::{Inputs, Procedure};
+use crate::recover::journal::Event;
+use crate::recover::saved::{self, FORMAT, PLAN, Saved};
+use crate::recover::stages::{self, Overlays};
+use crate::render::{Family, recovery};
+use crate::report::Section;
+use crate::write::{self, Request};
+
+/// What a plan is made from.
+struct Material {
+    texts: Vec<Decoded>,
+    corrections: Vec<Decoded>,
+    templates: Option<PathBuf>,
+    environment: Option<String>,
+    /// With `--again`: the plan that is made again.
+    former: Option<Saved>,
+}
+
+impl Material {
+    fn read(args: &Args) -> Result<Self, Failure> {
+        if !args.again {
+            let (texts, corrections) = (inputs::read(&args.blueprint.files)?, inputs::read(&args.with)?);
+            let environment = args.blueprint.environment.clone();
+            return Ok(Self { texts, corrections, templates: args.templates.clone(), environment, former: None });
+        }
+        let former = directory::saved(&args.output)?;
+        let read =
+            |names: &[String]| inputs::read(&names.iter().map(|name| args.output.join(name)).collect::<Vec<_>>());
+        Ok(Self {
+            texts: read(&former.inputs)?,
+            corrections: read(&former.corrections)?,
+            templates: former.parts.contains_key("templates").then(|| args.output.join("templates")),
+            environment: former.procedure.environment.clone(),
+            former: Some(former),
+        })
+    }
+
+    /// The blueprint of a stage, or the original one.
+    fn load(&self, stage: Option<&(Stage, String)>) -> Result<Loaded, Failure> {
+        let mut texts = self.texts.clone();
+        if let Some((stage, text)) = stage {
+            texts.push(Decoded::new(format!("overlays/{}.yaml", stage.name()), text.clone().into_bytes(), None));
+            texts.extend(self.corrections.iter().filter(|_| *stage != Stage::Alone).cloned());
+        }
+        rendering::loaded(texts, self.environment.as_deref())
+    }
+}
+
+/// The names of the copies of some inputs.
+fn copies(stem: &str, texts: &[Decoded]) -> Vec<String> {
+    (1..=texts.len()).map(|number| format!("blueprint/{stem}-{number}.yaml")).collect()
+}
+
+fn refuse(loaded: &Loaded, output: &mut Output) -> ExitStatus {
+    let environment = loaded.environment.as_deref();
+    let section = Section { environment, document: &loaded.document, findings: &loaded.problems, fail_on: None };
+    output.findings(&[section], FindingsFormat::Human);
+    ExitStatus::DoesNotPass
+}
+
+pub fn run(args: &Args, output: &mut Output) -> Result<ExitStatus, Failure> {
+    let material = Material::read(args)?;
+    let loaded = material.load(None)?;
+    let Some(blueprint) = &loaded.blueprint else { return Ok(refuse(&loaded, output)) };
+    let mut intent = match &material.former {
+        Some(former) => former.procedure.intent.clone(),
+        None => intent::intent(args, blueprint)?,
+    };
+    if let (Some(new), Some(name)) = (&mut intent.new, &args.balancer) {
+        new.balancer = Some(name.trim().trim_end_matches('.').to_lowercase());
+    }
+    let overlays = stages::overlays(&loaded, &intent).map_err(Failure::new)?;
+    let mut blueprints = BTreeMap::new();
+    for stage in &overlays.stages {
+        let mut loaded = material.load(Some(stage))?;
+        let Some(blueprint) = loaded.blueprint.take() else {
+            let status = refuse(&loaded, output);
+            output.aside(&format!("the stage {} is not valid, so nothing was written; correct the flags, or pass an overlay with --with\n", stage.0.name()));
+            return Ok(status);
+        };
+        blueprints.insert(stage.0, blueprint);
+    }
+    let (inputs, corrections) = (copies("input", &material.texts), copies("with", &material.corrections));
+    let arguments = |stage| {
+        let mut words = [inputs.clone(), saved::overlays(stage, &corrections)].concat();
+        words.extend(material.environment.iter().map(|name| format!("--environment={name}")));
+        words.extend(material.templates.iter().map(|_| "--templates=templates".to_owned()));
+        words
+    };
+    let joining = blueprints.get(&Stage::Joining).map(Plan::new);
+    let given = Inputs { arguments: &arguments, joining: joining.as_ref(), guessed: &overlays.guessed };
+    let procedure = Procedure::new(&Plan::new(blueprint), &intent, &given);
+    let (sources, home) = sources(&material, &args.output);
+    let operations = &blueprint.spec.operations;
+    let mut saved = Saved {
+        format: FORMAT,
+        hagen: VERSION.to_owned(),
+        sources,
+        home,
+        inputs,
+        corrections,
+        parts: BTreeMap::new(),
+        allows_drills: operations.recovery.allow_drills,
+        drills: operations.drills.iter().map(|(name, interval)| (name.to_string(), interval.days())).collect(),
+        namespace: blueprint.namespace.clone(),
+        procedure,
+    };
+    may_replace(&args.output, &saved)?;
+    save(&args.output, &mut saved, &material, &overlays, &blueprints)?;
+    summarise(&args.output, &saved.procedure, &overlays, output);
+    Ok(ExitStatus::Ok)
+}
+
+/// The digests of the original files, and the directory of the first, as seen from the plan.
+fn sources(material: &Material, root: &Path) -> (BTreeMap<String, String>, String) {
+    if let Some(former) = &material.former {
+        return (former.sources.clone(), former.home.clone());
+    }
+    let files = material.texts.iter().chain(&material.corrections).map(|text| PathBuf::from(&text.input.name));
+    let files: Vec<PathBuf> =
+        files.filter(|file| file.is_file()).chain(material.templates.clone()).map(|file| paths::plain(&file)).collect();
+    let root = paths::plain(root);
+    let home = files.first().and_then(|file| file.parent()).map(|parent| paths::beside(&root, parent));
+    (files.iter().map(|file| (paths::beside(&root, file), directory::digest(file))).collect(), home.unwrap_or_default())
+}
+
+/// A plan replaces only a plan, and not one that has been run for something else.
+fn may_replace(root: &Path, saved: &Saved) -> Result<(), Failure> {
+    let taken = |why: &str| Err(Failure::new(format!("{} {why}", root.display())).hint("name another directory"));
+    if !root.join(PLAN).exists() {
+        let mut entries = std::fs::read_dir(root).into_iter().flatten().flatten();
+        let has_files = entries.any(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+        return if has_files { taken("holds files and no plan") } else { Ok(()) };
+    }
+    let former = directory::saved(root).map_err(|failure| failure.hint("name another directory"))?;
+    let has_acted =
+        directory::journal(root, &former, Some(clock::millis())).0.iter().any(|entry| entry.event == Event::Acts);
+    if has_acted && former.run() != saved.run() { taken("holds the journal of another recovery") } else { Ok(()) }
+}
+
+fn save(
+    root: &Path,
+    saved: &mut Saved,
+    material: &Material,
+    overlays: &Overlays,
+    stages: &BTreeMap<Stage, Blueprint>,
+) -> Result<(), Failure> {
+    let put = |name: &str, text: &str| {
+        let (file, next) = (root.join(name), root.join(".next"));
+        let made = std::fs::create_dir_all(file.parent().unwrap_or(root)).and_then(|()| std::fs::write(&next, text));
+        made.and_then(|()| std::fs::rename(&next, &file)).map_err(|error| Failure::system("write", &file, &error))
+    };
+    let render = |(stage, blueprint): (&Stage, _)| {
+        let only = if matches!(stage, Stage::Share(_)) { vec![Family::Dns] } else { Vec::new() };
+        rendering::rendered(
+            &Rendering { region: Vec::new(), only, skip: Vec::new(), templates: material.templates.clone() },
+            blueprint,
+        )
+    };
+    let trees = stages.iter().map(render).collect::<Result<Vec<_>, _>>()?;
+    let page = recovery::readme(&templates::engine(material.templates.as_deref())?, &saved.procedure);
+    let mut files = BTreeMap::from([("README.md".to_owned(), page.map_err(|error| templates::failure(&[error]))?)]);
+    let texts = material.texts.iter().chain(&material.corrections).map(|text| text.input.text.clone());
+    files.extend(saved.inputs.iter().chain(&saved.corrections).cloned().zip(texts));
+    files.extend(overlays.stages.iter().map(|(stage, text)| (format!("overlays/{}.yaml", stage.name()), text.clone())));
+    files.extend(
+        templates::overrides(material.templates.as_deref())?
+            .into_iter()
+            .map(|(name, text)| (format!("templates/{name}"), text)),
+    );
+    let tops = files.keys().filter_map(|name| Some(name.split_once('/')?.0.to_owned()));
+    saved.parts = tops.chain(stages.keys().map(|stage| stage.name())).map(|part| (part, String::new())).collect();
+    let former = directory::saved(root).map(|former| former.parts).unwrap_or_default();
+    // Until the digests are in, an interrupted plan counts as stale, and may be made again.
+    put(PLAN, &format!("{:#}\n", serde_json::json!(saved)))?;
+    let is_plain = |part: &&String| !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+    for part in former.keys().filter(is_plain).filter(|part| *part == "templates" || !saved.parts.contains_key(*part)) {
+        let _ = std::fs::remove_dir_all(root.join(part));
+        let _ = std::fs::remove_file(root.join(format!("overlays/{part}.yaml")));
+    }
+    files.iter().try_for_each(|(name, text)| put(name, text))?;
+    for ((stage, blueprint), Rendered { set, objects, selection }) in stages.iter().zip(&trees) {
+        let environment = blueprint.environment.as_deref();
+        let request = Request {
+            files: set,
+            selection,
+            blueprint: &blueprint.name,
+            environment,
+            model: String::new(),
+            objects,
+            force: true,
+        };
+        write::write(&Os, &root.join(stage.name()), &request).map_err(|error| Failure::new(error.to_string()))?;
+    }
+    saved.parts.iter_mut().for_each(|(part, digest)| *digest = directory::digest(&root.join(part)));
+    put(PLAN, &format!("{:#}\n", serde_json::json!(saved)))
+}
+
+fn summarise(root: &Path, procedure: &Procedure, overlays: &Overlays, output: &mut Output) {
+    overlays.derived.iter().for_each(|line| output.note(&format!("derived: {line}")));
+    overlays.guessed.iter().for_each(|line| output.note(&format!("guessed: {line}")));
+    let named = root.display().to_string();
+    let (steps, people) =
+        (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
+    output.note(&format!("{named}: {steps} steps, {people} of them for people; its README.md lists them"));
+    if let Some(sum) = procedure.expected(&[Mark::Writes, Mark::Serves], false) {
+        let target = procedure.rto.map(|rto| crate::recover::report::span(rto * 1000));
+        output.note(&match (sum.seconds, target) {
+            (None, _) => format!("expected outage: unknown, because {}", sum.source),
+            (seconds, Some(target)) if seconds > procedure.rto => {
+                format!("expected outage: {sum}, which MISSES the target of {target}")
+            }
+            (_, target) => format!("expected outage: {sum} (target: {})", target.as_deref().unwrap_or("none")),
+        });
+    }
+    output.note(&format!("next: hagen recover run {} --dry-run", shell_word(&named)));
+}

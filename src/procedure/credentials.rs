@@ -1,0 +1,45 @@
+//! The questions that prove each credential before the night. None of them changes anything.
+
+use super::call::{Call, Check, Expect};
+use super::intent::Stage;
+use super::script::Script;
+use super::site::Part;
+
+pub fn all(script: &Script<'_>) -> Vec<Check> {
+    let mut checks = Vec::new();
+    let mut works = |call: Call, says: String| checks.push(call.shows(Expect::Succeeds, says));
+    for site in script.sites().iter().filter(|site| matches!(site.part, Part::Primary | Part::Living)) {
+        let own = [
+            ("create", "leases"),
+            ("update", "leases"),
+            ("create", "configmaps"),
+            ("update", "configmaps"),
+            ("create", "jobs"),
+        ];
+        for (verb, resource) in own.into_iter().filter(|_| site.part == Part::Primary) {
+            works(site.kubectl(&["auth", "can-i", verb, resource]), format!("{} may {verb} {resource}", site.context));
+        }
+        for cluster in script.blueprint.postgres_in_pods().filter(|cluster| script.role(cluster, site).is_some()) {
+            let here = script.database(cluster, site);
+            works(here.members(), format!("{} may run commands in {}", site.context, here.title()));
+        }
+    }
+    if !script.records().is_empty() {
+        let stage = if script.intent.to.is_some() { script.first_stage() } else { Stage::Serving };
+        works(
+            Script::dns_script(stage, &["--dry-run"]),
+            "Route 53 lets you read the zone (it has no dry run for changes)".into(),
+        );
+    }
+    let operations = &script.blueprint.spec.operations;
+    if operations.gitops.is_some() {
+        works(
+            Call::new(&["git", "push", "--dry-run", "origin", "HEAD:refs/heads/hagen/recover"]),
+            "you may push a branch".into(),
+        );
+    }
+    if let Some(address) = &operations.recovery.prometheus {
+        works(Call::query(address.as_str(), "vector(1)"), "the global Prometheus answers".into());
+    }
+    checks
+}

@@ -1,0 +1,168 @@
+//! The commands for a PostgreSQL cluster in the pods of one region.
+
+use super::call::{Call, Check, Expect, Members, POD};
+use super::site::Site;
+use crate::assess::region::{SILENCE, UNHEARD};
+use crate::blueprint::{Blueprint, Postgres, names};
+
+/// A cluster at a site.
+#[derive(Clone, Copy)]
+pub struct Database<'a> {
+    pub blueprint: &'a Blueprint,
+    pub cluster: &'a Postgres,
+    pub site: &'a Site,
+}
+
+impl Database<'_> {
+    /// The id of one of its steps. It names the cluster only where there are several.
+    pub fn id(self, step: &str) -> String {
+        if self.blueprint.postgres.len() > 1 { format!("{step}.{}", self.cluster.name) } else { step.to_owned() }
+    }
+
+    pub fn title(self) -> String {
+        format!("PostgreSQL {} in {}", self.cluster.name, self.site.region)
+    }
+
+    /// On Kubernetes every region has the same number of members.
+    pub fn count(self) -> usize {
+        self.cluster.member_count(self.blueprint.primary())
+    }
+
+    pub fn endpoint(self) -> String {
+        self.cluster.endpoint(&self.site.region).unwrap_or_default()
+    }
+
+    pub fn selector(self) -> String {
+        self.site.selector(&format!("{}={},{}=database", names::INSTANCE, self.cluster.object(), names::COMPONENT))
+    }
+
+    /// The command that prints the members' last log lines.
+    pub fn logs(self) -> Call {
+        self.site.kubectl(&["logs", &self.selector(), "--container=patroni", "--tail=20", "--prefix"])
+    }
+
+    fn exec(self, words: &[&str]) -> Call {
+        let pods = self.cluster.pods(self.blueprint.primary()).collect();
+        Call { pods, ..self.site.kubectl(&["exec", POD, "--container=patroni", "--"]).with(words).within(20) }
+    }
+
+    /// Asks every member. The password stays inside the pod.
+    fn sql(self, name: &str, query: &str) -> Call {
+        let port = self.cluster.spec.ports.postgres;
+        let psql = format!(
+            "PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec psql -XAt -h /run/postgresql -p {port} -U postgres -c \"$0\""
+        );
+        self.of_each(name, &["sh", "-c", &psql, query])
+    }
+
+    fn of_each(self, name: &str, words: &[&str]) -> Call {
+        let name = format!("{name}_{}_{}", self.cluster.name, self.site.region).replace('-', "_");
+        Call { name: Some(name), ..self.exec(words) }
+    }
+
+    /// Prints one line of JSON for each member. PostgreSQL itself answers, so the answer does not depend on the consensus store.
+    pub fn members(self) -> Call {
+        let query = format!(
+            "SELECT row_to_json(m) FROM (SELECT NOT pg_is_in_recovery() AS writes, system_identifier::text AS system, \
+             (SELECT timeline_id FROM pg_control_checkpoint()) AS timeline, \
+             CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - $$0/0$$::pg_lsn AS position, \
+             (SELECT sender_host FROM pg_stat_wal_receiver WHERE status = $$streaming$$ AND last_msg_receipt_time > now() - interval $${UNHEARD}s$$) AS source, \
+             extract(epoch FROM pg_last_xact_replay_timestamp()) AS committed FROM pg_control_system()) m"
+        );
+        self.sql("members", &query)
+    }
+
+    fn says(self, members: Members, statement: &str) -> Check {
+        self.members().shows(Expect::Members(members), format!("{} {statement}", self.title()))
+    }
+
+    pub fn writes(self) -> Check {
+        self.says(Members::OneWrites, "has exactly one member that writes")
+    }
+
+    pub fn stands_by(self, answers: usize) -> Check {
+        self.says(Members::StandBy(answers), "runs, and no member writes")
+    }
+
+    pub fn is_cut_off(self, from: Self) -> Check {
+        self.says(Members::CutOff(from.endpoint()), &format!("has no member with the source {}", from.endpoint()))
+    }
+
+    pub fn follows(self, primary: Self) -> Check {
+        let statement = format!("has the source {}, and the same system as that region", primary.endpoint());
+        self.says(Members::Follow(primary.endpoint()), &statement).against(primary.members())
+    }
+
+    pub fn has_caught_up(self, with: Self) -> Check {
+        let statement = format!("has reached the position of {} on every member", with.site.region);
+        self.says(Members::CaughtUp(self.count()), &statement).against(with.members()).fleeting()
+    }
+
+    pub fn is_no_stranger(self, to: Self) -> Check {
+        let statement = format!("has no member that writes or has another system than {}", to.site.region);
+        self.says(Members::NoStranger, &statement).against(to.members())
+    }
+
+    /// Changes named keys of Patroni's dynamic configuration.
+    pub fn edit(self, settings: &[String]) -> Call {
+        let flags: Vec<String> = settings.iter().map(|setting| format!("--set={setting}")).collect();
+        self.exec(&["patronictl", "edit-config", "--force"]).with(&flags)
+    }
+
+    /// The settings that make it a standby of another region.
+    pub fn standby_of(self, primary: Self) -> Vec<String> {
+        vec![
+            format!("standby_cluster.host={}", primary.endpoint()),
+            format!("standby_cluster.port={}", self.cluster.spec.ports.postgres),
+            format!("standby_cluster.primary_slot_name={}", names::standby_slot(&self.site.region)),
+            "standby_cluster.create_replica_methods=[basebackup]".to_owned(),
+        ]
+    }
+
+    /// No member archives to the path from before the recovery. The kubelet updates the file some time after an apply.
+    pub fn has_left_archive(self) -> Option<Check> {
+        let first = self.blueprint.spec.backup.get(self.cluster.spec.backup.as_ref()?.to.first()?.parts().1)?;
+        let old = format!("repo1-path={}", self.cluster.repository(&self.site.system, self.blueprint.primary(), first));
+        let ask = self.of_each("archive", &["sh", "-c", "grep ^repo1-path= \"$PGBACKREST_CONFIG\""]);
+        Some(ask.shows(Expect::PrintsNot(old.clone()), format!("no member has {old} any more")).fleeting())
+    }
+
+    pub fn slots(self) -> Call {
+        self.sql("slots", "SELECT slot_name FROM pg_replication_slots")
+    }
+
+    /// Prints how far the running copies of this database are.
+    pub fn copies(self) -> Call {
+        let query = "SELECT format($$%s of %s copied$$, pg_size_pretty(backup_streamed), pg_size_pretty(backup_total)) FROM pg_stat_progress_basebackup";
+        self.sql("copies", query)
+    }
+
+    /// Commits a transaction on the way of the services. It takes a transaction id, which a standby refuses, and changes no row.
+    pub fn accepts_clients(self) -> Check {
+        let (cluster, spec) = (self.cluster, &self.cluster.spec);
+        let (host, port) = match cluster.has_pool() {
+            true => (names::postgres_pool(&cluster.name), spec.pool.port),
+            false => (cluster.object(), spec.ports.postgres),
+        };
+        let psql = format!(
+            "PGPASSWORD=$APPLICATION_PASSWORD PGCONNECT_TIMEOUT=3 exec timeout 5 psql -XAt -h {host} -p {port} -U \"$APPLICATION_USER\" -d \"$APPLICATION_DATABASE\" -c \"SELECT txid_current() > 0\""
+        );
+        let says = format!("{host} in {} commits a write, and the command prints t", self.site.region);
+        Check { writes: true, ..self.exec(&["sh", "-c", &psql]).shows(Expect::Prints("t".into()), says).overrulable() }
+    }
+
+    /// The old members cannot write, as far as their cluster can be asked.
+    pub fn is_fenced(self) -> Check {
+        let output = r"--output=jsonpath=wanted={.spec.replicas} running={.status.replicas} epoch={.metadata.annotations.hagen\.dev/epoch}";
+        let (set, timeout) =
+            (format!("statefulset/{}", self.cluster.object()), format!("--request-timeout={SILENCE}s"));
+        let says = format!("{} has no pod, or its cluster does not answer", self.title());
+        let ask = self.site.kubectl(&["get", &set, "--ignore-not-found", &timeout, output]).within(SILENCE + 1);
+        ask.shows(Expect::Fenced(self.blueprint.spec.metadata.epoch), says).overrulable()
+    }
+
+    pub fn scale(self, members: usize) -> Call {
+        let (set, replicas) = (format!("statefulset/{}", self.cluster.object()), format!("--replicas={members}"));
+        self.site.kubectl(&["scale", &set, &replicas, &format!("--request-timeout={SILENCE}s")]).within(2 * SILENCE)
+    }
+}

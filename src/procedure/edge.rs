@@ -1,0 +1,25 @@
+//! Requests to the public names, from where the recovery runs.
+
+use super::call::{Call, Check, Expect};
+use crate::assess::region::SILENCE;
+use crate::blueprint::dns::Record;
+use crate::blueprint::raw::HealthProtocol;
+
+/// Asks for the health path of a record: by DNS, or at one load balancer.
+pub fn health(record: &Record<'_>, balancer: Option<&str>) -> Call {
+    let check = &record.spec.health;
+    let scheme = if check.protocol == HealthProtocol::Http { "http" } else { "https" };
+    let port = check.port.map(|port| format!(":{port}")).unwrap_or_default();
+    let url = format!("{scheme}://{}{port}{}", record.host, check.path);
+    let call = Call::curl(SILENCE, &["--output", "/dev/null", &url]);
+    match balancer {
+        Some(name) => call.with(&["--connect-to", &format!("::{name}:")]),
+        None => call,
+    }
+}
+
+/// A record's health path answers.
+pub fn answers(record: &Record<'_>, balancer: Option<&str>) -> Check {
+    let way = balancer.map_or_else(|| "by its public name".to_owned(), |name| format!("at {name}"));
+    health(record, balancer).shows(Expect::Succeeds, format!("{} answers {way}", record.host)).fleeting().overrulable()
+}

@@ -1,0 +1,162 @@
+//! The first phase after a loss: be sure, decide, fence, and let the surviving region take over.
+
+use super::call::{Call, Expect};
+use super::database::Database;
+use super::script::Script;
+use super::site::{Part, Site};
+use super::step::{Action, Again, Mark, Mode, Step};
+use super::{edge, gitops, takeover};
+use crate::assess::{Estimate, region as times};
+use crate::blueprint::{PostgresRole, names};
+
+pub fn add(script: &mut Script<'_>) {
+    let Some(lost) = script.site(Part::Lost) else { return };
+    let witnesses = witness(script, &lost);
+    decide(script, &lost, witnesses);
+    gitops::hold(script);
+    fence(script, &lost);
+    if let Some(site) = script.site(Part::Primary) {
+        databases(script, &lost, &site);
+        takeover::clients(script, &site);
+        takeover::public_names(script, &site);
+        takeover::start_backups(script, &site);
+        takeover::others(script, &site);
+    }
+    let mut tell = script.people("tell", "Tell people").note("Send the messages of runbooks/incident.md.");
+    if let Some(status) = &script.blueprint.spec.operations.channels.status {
+        tell = tell.note(format!("Update {status}."));
+    }
+    if script.blueprint.spec.monitoring.is_some() && script.intent.to.is_some() {
+        tell = tell.note(format!("Deploy alone/global/alerts, so that {} pages nobody any more.", lost.region));
+    }
+    if !script.blueprint.redis.is_empty() {
+        tell = tell.note(format!("Redis is not replicated between regions. Its data in {} is gone.", lost.region));
+    }
+    script.add(tell.aside());
+}
+
+/// Adds the step that asks the witnesses, and counts them.
+fn witness(script: &mut Script<'_>, lost: &Site) -> usize {
+    let (blueprint, mut checks) = (script.blueprint, Vec::new());
+    // Until then, a region that comes back stops the failover.
+    let mut point_of_no_return = if script.intent.to.is_some() { "pg.clients" } else { "new.base" }.to_owned();
+    if lost.on_kubernetes {
+        let ask = lost.kubectl(&["get", "--raw=/readyz", &format!("--request-timeout={}s", times::SILENCE)]);
+        checks.push(
+            ask.within(times::SILENCE + 1)
+                .shows(Expect::Silent, format!("the API server of {} does not answer", lost.region)),
+        );
+    }
+    let balancer = blueprint.region(&lost.region).and_then(|region| region.spec.load_balancer.as_ref());
+    if let (Some(balancer), Some(record)) = (balancer, script.records().first()) {
+        let says = format!("the load balancer of {} does not serve", lost.region);
+        checks.push(edge::health(record, Some(balancer.dns_name.as_str())).shows(Expect::Silent, says));
+    }
+    if let Some(site) = script.site(Part::Primary)
+        && let Some(cluster) = script.standbys(&site).first()
+    {
+        let standby = script.database(cluster, &site);
+        checks.push(standby.is_cut_off(script.database(cluster, lost)));
+        point_of_no_return = standby.id("pg.promote");
+    }
+    let count = checks.len();
+    if count > 0 {
+        let step = Step::new("see.lost", format!("{} is silent", lost.region))
+            .note("Silence does not prove that the region is down. Its own clients may still reach it. Look at the provider's status page.")
+            .after(checks.into_iter().map(|check| check.overrulable()))
+            .takes(times::witnesses(blueprint))
+            .until(&[&point_of_no_return])
+            .cause("If only the link between the regions is down, do not fail over. If the region is healthy, use a planned move, which loses nothing.");
+        let (hold, confirm) = (blueprint.spec.operations.recovery.witness.secs(), Some(lost.region.clone()));
+        script.add(Step { mode: Mode::Incident, hold, confirm, ..step.marks(Mark::Witnesses) });
+    }
+    count
+}
+
+fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
+    let decision = &script.blueprint.spec.operations.decision;
+    if decision.is_automatic() && witnesses >= 2 {
+        return;
+    }
+    let cost = match lost.region == script.blueprint.primary().name {
+        true => {
+            "Writes that have not left the region are lost. If it will be back sooner than this procedure ends, waiting loses nothing."
+        }
+        false => "The primary stops keeping WAL for it, so it will need a new copy.",
+    };
+    let step = script.people("decide.lost", format!("Give up {}?", lost.region)).note(cost);
+    let step = step.takes(Estimate::field(decision.region_failover, "operations.decision.regionFailover"));
+    script.add(Step { confirm: Some(lost.region.clone()), ..step });
+}
+
+fn fence(script: &mut Script<'_>, lost: &Site) {
+    let clusters: Vec<_> = script.blueprint.postgres_in_pods().filter(|p| script.role(p, lost).is_some()).collect();
+    let returns = script.intent.new.as_ref().is_some_and(|new| new.name == lost.region);
+    for cluster in clusters {
+        let here = script.database(cluster, lost);
+        let mut step =
+            Step::new(here.id("fence.try"), format!("{} is stopped, or cannot be reached", here.title())).at(lost);
+        step.actions.extend(script.suspend(lost, true).map(Action::Try));
+        let step = step
+            .note("If the cluster is silent, go on. Cut the region off at the provider as soon as you can.")
+            .note("A returning region elects its old primary again, so repeat this step until that cannot happen. hagen does so every 10 s for as long as it runs.")
+            .does(Action::Try(here.scale(0)))
+            .after([here.is_fenced()])
+            .takes(times::restart(here.cluster))
+            .until(&[if returns { "new.ready" } else { "fence.end" }])
+            .cause("Pods on dead nodes stay Terminating. Power those nodes off at the provider, and approve.");
+        script.add(Step { again: Again::Always, undo: Some(here.scale(here.count())), ..step.marks(Mark::Stops) });
+    }
+}
+
+fn databases(script: &mut Script<'_>, lost: &Site, site: &Site) {
+    let blueprint = script.blueprint;
+    for cluster in &blueprint.postgres {
+        let (here, old) = (script.database(cluster, site), script.database(cluster, lost));
+        let in_pods = cluster.is_rendered() && cluster.on_kubernetes();
+        match script.role(cluster, site) {
+            Some(PostgresRole::Primary) => drop_slot(script, here, lost),
+            Some(PostgresRole::Standby) if in_pods => {
+                script.add(note_position(here, lost));
+                takeover::keep_wal(script, here);
+                script.add(takeover::promote(here, [old.is_fenced()]));
+            }
+            _ => script.add(takeover::promote_by_hand(script, here)),
+        }
+    }
+}
+
+/// The slot of a lost secondary would fill the primary's disk.
+fn drop_slot(script: &mut Script<'_>, here: Database<'_>, lost: &Site) {
+    let slot = match script.role(here.cluster, lost).filter(|_| here.cluster.is_rendered()) {
+        Some(PostgresRole::Standby) => names::standby_slot(&lost.region),
+        Some(PostgresRole::Subscriber) => names::subscriber_slot(&lost.region),
+        _ => return,
+    };
+    if here.cluster.on_kubernetes() {
+        return script.add(takeover::drop_slots(here, &[slot]).until(&["old.open"]));
+    }
+    let step = script.people(here.id("pg.release"), format!("Drop the slot of {} in {}", lost.region, here.title()));
+    script.add(step.note(format!("On a member, run: patronictl edit-config --force --set slots.{slot}=null")));
+}
+
+/// Notes what the report needs to tell the loss of data.
+fn note_position(here: Database<'_>, lost: &Site) -> Step {
+    let mut step = Step::new(here.id("pg.far"), format!("Note how far {} has come", here.title()))
+        .at(here.site)
+        .note("The highest position and the time of the last commit are your recovery point.")
+        .before([here.stands_by(1)])
+        .does(Action::Note("members".to_owned(), here.members()))
+        .until(&[&here.id("pg.promote")]);
+    if let Some(address) = &here.blueprint.spec.operations.recovery.prometheus {
+        let (region, scope) = (&lost.region, here.cluster.scope());
+        let written = format!("max(max_over_time(patroni_xlog_location{{region=\"{region}\",scope=\"{scope}\"}}[6h]))");
+        let seen = format!(
+            "max(max_over_time(timestamp(patroni_primary{{region=\"{region}\",scope=\"{scope}\"}} == 1)[6h:5s]))"
+        );
+        for (name, query) in [("written", written), ("seen", seen)] {
+            step = step.does(Action::Note(name.to_owned(), Call::query(address.as_str(), &query)));
+        }
+    }
+    Step { again: Again::Once, ..step }
+}

@@ -1,0 +1,61 @@
+//! A planned move of the primary. The old one becomes a standby first, so no row is lost and nothing is copied again.
+
+use super::script::Script;
+use super::site::Part;
+use super::step::{Again, Mark, Step};
+use super::{gitops, takeover, traffic};
+use crate::assess::region as times;
+use crate::blueprint::names;
+
+pub fn add(script: &mut Script<'_>) {
+    let blueprint = script.blueprint;
+    // The primary region stands first among the living ones.
+    let (Some(site), Some(home)) = (script.site(Part::Primary), script.site(Part::Living)) else { return };
+    let clusters = script.standbys(&site);
+    let pairs: Vec<_> = clusters.iter().map(|c| (script.database(c, &home), script.database(c, &site))).collect();
+    for &(old, new) in &pairs {
+        let step = Step::new(new.id("pg.healthy"), format!("{} is ready to take over", new.title())).at(&site);
+        let step = step.after([old.writes(), new.follows(old), new.has_caught_up(old)]);
+        script.add(step.until(&[&new.id("pg.demote")]).look("Repair the replication first.", new.logs()));
+    }
+    let decide = script.people("decide.move", format!("Move the primary to {}?", site.region));
+    let decide =
+        decide.note("Writes fail from the step pg.demote until the pools lead to the new primary. Clients must retry.");
+    script.add(Step { confirm: Some(site.region.clone()), ..decide });
+    gitops::hold(script);
+    for &(_, new) in &pairs {
+        takeover::keep_wal(script, new);
+    }
+    for &(old, new) in &pairs {
+        let step = Step::new(old.id("pg.demote"), format!("{} becomes a standby", old.title()))
+            .at(&home)
+            .note("You can undo this only before the step pg.promote.")
+            .before([new.follows(old)])
+            .runs(old.edit(&old.standby_of(new)))
+            .after([old.stands_by(old.count())])
+            .takes(times::restart(old.cluster))
+            .until(&[&new.id("pg.promote")])
+            .look("Patroni may be paused, or the shutdown waits for the archive.", old.logs());
+        let undo = Some(old.edit(&["standby_cluster=null".to_owned()]));
+        script.add(Step { again: Again::Once, undo: undo.clone(), ..step.marks(Mark::Stops) });
+        let step = Step::new(new.id("pg.far"), format!("{} has every row", new.title())).at(&site);
+        let step = step.after([new.has_caught_up(old)]).takes(times::restart(old.cluster));
+        script.add(Step { undo, ..step.until(&[&new.id("pg.promote")]) });
+        script.add(takeover::promote(new, [old.stands_by(old.count()), new.has_caught_up(old)]));
+    }
+    for cluster in blueprint.postgres.iter().filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name)) {
+        let step = takeover::promote_by_hand(script, script.database(cluster, &site));
+        script.add(
+            step.note("To lose nothing, stop the old primary cleanly and wait until this region has all its writes."),
+        );
+    }
+    takeover::clients(script, &site);
+    takeover::others(script, &site);
+    for &(old, _) in &pairs {
+        let readers = old.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
+        script.add(takeover::drop_slots(old, &readers.map(|region| names::standby_slot(region)).collect::<Vec<_>>()));
+    }
+    takeover::start_backups(script, &site);
+    traffic::smoke_tests(script, &site);
+    takeover::public_names(script, &site);
+}

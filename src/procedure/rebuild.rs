@@ -1,0 +1,240 @@
+//! The second phase: people provide a cluster, and the machine builds the region in it, wave by wave.
+
+use std::collections::BTreeSet;
+
+use super::call::{Call, Check, Expect};
+use super::database::Database;
+use super::intent::Stage;
+use super::script::Script;
+use super::site::{Part, Site, each};
+use super::step::{Again, Mark, Phase, Step};
+use super::takeover;
+use crate::assess::region as times;
+use crate::blueprint::raw::CrossRegionMode;
+use crate::blueprint::{Postgres, Redis, names};
+use crate::path;
+use crate::plan::{Kind, Layer, Maker, RegionPlan, platform};
+
+/// The components that wait for a later wave than the first.
+const LATER: &str = "consensus,database,cache,router,pool,job,service";
+
+pub fn add(script: &mut Script<'_>) {
+    script.phase = Phase::Rebuild;
+    let (Some(site), Some(model)) = (script.site(Part::New), script.new_region()) else { return };
+    let (blueprint, primary) = (script.blueprint, script.site(Part::Primary));
+    let clusters: Vec<&Postgres> = blueprint.postgres.iter().filter(|p| has(model, "postgres", &p.name)).collect();
+    let streams = |cluster: &&Postgres| {
+        let mode = cluster.spec.cross_region.as_ref().map(|cross| cross.mode);
+        primary.is_some() && cluster.on_kubernetes() && mode == Some(CrossRegionMode::StreamingStandby)
+    };
+    let (streamed, others): (Vec<&Postgres>, Vec<&Postgres>) = clusters.into_iter().partition(streams);
+    let pair = |cluster| Some((script.database(cluster, &site), script.database(cluster, primary.as_ref()?)));
+    let pairs: Vec<_> = streamed.into_iter().filter_map(pair).collect();
+    provide(script, &site, model);
+    for &(_, source) in &pairs {
+        script.add(takeover::slots("pg.slot", source, &[&site.region]).before([source.writes()]));
+    }
+    open(script, &site);
+    if site.on_kubernetes {
+        let step = Step::new("new.base", format!("{} has its namespace, policies and Secrets", site.region));
+        let labels = format!("{} notin ({LATER})", names::COMPONENT);
+        let step = script.applies(step, &site, Stage::Joining, Some(&labels)).after(secrets(
+            &site,
+            model,
+            Maker::ExternalSecrets,
+        ));
+        script.add(step.takes(times::pods(1)).cause("The secret store of the new region may lack an entry."));
+    }
+    for &(here, source) in &pairs {
+        seed(script, here, source);
+    }
+    for cluster in others {
+        let here = script.database(cluster, &site);
+        let what =
+            if primary.is_some() { "Start it and wait until it has the data" } else { "Restore the newest backup" };
+        let step = script.people(here.id("pg.seed"), format!("Fill {}", here.title())).marks(Mark::Redundant);
+        script.add(step.note(format!(
+            "{what}: joining/{}/patroni/{}/README.md. Start no service before that, or it writes into an empty database.",
+            site.region, cluster.name
+        )));
+    }
+    for store in blueprint.redis.iter().filter(|store| has(model, "redis", &store.name)) {
+        redis(script, &site, store);
+    }
+    if site.on_kubernetes {
+        let step = Step::new("svc.start", format!("Everything runs in {}", site.region));
+        let step = step.before(pairs.iter().map(|(here, source)| here.follows(*source)));
+        let runs =
+            model.components.iter().any(|part| matches!(part.id.kind, Kind::Service | Kind::Pool | Kind::Router));
+        let step = script.applies(step, &site, Stage::Joining, None);
+        let step =
+            step.after(runs.then(|| site.available("router,pool,service", "every router, pool and service has")));
+        let pooled = pairs.iter().filter(|(here, _)| here.cluster.has_pool());
+        script.add(
+            step.after(pooled.map(|(here, _)| here.accepts_clients())).takes(times::pods(3)).marks(Mark::Redundant),
+        );
+    }
+}
+
+/// Whether the tree makes anything of a data store in a region.
+fn has(model: &RegionPlan<'_>, section: &str, name: &str) -> bool {
+    model.components_of(&path![section, name]).any(|part| part.instances() > 0)
+}
+
+/// The Secrets of one maker exist with all their keys. The command prints no value.
+fn secrets(site: &Site, model: &RegionPlan<'_>, maker: Maker) -> Option<Check> {
+    let all = model.secrets_made_by(maker);
+    let keys: Vec<String> =
+        all.iter().flat_map(|(name, keys)| keys.keys().map(move |key| format!("{name}/{key}"))).collect();
+    let template = r#"--output=go-template={{range $s := .items}}{{range $k, $v := .data}}{{$s.metadata.name}}/{{$k}}{{"\n"}}{{end}}{{end}}"#;
+    let says = format!("these Secrets have all their keys: {}", all.keys().copied().collect::<Vec<_>>().join(", "));
+    (!keys.is_empty()).then(|| site.kubectl(&["get", "secrets", template]).shows(Expect::Lists(keys), says).fleeting())
+}
+
+fn storage_classes(script: &Script<'_>, site: &Site) -> Option<Check> {
+    let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
+    let classes: BTreeSet<Option<&str>> = platform::storage_classes(blueprint);
+    let line = |class: &Option<&str>| format!("{} WaitForFirstConsumer", class.unwrap_or("default=true"));
+    let default = r"default={.metadata.annotations.storageclass\.kubernetes\.io/is-default-class}";
+    let output = each(&format!("{{.metadata.name}} {{.volumeBindingMode}}{{\"\\n\"}}{default} {{.volumeBindingMode}}"));
+    let wanted: Vec<String> = classes.iter().map(line).collect();
+    let says = format!("the storage classes include: {}", wanted.join(", "));
+    let ask = site.kubectl(&["get", "storageclasses", &output]);
+    (!wanted.is_empty()).then(|| ask.shows(Expect::Lists(wanted), says).fleeting().overrulable())
+}
+
+/// What people provide. The steps do not wait for each other, so one run names everything that is missing.
+fn provide(script: &mut Script<'_>, site: &Site, model: &RegionPlan<'_>) {
+    let mut name = script.people("new.name", format!("Review the blueprint of {}", site.region));
+    name = name.note(
+        "Read overlays/joining.yaml. To correct a value, write it into an overlay and plan again with --with FILE.",
+    );
+    name.notes.extend(script.inputs.guessed.iter().map(|guess| format!("Guessed: {guess}")));
+    script.add(name);
+    let infra = script.people("new.infra", format!("Provide the machines and the network of {}", site.region)).at(site);
+    if !site.on_kubernetes {
+        return script.add(infra.note("joining/README.md lists the hosts and what they need."));
+    }
+    let listed = |mut step: Step, layer: Layer| {
+        match script.inputs.joining {
+            Some(plan) => step.notes.extend(
+                plan.prerequisites
+                    .iter()
+                    .filter(|p| p.layer == layer && p.regions.contains(&site.region))
+                    .map(|p| p.text.clone()),
+            ),
+            None => step.notes.push("See \"Prerequisites\" in joining/README.md.".to_owned()),
+        }
+        step.at(site)
+    };
+    let infra = infra.note(format!("A Kubernetes cluster with the context {}.", site.context));
+    let infra = listed(infra, Layer::Infrastructure).after([site.has_nodes()]);
+    let objects = Call::new(&["kubectl", "kustomize", &site.objects(Stage::Joining)]).within(300);
+    let apis =
+        site.kubectl(&["api-versions"]).shows(Expect::ServesApis, "the cluster serves the apiVersion of every object");
+    let is_autoscaled = script.blueprint.services.iter().any(|s| s.on_kubernetes() && s.autoscaled(model.region));
+    let metrics =
+        site.kubectl(&["get", "--raw=/apis/metrics.k8s.io/v1beta1"]).shows(Expect::Succeeds, "metrics-server answers");
+    let operators =
+        listed(script.people("new.operators", format!("Install the operators in {}", site.region)), Layer::Cluster)
+            .after([apis.against(objects).fleeting()])
+            .after(storage_classes(script, site))
+            .after(is_autoscaled.then(|| metrics.fleeting().overrulable()));
+    let made = secrets(site, model, Maker::People).map(|check| {
+        let step = script.people("new.secrets", format!("Create the Secrets in {}", site.region));
+        listed(
+            step.note("Create the namespace first. Passwords must equal those of the other regions."),
+            Layer::Authority,
+        )
+        .after([check])
+    });
+    let claims = site.selector(&format!("{}=database", names::COMPONENT));
+    let empty = site.kubectl(&["get", "persistentvolumeclaims", &claims, "--output=name"]);
+    let empty = empty.shows(
+        Expect::Prints(String::new()),
+        "the cluster holds no PostgreSQL data of this system, and the command prints nothing",
+    );
+    let mut ready = Step::new("new.ready", format!("{} is empty", site.region))
+        .at(site)
+        .after([empty.fleeting()])
+        .until(&["new.base"])
+        .cause("Old data, or a tree with a renamed region, starts a second primary. Lead no client there. Follow \"Start over, with the old volumes kept\" on the cluster's page in joining/.");
+    for step in [infra, operators].into_iter().chain(made) {
+        ready.needs.push(step.id.clone());
+        script.add(step.aside());
+    }
+    script.add(Step { strict: true, ..ready });
+}
+
+/// Lets the living regions know the new one.
+fn open(script: &mut Script<'_>, new: &Site) {
+    for site in script.all(&[Part::Primary, Part::Living]).iter().filter(|site| site.on_kubernetes) {
+        let mut step = Step::new(site.step("old.open"), format!("{} accepts {}", site.region, new.region));
+        if site.part == Part::Primary {
+            step = step.before(script.blueprint.postgres_in_pods().map(|p| script.database(p, site).writes()));
+        } else {
+            step.needs.push(format!("pg.follow.{}", site.region));
+        }
+        script.add(script.applies(step, site, Stage::Joining, None).takes(times::pods(1)));
+    }
+}
+
+fn seed(script: &mut Script<'_>, here: Database<'_>, source: Database<'_>) {
+    let (site, cluster) = (here.site, here.cluster);
+    let labels = format!("{}={},{} in (consensus,database,job)", names::INSTANCE, cluster.object(), names::COMPONENT);
+    let step = Step::new(here.id("pg.seed"), format!("{} copies {}", here.title(), source.site.region))
+        .before([source.writes(), here.is_no_stranger(source)])
+        .takes(times::copy(cluster).then(times::pods(2)))
+        .cause(
+            "A member that writes or has another system is a second database. Lead no client there, and start it over.",
+        )
+        .look(
+            format!(
+                "The new region must reach {}, with the same passwords and certificate authority.",
+                source.endpoint()
+            ),
+            here.logs(),
+        );
+    let mut step = script.applies(step, site, Stage::Joining, Some(&labels)).after([here.follows(source)]);
+    step.progress.insert(0, source.copies());
+    script.add(step);
+    let zones = here.count().min(site.zones.len());
+    let spread = site.kubectl(&["get", "pods", &here.selector(), &each("{.spec.nodeName}")]);
+    let spread = spread.shows(Expect::Spread(zones), format!("the members run in {zones} zones")).against(site.nodes());
+    let step = Step::new(here.id("pg.members"), format!("All members of {} are up to date", here.title()))
+        .at(site)
+        .after([here.has_caught_up(source).overrulable(), spread.fleeting().overrulable()])
+        .takes(times::copy(cluster).then(times::pods(1)));
+    script.add(Step { progress: [vec![here.copies()], site.troubles()].concat(), ..step });
+}
+
+fn redis(script: &mut Script<'_>, site: &Site, store: &Redis) {
+    let several = script.blueprint.redis.len() > 1;
+    let id = |step: &str| if several { format!("{step}.{}", store.name) } else { step.to_owned() };
+    let page = format!("joining/{}/redis/{}/README.md", site.region, store.name);
+    let title = format!("Redis {} runs in {}", store.name, site.region);
+    if store.on_kubernetes() {
+        let labels = format!("{}={}", names::INSTANCE, store.object());
+        // Of the store's Jobs, only the one that forms it has no CronJob as its owner.
+        let output = each("{.metadata.ownerReferences[*].name}succeeded={.status.succeeded}");
+        let formed = site.kubectl(&["get", "jobs", &site.selector(&labels), &output]);
+        let formed =
+            formed.shows(Expect::Lists(vec!["succeeded=1".to_owned()]), "the job that forms the store has succeeded");
+        let step = script.applies(Step::new(id("redis.form"), title), site, Stage::Joining, Some(&labels));
+        script.add(step.after([formed.fleeting()]).takes(times::pods(2)).cause(format!("See {page}.")));
+    } else {
+        script.add(script.people(id("redis.form"), title).note(format!("Follow {page}.")));
+    }
+    let lost = script.intent.lost.as_deref().and_then(|name| script.blueprint.region(name));
+    if let (Some(backup), Some(lost)) = (store.spec.backup.as_ref(), lost) {
+        let mut step = script.people(id("redis.data"), format!("Does Redis {} start empty?", store.name));
+        step = step.note(format!("Approve to start it empty. Otherwise restore a snapshot first: {page}."));
+        for name in backup.to.iter().map(|to| to.parts().1) {
+            let path = script.blueprint.spec.backup.get(name).map(|to| store.snapshots(&site.system, lost, to));
+            step.notes.extend(
+                path.map(|path| format!("The snapshots are in the store {name} or its replica, under {path}.")),
+            );
+        }
+        script.add(Step { again: Again::Once, ..step });
+    }
+}

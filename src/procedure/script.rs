@@ -1,0 +1,233 @@
+//! Collects the steps of a recovery, and builds the kinds of steps that several phases have.
+
+use super::call::{Call, Check, Expect};
+use super::database::Database;
+use super::intent::{Intent, Stage};
+use super::site::{Part, Site};
+use super::step::{Action, Phase, Step};
+use crate::assess::{Estimate, region as times};
+use crate::blueprint::raw::GitOpsTool;
+use crate::blueprint::{Blueprint, Postgres, PostgresRole, Region, dns};
+use crate::plan::{Kind, Plan, RegionPlan};
+
+/// What the steps need to know about the stages.
+pub struct Inputs<'a> {
+    /// The arguments that make `hagen diff` read the blueprint of a stage.
+    pub arguments: &'a dyn Fn(Stage) -> Vec<String>,
+    /// The plan of the stage `joining`. A runbook has none, and takes the lost region as its model.
+    pub joining: Option<&'a Plan<'a>>,
+    /// The values of the new region that were guessed.
+    pub guessed: &'a [String],
+}
+
+/// The seconds after which a step of unknown duration stops waiting.
+const UNKNOWN_LIMIT: u64 = 3600;
+
+/// The steps so far.
+pub struct Script<'a> {
+    pub plan: &'a Plan<'a>,
+    pub blueprint: &'a Blueprint,
+    pub intent: &'a Intent,
+    pub inputs: &'a Inputs<'a>,
+    pub phase: Phase,
+    pub steps: Vec<Step>,
+    regions: Vec<Site>,
+}
+
+impl<'a> Script<'a> {
+    pub fn new(plan: &'a Plan<'a>, intent: &'a Intent, inputs: &'a Inputs<'a>) -> Self {
+        let blueprint = plan.blueprint;
+        let site = |here: &RegionPlan<'_>, part| {
+            let Region { name, spec } = here.region;
+            Site {
+                region: name.clone(),
+                part,
+                on_kubernetes: here.on_kubernetes,
+                // The current context cannot be right for two regions.
+                context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),
+                namespace: blueprint.namespace.clone(),
+                system: blueprint.name.clone(),
+                zones: spec.zones.clone(),
+                cluster_id: spec.cluster_id.clone(),
+            }
+        };
+        let part = |name: &String| match Some(name) {
+            name if name == intent.lost.as_ref() => Part::Lost,
+            name if name == intent.to.as_ref() => Part::Primary,
+            _ => Part::Living,
+        };
+        let regions = plan.regions.iter().map(|here| site(here, part(&here.region.name))).collect();
+        let mut script = Self { plan, blueprint, intent, inputs, phase: Phase::Failover, steps: Vec::new(), regions };
+        if let (Some(new), Some(model)) = (&intent.new, script.new_region()) {
+            let mut new_site = Site { region: new.name.clone(), ..site(model, Part::New) };
+            if inputs.joining.is_none() {
+                new_site.context = format!("{}-CONTEXT", new.name);
+            }
+            script.regions.push(new_site);
+        }
+        script
+    }
+
+    /// What will exist in the new region.
+    pub fn new_region(&self) -> Option<&'a RegionPlan<'a>> {
+        let (plan, name) = match self.inputs.joining {
+            Some(joining) => (joining, &self.intent.new.as_ref()?.name),
+            None => (self.plan, self.intent.lost.as_ref()?),
+        };
+        plan.regions.iter().find(|here| here.region.name == *name)
+    }
+
+    pub fn site(&self, part: Part) -> Option<Site> {
+        self.all(&[part]).into_iter().next()
+    }
+
+    /// The regions that have these parts, in the order of the parts.
+    pub fn all(&self, parts: &[Part]) -> Vec<Site> {
+        parts.iter().flat_map(|part| self.regions.iter().filter(move |site| site.part == *part)).cloned().collect()
+    }
+
+    pub fn sites(&self) -> Vec<Site> {
+        self.regions.iter().filter(|site| site.on_kubernetes).cloned().collect()
+    }
+
+    /// Whether the system has a component of this kind.
+    pub fn has(&self, kind: Kind) -> bool {
+        self.plan.components().any(|component| component.id.kind == kind)
+    }
+
+    pub fn records(&self) -> Vec<dns::Record<'a>> {
+        dns::records(&self.blueprint.spec, &self.blueprint.regions)
+    }
+
+    pub fn database<'s>(&self, cluster: &'s Postgres, site: &'s Site) -> Database<'s>
+    where
+        'a: 's,
+    {
+        Database { blueprint: self.blueprint, cluster, site }
+    }
+
+    /// What a cluster is in a region before the recovery.
+    pub fn role(&self, cluster: &Postgres, site: &Site) -> Option<PostgresRole> {
+        cluster.role(self.blueprint.region(&site.region)?)
+    }
+
+    /// The clusters in pods that are streaming standbys in a region before the recovery.
+    pub fn standbys(&self, site: &Site) -> Vec<&'a Postgres> {
+        self.blueprint.postgres_in_pods().filter(|p| self.role(p, site) == Some(PostgresRole::Standby)).collect()
+    }
+
+    /// The stage that the failover ends in.
+    pub const fn first_stage(&self) -> Stage {
+        if self.intent.lost.is_some() { Stage::Alone } else { Stage::Moved }
+    }
+
+    pub const fn epoch(&self, stage: Stage) -> u32 {
+        stage.epoch(self.blueprint.spec.metadata.epoch)
+    }
+
+    /// Adds a step, with the time of its commands, its limit and its credentials.
+    pub fn add(&mut self, mut step: Step) {
+        step.phase = self.phase;
+        if step.people.is_none() {
+            // The checks after are asked first, too.
+            let commands = times::commands(step.calls().count() + step.after.len());
+            step.expected = if step.expected.source.is_empty() { commands } else { step.expected.then(commands) };
+        }
+        step.approval |= step.people.is_some() && step.after.is_empty();
+        let limit = |expected: &Estimate| expected.seconds.map_or(UNKNOWN_LIMIT, |seconds| 2 * seconds + 30);
+        step.limit = limit(&step.expected);
+        if let Some(time) = self.blueprint.spec.operations.recovery.measured.get(&step.id) {
+            step.expected = Estimate::field(Some(*time), "operations.recovery.measured");
+            step.limit = step.limit.max(limit(&step.expected));
+        }
+        let mut credentials: Vec<String> = step.calls().filter_map(credential).collect();
+        credentials.sort();
+        credentials.dedup();
+        self.steps.push(Step { credentials, ..step });
+    }
+
+    /// A step that people do or decide.
+    pub fn people(&self, id: impl Into<String>, title: impl Into<String>) -> Step {
+        let first = self.blueprint.spec.operations.escalation.first();
+        let step = Step::new(id, title);
+        let expected = Estimate::unknown(format!("operations.recovery.measured has no {}", step.id));
+        Step { people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)), expected, ..step }
+    }
+
+    /// Makes a step apply the objects of a stage, or those with these labels. In a living region the change must be mild.
+    pub fn applies(&self, step: Step, site: &Site, stage: Stage, labels: Option<&str>) -> Step {
+        let (epoch, name) = (self.epoch(stage), stage.name());
+        let not_later =
+            site.epoch().shows(Expect::Epoch(0, epoch), format!("the namespace has no epoch above {epoch}"));
+        let reached =
+            site.epoch().shows(Expect::Epoch(epoch, u32::MAX), format!("the namespace has reached epoch {epoch}"));
+        let applied = site
+            .server_side("diff", stage, labels)
+            .shows(Expect::Applied, format!("the objects equal the stage {name}"));
+        let (call, resume) = (site.server_side("apply", stage, labels), self.suspend(site, false));
+        let mild = (site.part != Part::New).then(|| self.low_risk(site, stage));
+        let step = step.at(site).before([not_later]).before(mild).does(Action::Apply { stage, call, resume });
+        Step { progress: site.troubles(), ..step.after([reached, applied.fleeting().overrulable()]) }
+    }
+
+    fn low_risk(&self, site: &Site, stage: Stage) -> Check {
+        let (region, context) =
+            (format!("--region={}", site.region), format!("--endpoint=kubernetes={}", site.context));
+        let diff = Call::new(&["hagen", "diff", "--no-config"]).with(&(self.inputs.arguments)(stage));
+        let databases = self.blueprint.postgres_in_pods().map(Postgres::object).collect();
+        let demoted = stage == Stage::Moved && site.region == self.blueprint.primary().name;
+        let says = "no change is riskier than a rolling restart, except the planned ones of PostgreSQL";
+        let diff = diff.with(&["--live=kubernetes", &region, &context, "--exit-zero", "--format=json"]).within(300);
+        diff.shows(Expect::LowRisk { databases, demoted }, says).overrulable()
+    }
+
+    /// The rendered DNS script of a stage.
+    pub fn dns_script(stage: Stage, flags: &[&str]) -> Call {
+        Call::new(&["bash", &format!("{}/global/dns/apply.sh", stage.name())]).with(flags).within(60)
+    }
+
+    /// A step that applies the records of a stage.
+    pub fn dns(id: &str, title: impl Into<String>, stage: Stage) -> Step {
+        let says = format!("Route 53 has the records of the stage {}", stage.name());
+        Step::new(id, title)
+            .runs(Self::dns_script(stage, &[]).within(600))
+            .after([Self::dns_script(stage, &["--check"]).shows(Expect::Succeeds, says).fleeting()])
+            .takes(times::dns_change())
+            .cause("Route 53's API runs in us-east-1 and may be down. Health checks work without it. Try again later.")
+    }
+
+    /// `kubectl VERB` on the Application or Kustomization of a region.
+    pub fn gitops(&self, site: &Site, verb: &str) -> Option<Call> {
+        let gitops = self.blueprint.spec.operations.gitops.as_ref()?;
+        let (kind, namespace) = match gitops.tool {
+            GitOpsTool::ArgoCd => ("applications.argoproj.io", "argocd"),
+            GitOpsTool::Flux => ("kustomizations.kustomize.toolkit.fluxcd.io", "flux-system"),
+        };
+        let context = gitops.kube_context.as_ref().unwrap_or(&site.context).clone();
+        let namespace = gitops.namespace.as_ref().map_or(namespace, |name| name.as_str()).to_owned();
+        let object = format!("{kind}/{}", gitops.name.replace("{region}", &site.region));
+        Some(Site { context, namespace, ..site.clone() }.kubectl(&[verb, &object]).within(10))
+    }
+
+    /// Suspends or resumes the GitOps tool for a region.
+    pub fn suspend(&self, site: &Site, suspended: bool) -> Option<Call> {
+        let patch = match self.blueprint.spec.operations.gitops.as_ref()?.tool {
+            // Unlike a change of the sync policy, the annotation can be undone without knowing what was there.
+            GitOpsTool::ArgoCd => {
+                serde_json::json!({"metadata": {"annotations": {"argocd.argoproj.io/skip-reconcile": suspended.then_some("true")}}})
+            }
+            GitOpsTool::Flux => serde_json::json!({"spec": {"suspend": suspended}}),
+        };
+        Some(self.gitops(site, "patch")?.with(&["--type=merge", &format!("--patch={patch}")]))
+    }
+}
+
+/// The credential that a command needs.
+fn credential(call: &Call) -> Option<String> {
+    match call.words.first().filter(|_| !call.beside_blueprint)?.as_str() {
+        "kubectl" if call.words.get(1)? == "--context" => Some(format!("kubeconfig context {}", call.words.get(2)?)),
+        "bash" => Some("AWS, for Route 53".to_owned()),
+        "git" => Some("git remote origin".to_owned()),
+        _ => None,
+    }
+}

@@ -1,0 +1,223 @@
+//! The steps by which a living region takes over. A failover and a planned move share them.
+
+use super::call::{Check, Expect};
+use super::database::Database;
+use super::edge;
+use super::script::Script;
+use super::site::{Part, Site};
+use super::step::{Again, Mark, Step};
+use crate::assess::region as times;
+use crate::blueprint::raw::DnsFailover;
+use crate::blueprint::{PostgresRole, names};
+use crate::plan::Kind;
+
+/// The promotion of a standby. `guards` must show that nobody else writes.
+pub fn promote(here: Database<'_>, guards: impl IntoIterator<Item = Check>) -> Step {
+    let step = Step::new(here.id("pg.promote"), format!("{} takes writes", here.title()))
+        .at(here.site)
+        .note("Two regions that both accept writes cannot be merged again. After this step, never start the old primary unchanged.")
+        .before([here.stands_by(1)])
+        .before(guards)
+        .runs(here.edit(&["standby_cluster=null".to_owned()]))
+        .after([here.writes()])
+        .takes(times::patroni(here.cluster))
+        .cause("Patroni promotes nothing while it is paused. Run patronictl resume in a member.")
+        .look("The consensus store may have no quorum, or WAL is still being replayed.", here.logs());
+    Step { again: Again::Once, irreversible: true, ..step }
+}
+
+/// The promotion of a cluster that hagen has no commands for.
+pub fn promote_by_hand(script: &Script<'_>, here: Database<'_>) -> Step {
+    let page = format!("{}/patroni/{}/README.md", here.site.region, here.cluster.name);
+    let how = match (here.cluster.is_rendered(), script.role(here.cluster, here.site)) {
+        (false, _) => {
+            "hagen does not run this database. Fail it over with the tools of its operator or provider.".to_owned()
+        }
+        (true, Some(PostgresRole::Standby)) => format!(
+            "Stop or cut off the hosts of the old primary. Then follow \"Take over this region\" in {page} of the tree that is deployed: promote.sh --plan, then promote.sh --fenced."
+        ),
+        (true, Some(_)) => format!(
+            "This region is a logical subscriber, so its sequences are behind. Follow {page} of the tree that is deployed."
+        ),
+        (true, None) => format!(
+            "This region has no copy. Restore the newest backup here before any service starts: {}/{page}.",
+            script.first_stage().name()
+        ),
+    };
+    let step = script.people(here.id("pg.promote"), format!("Make {} take writes", here.title())).note(how);
+    Step { again: Again::Once, irreversible: true, ..step.marks(Mark::Writes) }
+}
+
+/// Creates the replication slots of other regions.
+pub fn slots(id: &str, here: Database<'_>, regions: &[&str]) -> Step {
+    let slots: Vec<String> = regions.iter().map(|region| names::standby_slot(region)).collect();
+    let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}.type=physical")).collect();
+    let says = format!("the slots include {}", slots.join(", "));
+    Step::new(here.id(id), format!("{} keeps WAL for {}", here.title(), regions.join(", ")))
+        .at(here.site)
+        .note("Without its slot, a standby becomes Ready and receives nothing.")
+        .runs(here.edit(&settings))
+        .after([here.slots().shows(Expect::Lists(slots), says)])
+        .takes(times::patroni(here.cluster))
+}
+
+/// Drops slots that nobody reads any more. They would fill the disk.
+pub fn drop_slots(here: Database<'_>, slots: &[String]) -> Step {
+    let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}=null")).collect();
+    let gone = |slot: &String| {
+        here.slots().shows(Expect::PrintsNot(slot.clone()), format!("the slots do not include {slot}")).fleeting()
+    };
+    Step::new(here.id("pg.release"), format!("{} drops its unused slots", here.title()))
+        .at(here.site)
+        .runs(here.edit(&settings))
+        .after(slots.iter().map(gone))
+        .takes(times::patroni(here.cluster))
+        .aside()
+}
+
+/// Creates the slots of the living regions that will follow this one.
+pub fn keep_wal(script: &mut Script<'_>, here: Database<'_>) {
+    let others = script.all(&[Part::Living]);
+    let others = others.iter().filter(|site| script.role(here.cluster, site).is_some());
+    let regions: Vec<&str> = others.map(|site| site.region.as_str()).collect();
+    if !regions.is_empty() {
+        script.add(slots("pg.keep", here, &regions));
+    }
+}
+
+/// The checks that the clients of a region can write.
+pub fn clients_write(here: Database<'_>) -> impl Iterator<Item = Check> {
+    let pools = here.cluster.has_pool().then(|| here.site.available("pool", "every pool has"));
+    pools.into_iter().chain([here.accepts_clients()])
+}
+
+/// Applies the stage in the new primary region, and waits for its services.
+pub fn clients(script: &mut Script<'_>, site: &Site) {
+    let (blueprint, stage) = (script.blueprint, script.first_stage());
+    if blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
+        let step = script.people("hosts.files", format!("Install the stage {} on the hosts", stage.name()));
+        script.add(
+            step.note(format!("{}/README.md lists the files. The pools then lead to the new primary.", stage.name()))
+                .marks(Mark::Writes),
+        );
+    }
+    if !site.on_kubernetes {
+        return;
+    }
+    let databases: Vec<_> = blueprint.postgres_in_pods().map(|cluster| script.database(cluster, site)).collect();
+    let pools = databases.iter().filter(|db| db.cluster.has_pool()).map(|db| u64::from(db.cluster.spec.pool.replicas));
+    let step = Step::new("pg.clients", format!("{} runs as the primary region", site.region))
+        .note("This leads the region's clients to its own database, and turns its backups on. It needs no DNS change.")
+        .before(databases.iter().map(|db| db.writes()));
+    let step = script.applies(step, site, stage, None).after(databases.iter().flat_map(|db| clients_write(*db)));
+    script.add(step.takes(times::pods(pools.max().unwrap_or(1))).until(&["old.open"]).marks(Mark::Writes));
+    if script.has(Kind::Service) {
+        let step = Step::new("svc.size", format!("The services of {} have their full size", site.region))
+            .at(site)
+            .after([site.available("service", "every service has")])
+            .takes(times::pods(2))
+            .cause("Pending pods need more nodes or quota. Images may lie in a registry of the lost region.");
+        script.add(Step { progress: site.troubles(), ..step.marks(Mark::Serves) });
+    }
+}
+
+/// Leads the other living regions to the primary region.
+pub fn others(script: &mut Script<'_>, primary: &Site) {
+    let (blueprint, stage) = (script.blueprint, script.first_stage());
+    for site in script.all(&[Part::Living]).iter().filter(|site| site.on_kubernetes) {
+        let title = format!("{} follows {}", site.region, primary.region);
+        let mut step = Step::new(format!("pg.follow.{}", site.region), title);
+        let mut streams = Vec::new();
+        for cluster in script.standbys(primary).into_iter().filter(|cluster| script.role(cluster, site).is_some()) {
+            let (here, there) = (script.database(cluster, site), script.database(cluster, primary));
+            step = step.before([there.writes(), here.is_no_stranger(there)]).runs(here.edit(&here.standby_of(there)));
+            step = step.look("A standby that was ahead of the new primary must be copied again.", here.logs());
+            streams.extend([here.follows(there)].into_iter().chain(clients_write(here)));
+        }
+        let step = script.applies(step, site, stage, None).after(streams).takes(times::pods(3));
+        let step = step.until(&[&format!("old.open.{}", site.region)]);
+        // A planned move is not over until the old primary follows. A failover does not wait for a third region.
+        script.add(if site.region == blueprint.primary().name { step.marks(Mark::Serves) } else { step.aside() });
+    }
+}
+
+/// Waits until the public names answer from the living regions, and makes the records say so.
+pub fn public_names(script: &mut Script<'_>, site: &Site) {
+    let (records, is_lost) = (script.records(), script.intent.lost.is_some());
+    if records.is_empty() {
+        return;
+    }
+    let was_secondary = site.region != script.blueprint.primary().name;
+    let gated = records.iter().filter(|record| is_lost && was_secondary && record.failover == DnsFailover::Gated);
+    let gates: Vec<String> =
+        gated.filter_map(|r| r.spec.gate.as_ref()).map(|g| format!("https://{}{}", g.host, g.path)).collect();
+    if !gates.is_empty() {
+        let step = script.people("decide.gate", format!("Let DNS send clients to {}", site.region));
+        script.add(step.note(format!("Delete {}.", gates.join(" and "))));
+    }
+    let change = Script::dns("dns.out", "The records match the new roles", script.first_stage()).until(&["dns.name"]);
+    let balancer = script.blueprint.region(&site.region).and_then(|region| region.spec.load_balancer.as_ref());
+    let ways = || balancer.map(|balancer| Some(balancer.dns_name.as_str())).into_iter().chain([None]);
+    let answers = Step::new("edge.answers", "The public names answer")
+        .after(records.iter().flat_map(|record| ways().map(|way| edge::answers(record, way))))
+        .takes(times::dns_failover(script.blueprint))
+        .look(
+            "If the load balancer answers and the public name does not, DNS has not moved. Move it.",
+            Script::dns_script(script.first_stage(), &[]),
+        );
+    if !is_lost {
+        script.add(change);
+        script.add(answers);
+    } else if records.iter().any(|record| record.failover == DnsFailover::None) {
+        script.add(change.note("A record without failover moves only by this change."));
+        script.add(answers.marks(Mark::Serves));
+    } else {
+        script.add(answers.marks(Mark::Serves));
+        script.add(change.note("This keeps clients away from the lost region if it comes back by itself.").aside());
+    }
+    if !gates.is_empty() {
+        let step =
+            script.people("gate.close", "Close the DNS gate again").note(format!("Create {}.", gates.join(" and ")));
+        script.add(Step { needs: vec!["dns.out".to_owned()], ..step.aside() });
+    }
+}
+
+fn backup_job(script: &Script<'_>, here: Database<'_>) -> Option<(String, String)> {
+    let schedule = names::postgres_backup(&here.cluster.name, "full");
+    let job = format!("{schedule}-e{}", script.epoch(script.first_stage()));
+    here.cluster.backup_jobs().contains(&schedule).then_some((schedule, job))
+}
+
+/// Starts the first backup of each promoted cluster.
+pub fn start_backups(script: &mut Script<'_>, site: &Site) {
+    for cluster in script.standbys(site) {
+        let here = script.database(cluster, site);
+        let Some((schedule, job)) = backup_job(script, here) else { continue };
+        if let Some(has_left) = here.has_left_archive().filter(|_| script.intent.lost.is_some()) {
+            let step = Step::new(here.id("pg.archive"), format!("{} archives to a new path", here.title())).at(site);
+            let step = step.note("The lost primary may return and write into the old archive. Its backups stay there.");
+            script.add(step.after([has_left]).takes(times::mounted_file()));
+        }
+        let exists = site.kubectl(&["get", "job", &job, "--output=name"]).shows(Expect::Succeeds, "the job exists");
+        let step = Step::new(here.id("pg.backup"), format!("A full backup of {} starts", here.title())).at(site);
+        let create = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{schedule}")]);
+        script.add(step.before([here.writes()]).runs(create).after([exists]).until(&[&here.id("pg.saved")]).aside());
+    }
+}
+
+/// Waits for those backups.
+pub fn await_backups(script: &mut Script<'_>, site: &Site) {
+    for cluster in script.standbys(site) {
+        let here = script.database(cluster, site);
+        let Some((_, job)) = backup_job(script, here) else { continue };
+        let state = site.kubectl(&["get", "job", &job, "--output=jsonpath={.status.conditions[*].type}"]);
+        let done = state.shows(Expect::Completed, "the job is Complete");
+        let step = Step::new(here.id("pg.saved"), format!("{} has a full backup", here.title()))
+            .at(site)
+            .after([done.fleeting().overrulable()])
+            .takes(times::copy(cluster).then(times::pods(1)))
+            .look("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
+            .cause(format!("To try again, delete the job {job} and run again."));
+        script.add(Step { progress: site.troubles(), needs: vec![here.id("pg.backup")], strict: true, ..step.aside() });
+    }
+}

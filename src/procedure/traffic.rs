@@ -1,0 +1,180 @@
+//! The last phase: clients move to the new region in steps, and the recovery is closed.
+
+use super::call::{Call, Check, Expect};
+use super::intent::{SHARES, Stage, shares_traffic};
+use super::script::Script;
+use super::site::{Part, Site};
+use super::step::{Action, Mark, Phase, Step};
+use super::{edge, gitops, takeover};
+use crate::assess::{Estimate, region as times};
+use crate::blueprint::raw::Ingress;
+use crate::plan::edge::ingress;
+
+/// The burn rate that spends 2 % of a 30-day budget in one hour. The fastest alert pages at the same rate.
+const BURN: f64 = 14.4;
+
+pub fn add(script: &mut Script<'_>) {
+    script.phase = Phase::Traffic;
+    let (new, primary) = (script.site(Part::New), script.site(Part::Primary));
+    if let Some(site) = &new {
+        let has_records = !script.records().is_empty();
+        if has_records {
+            balancer(script, site);
+        }
+        smoke_tests(script, site);
+        if script.blueprint.spec.monitoring.is_some() {
+            monitor(script, site);
+        }
+        if has_records {
+            shift(script, site);
+        }
+    }
+    if let Some(site) = &primary {
+        takeover::await_backups(script, site);
+    }
+    let last = if new.is_some() { Stage::Serving } else { script.first_stage() };
+    forget(script, last);
+    gitops::release(script, last);
+    if let (Some(new), Some(primary)) = (new, primary) {
+        let step = script.people("decide.home", format!("Does the primary stay in {}?", primary.region));
+        script.add(step.note(format!("To move it later without loss, plan with --planned --to {}.", new.region)));
+    }
+}
+
+fn balancer(script: &mut Script<'_>, site: &Site) {
+    let known = script.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
+    let gateway = format!("gateways.gateway.networking.k8s.io/{}", script.blueprint.spec.edge.gateway.name);
+    let address = match ingress(script.blueprint) {
+        Ingress::GatewayApi => Some(site.kubectl(&["get", &gateway, "--output=jsonpath={.status.addresses[0].value}"])),
+        Ingress::Alb | Ingress::Nginx => Some(site.kubectl(&[
+            "get",
+            "ingresses",
+            "--output=jsonpath={.items[0].status.loadBalancer.ingress[0].hostname}",
+        ])),
+        Ingress::None => None,
+    };
+    let (name, title) = (known.unwrap_or("BALANCER"), format!("The plan knows the load balancer of {}", site.region));
+    let by_hand = "Plan again with --again --balancer and the DNS name of the load balancer.";
+    match address {
+        Some(ask) => {
+            let is_named =
+                ask.clone().shows(Expect::Prints(name.to_owned()), "the plan has the name that the command prints");
+            let mut step = Step::new("edge.name", title).at(site).after([is_named.overrulable()]).takes(times::pods(6));
+            step.actions.extend(known.is_none().then_some(Action::NameBalancer(ask)));
+            script.add(Step { progress: site.troubles(), strict: known.is_some(), ..step.cause(by_hand) });
+        }
+        None if known.is_none() => script.add(script.people("edge.name", title).note(by_hand)),
+        None => {}
+    }
+    let step = Step::new("edge.ready", format!("The load balancer of {} serves", site.region));
+    // With the name, the stage has gained the probe of the region.
+    let step = if site.on_kubernetes { script.applies(step, site, Stage::Joining, None) } else { step }
+        .after(script.records().iter().map(|record| edge::answers(record, Some(name))))
+        .takes(times::dns_change())
+        .cause("The certificate may not be issued yet, or the load balancer has no healthy target.");
+    script.add(step);
+}
+
+/// Adds the user's smoke tests of a region.
+pub fn smoke_tests(script: &mut Script<'_>, site: &Site) {
+    for (name, test) in &script.blueprint.spec.operations.checks {
+        let fill = |word: &String| {
+            word.replace("{region}", &site.region)
+                .replace("{context}", &site.context)
+                .replace("{namespace}", &site.namespace)
+        };
+        let words = test.run.iter().map(fill).collect();
+        let call = Call { words, seconds: test.timeout.secs(), beside_blueprint: true, ..Call::default() };
+        let passes = call.shows(Expect::Passes, "the test ends with status 0").fleeting().overrulable();
+        let step = Step::new(format!("check.{name}"), format!("Your smoke test {name} passes in {}", site.region))
+            .note("Run it in the directory of the blueprint.")
+            .after([Check { writes: true, ..passes }])
+            .takes(Estimate::field(Some(test.timeout), &format!("operations.checks.{name}.timeout")));
+        script.add(Step { strict: true, ..step });
+    }
+}
+
+fn shift(script: &mut Script<'_>, site: &Site) {
+    let step = Script::dns("dns.name", format!("{} has its own name and health check", site.region), Stage::Joining);
+    let ids: Vec<String> =
+        SHARES.iter().map(|percent| format!("dns.{percent}")).chain(["dns.apply".to_owned()]).collect();
+    let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
+    let (survives, shares) = (script.intent.to.is_some(), shares_traffic(script.blueprint, script.intent));
+    if survives {
+        let earlier = script.steps.iter().map(|step| step.id.clone());
+        let needs = earlier.filter(|id| id == "dns.out" || id == "gate.close").collect();
+        script.add(Step { needs, ..step.until(&ids) });
+    }
+    script.add(script.people("decide.traffic", format!("Let DNS send clients to {}?", site.region)));
+    let back = survives.then(|| Script::dns_script(Stage::Joining, &[]));
+    let healthy = Script::dns_script(Stage::Joining, &["--healthy", &site.region]);
+    let healthy = healthy.shows(Expect::Succeeds, format!("Route 53 finds {} healthy", site.region)).overrulable();
+    for (at, percent) in SHARES.into_iter().enumerate().filter(|_| shares) {
+        let step =
+            Script::dns(ids[at], format!("{} gets {percent}% of its clients", site.region), Stage::Share(percent));
+        script.add(Step { undo: back.clone(), ..step.before([healthy.clone()]).until(&ids[at + 1..]) });
+        script
+            .add(Step { undo: back.clone(), ..watch(script, &format!("watch.{percent}"), site).until(&ids[at + 1..]) });
+    }
+    let step = Script::dns("dns.apply", format!("{} has its full place in DNS", site.region), Stage::Serving);
+    let step = step.before(shares.then_some(healthy)).marks(if survives { Mark::Redundant } else { Mark::Serves });
+    script.add(Step { undo: back.clone(), ..step });
+    if shares {
+        script.add(Step { undo: back, ..watch(script, "watch", site) });
+    }
+}
+
+/// The look at the error budget. Without a Prometheus to ask, people take it.
+fn watch(script: &Script<'_>, id: &str, site: &Site) -> Step {
+    let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
+    let recovery = &blueprint.spec.operations.recovery;
+    let time = Estimate::field(Some(recovery.watch), "operations.recovery.watch");
+    let regional = blueprint.spec.monitoring.as_ref().and_then(|m| m.prometheus.endpoints.get(&site.region));
+    let address =
+        recovery.prometheus.as_ref().map(ToString::to_string).or(regional.map(|host| format!("http://{host}")));
+    let title = format!("The error budget of {} holds for {}", site.region, recovery.watch);
+    let Some(address) = address else {
+        return script
+            .people(id, title)
+            .note(format!("Watch the error rate. Go back if the budget burns {BURN} times too fast."))
+            .takes(time);
+    };
+    let of = |series: &str| format!("max by (service) (service:{series}{{region=\"{}\"}})", site.region);
+    let query = format!("max({} / (1 - {}) >= 0)", of("request_errors:ratio_rate5m"), of("slo_objective:ratio"));
+    let quiet =
+        Call::query(&address, &query).shows(Expect::Below(BURN), format!("the highest burn rate is below {BURN}"));
+    let step = Step::new(id, title).after([quiet.fleeting().overrulable()]).takes(time);
+    let step = step.cause("Without a value, the region has no requests yet or this Prometheus does not scrape it.");
+    Step { hold: recovery.watch.secs(), strict: true, ..step }
+}
+
+fn monitor(script: &mut Script<'_>, site: &Site) {
+    let query = format!("1 - max(ALERTS{{alertname=\"Watchdog\",region=\"{}\"}})", site.region);
+    let address = script.blueprint.spec.operations.recovery.prometheus.as_ref();
+    let arrives =
+        address.map(|url| Call::query(url.as_str(), &query).shows(Expect::Below(1.0), "the region's Watchdog arrives"));
+    let step = script.people("mon.global", format!("The global monitoring knows {}", site.region));
+    script.add(step.note("Deploy serving/global/alerts.").after(arrives.map(Check::overrulable)).aside());
+}
+
+/// Ends the watch over the lost region, and removes its records.
+fn forget(script: &mut Script<'_>, stage: Stage) {
+    let Some(lost) = script.intent.lost.as_ref() else { return };
+    if script.intent.new.as_ref().is_some_and(|new| new.name == *lost) {
+        return;
+    }
+    let step = script.people("fence.end", format!("Make sure that {lost} cannot start again"));
+    let step = step
+        .note("Delete its cluster or cut it off. Keep its database volumes: they hold the writes that never left it.");
+    script.add(step.note("Remove the replication rules of its buckets. Backups from before the failover no longer expire; delete them after their retention.").aside());
+    if !script.records().is_empty() {
+        let prune = Script::dns_script(stage, &["--prune", lost]).within(600);
+        let gone = prune.clone().with(&["--check"]).shows(Expect::Succeeds, "none of them is left").fleeting();
+        let step = Step::new("clean", format!("The records and health checks of {lost} are deleted"))
+            .note(format!("To list them first, run: {}", prune.clone().with(&["--dry-run"]).line()))
+            .runs(prune)
+            .after([gone])
+            .takes(times::dns_change());
+        script.add(Step { needs: vec!["fence.end".to_owned()], ..step.aside() });
+    }
+}

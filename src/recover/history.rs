@@ -1,0 +1,110 @@
+//! Drills, restores and incidents over months, and when the next drills are due.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use serde::Serialize;
+use serde_json::Value;
+
+use super::answers::items;
+use super::report::{Report, cell, shown};
+use crate::blueprint::names::METRIC_DRILL;
+use crate::env::clock;
+use crate::procedure::drill;
+
+const DAY: u64 = 86_400_000;
+
+/// All times are milliseconds.
+#[derive(Serialize)]
+pub struct History {
+    pub events: Vec<Past>,
+    pub drills: Vec<Due>,
+}
+
+#[derive(Serialize)]
+pub struct Past {
+    pub at: u64,
+    pub kind: &'static str,
+    pub what: String,
+    pub took: Option<u64>,
+    pub target: Option<u64>,
+    pub lost: Option<u64>,
+    /// The drill that it counts as.
+    #[serde(skip)]
+    drill: Option<String>,
+}
+
+#[derive(Serialize)]
+pub struct Due {
+    pub name: String,
+    pub last: Option<u64>,
+    pub due: Option<u64>,
+    pub overdue: bool,
+}
+
+/// The drills in Prometheus' answer to a range query for their timestamps and durations.
+fn pushed(answer: &Value) -> Vec<Past> {
+    let mut samples = BTreeMap::new();
+    for series in items(&answer["data"]["result"]) {
+        let mut labels = series["metric"].as_object().cloned().unwrap_or_default();
+        let slot = usize::from(labels.shift_remove("__name__").is_none_or(|name| name != METRIC_DRILL));
+        let (source, name) =
+            (Value::Object(labels).to_string(), series["metric"]["drill"].as_str().unwrap_or_default());
+        for sample in items(&series["values"]) {
+            let value =
+                sample[1].as_str().and_then(|text| text.parse::<f64>().ok()).map(|seconds| (seconds * 1000.0) as u64);
+            samples
+                .entry((source.clone(), sample[0].as_f64().unwrap_or_default() as u64))
+                .or_insert((name, [None; 2]))
+                .1[slot] = value;
+        }
+    }
+    let each: BTreeMap<_, _> =
+        samples.into_values().filter_map(|(name, [at, took])| Some(((at?, name), took))).collect();
+    let past = |((at, name), took): ((u64, &str), _)| {
+        let kind = if name == "restore" { "restore" } else { "drill" };
+        Past { at, kind, what: name.to_owned(), took, target: None, lost: None, drill: Some(name.to_owned()) }
+    };
+    each.into_iter().map(past).collect()
+}
+
+impl History {
+    /// `calendar` has the days between two drills of each name.
+    pub fn new(reports: &[Report], prometheus: &Value, calendar: &BTreeMap<String, u64>, now: u64) -> Self {
+        let run = |report: &Report| {
+            let (took, target) = (report.rto.achieved, report.rto.target);
+            let drill = (report.kind == "drill" && took.is_some()).then(|| drill::NAME.to_owned());
+            let lost = report.losses.iter().filter_map(|loss| loss.at_most).max();
+            Some(Past { at: report.started?, kind: report.kind, what: report.title.clone(), took, target, lost, drill })
+        };
+        let mut events: Vec<Past> = reports.iter().filter_map(run).collect();
+        let mut others = pushed(prometheus);
+        // A drill that has a journal has pushed its result, too.
+        others.retain(|other| !events.iter().any(|own| own.drill == other.drill && own.at.abs_diff(other.at) < DAY));
+        events.extend(others);
+        events.sort_by_key(|event| event.at);
+        let due = |(name, days): (&String, &u64)| {
+            let last = events.iter().rfind(|event| event.drill.as_ref() == Some(name)).map(|event| event.at);
+            let due = last.map(|last| last.saturating_add(days * DAY));
+            Due { name: name.clone(), last, due, overdue: due.is_some_and(|due| due < now) }
+        };
+        Self { drills: calendar.iter().map(due).collect(), events }
+    }
+
+    pub fn markdown(&self) -> String {
+        let day = |at: Option<u64>| at.map_or_else(|| "no record".to_owned(), |at| clock::day(at / DAY));
+        let mut text = "# Drills, restores and incidents\n\n| day | kind | what | took | target | lost at most |\n|---|---|---|---|---|---|\n".to_owned();
+        for Past { at, kind, what, took, target, lost, .. } in &self.events {
+            let times = [*took, *target, *lost].map(shown).join(" | ");
+            let _ = writeln!(text, "| {} | {kind} | {} | {times} |", day(Some(*at)), cell(what));
+        }
+        if !self.drills.is_empty() {
+            text.push_str("\n| drill | last | due |\n|---|---|---|\n");
+        }
+        for drill in &self.drills {
+            let overdue = if drill.overdue { " **overdue**" } else { "" };
+            let _ = writeln!(text, "| {} | {} | {}{overdue} |", cell(&drill.name), day(drill.last), day(drill.due));
+        }
+        text
+    }
+}

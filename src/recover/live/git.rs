@@ -1,0 +1,64 @@
+//! Commits the tree of a stage to a branch. It uses an index of its own, so the user's checkout stays as it is.
+
+use super::judge::reason;
+use super::world::World;
+use crate::blueprint::raw::GitOps;
+use crate::env::{Env, Os, process};
+use crate::procedure::intent::Stage;
+use crate::write::{LOCK, Lock, digest};
+
+/// Pushes the stage on top of the fetched branch, and returns what people must do. `overlays` go beside the tree, named
+/// by the epoch that the recovery began in, so that each stage replaces the last and no earlier recovery is overwritten.
+pub fn publish(
+    world: &World,
+    gitops: &GitOps,
+    stage: Stage,
+    overlays: &[String],
+    epoch: u32,
+) -> Result<String, String> {
+    let (name, path, base) = (stage.name(), &gitops.path, format!("origin/{}", gitops.branch));
+    let index = world.directory.join(".index");
+    let git = |words: &[&str], input: &str| {
+        let words: Vec<String> = ["git"].iter().chain(words).map(|word| (*word).to_owned()).collect();
+        let ran = process::run(&words, &world.directory, &[("GIT_INDEX_FILE", &index)], input, 120);
+        if ran.is_ok() { Ok(ran.out.trim().to_owned()) } else { Err(format!("git {}: {}", words[1], reason(&ran))) }
+    };
+    let lock = Os.read(&world.directory.join(&name).join(LOCK)).map_err(|error| format!("{name}/{LOCK}: {error}"))?;
+    let branch = format!("hagen/recover-{name}-{}", &digest(&lock)[..8]);
+    let beside =
+        |at: usize| format!("{path}.recovery-{epoch}{}.yaml", if at == 0 { String::new() } else { format!("-{at}") });
+    let advice = format!(
+        "open a pull request from {branch} into {}, and merge it; it renders from your blueprint with {}",
+        gitops.branch,
+        beside(0)
+    );
+    if !git(&["ls-remote", "--heads", "origin", &branch], "")?.is_empty() {
+        return Ok(advice);
+    }
+    let rendered = Lock::parse(&lock)?
+        .files
+        .into_iter()
+        .map(|file| (file.path, file.executable))
+        .chain([(LOCK.to_owned(), false)]);
+    let mut files: Vec<_> =
+        rendered.map(|(file, runs)| (format!("{name}/{file}"), format!("{path}/{file}"), runs)).collect();
+    files.extend(overlays.iter().enumerate().map(|(at, overlay)| (overlay.clone(), beside(at), false)));
+    let sources: Vec<String> =
+        files.iter().map(|(source, ..)| world.directory.join(source).display().to_string()).collect();
+    let blobs = git(&["hash-object", "-w", "--stdin-paths"], &sources.join("\n"))?;
+    // Only files that hagen wrote are removed.
+    let former = Lock::parse(git(&["show", &format!("{base}:{path}/{LOCK}")], "")?.as_bytes())?;
+    let nothing = "0".repeat(blobs.lines().next().map_or(40, str::len));
+    let removed = former.files.iter().map(|file| format!("0 {nothing}\t{path}/{}\0", file.path));
+    let added = files
+        .iter()
+        .zip(blobs.lines())
+        .map(|((_, to, runs), blob)| format!("100{} {blob}\t{to}\0", if *runs { 755 } else { 644 }));
+    git(&["read-tree", &base], "")?;
+    git(&["update-index", "-z", "--index-info"], &removed.chain(added).collect::<String>())?;
+    let tree = git(&["write-tree"], "");
+    let _ = Os.remove_file(&index);
+    let commit = git(&["commit-tree", &tree?, "-p", &base, "-m", &format!("Move to the recovery stage {name}")], "")?;
+    git(&["push", "--quiet", "origin", &format!("{commit}:refs/heads/{branch}")], "")?;
+    Ok(advice)
+}

@@ -1,0 +1,218 @@
+//! Judges what a command printed. An answer that cannot be read is unknown, and never a yes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::ValueEnum;
+use serde_json::Value;
+
+use crate::diff::{Masks, Risk};
+use crate::env::process::{End, Ran};
+use crate::procedure::call::{Expect, Members};
+use crate::recover::answers::{self, Member, items};
+
+/// The answer to a check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Seen {
+    Yes,
+    /// It does not hold, and this was seen instead.
+    No(String),
+    /// It could not be asked, for this reason.
+    Unknown(String),
+}
+
+impl Seen {
+    /// What was seen, unless it holds.
+    pub fn complaint(&self) -> Option<&str> {
+        match self {
+            Self::Yes => None,
+            Self::No(text) | Self::Unknown(text) => Some(text),
+        }
+    }
+}
+
+fn unless(holds: bool, seen: impl Into<String>) -> Seen {
+    if holds { Seen::Yes } else { Seen::No(seen.into()) }
+}
+
+/// Holds if there is no fault; otherwise it names the first ones.
+fn none(label: &str, faults: impl IntoIterator<Item = impl AsRef<str>>) -> Seen {
+    const SHOWN: usize = 20;
+    let faults: Vec<String> = faults.into_iter().map(|fault| fault.as_ref().to_owned()).collect();
+    let more = if faults.len() > SHOWN { format!(" and {} more", faults.len() - SHOWN) } else { String::new() };
+    unless(faults.is_empty(), format!("{label}: {}{more}", faults[..faults.len().min(SHOWN)].join(", ")))
+}
+
+/// Why a command failed: its last lines, without credentials.
+pub fn reason(ran: &Ran) -> String {
+    let text = Masks::default().text(if ran.error.trim().is_empty() { &ran.out } else { &ran.error });
+    // kubectl repeats its last line in the form of a log.
+    let lines: Vec<&str> =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.contains(".go:")).collect();
+    let last: String = lines[lines.len().saturating_sub(3)..].join(" ").chars().take(600).collect();
+    if last.is_empty() { "the command failed without a message".to_owned() } else { last }
+}
+
+/// Whether a failure means that nothing serves. Refused credentials and a missing context do not: that region may be alive.
+pub fn is_silence(ran: &Ran) -> bool {
+    const SIGNS: [&str; 15] = [
+        "was refused",
+        "connection refused",
+        "i/o timeout",
+        "deadline exceeded",
+        "Client.Timeout",
+        "handshake timeout",
+        "no such host",
+        "no route to host",
+        "network is unreachable",
+        "ServiceUnavailable",
+        "curl: (6)",
+        "curl: (7)",
+        "curl: (28)",
+        "curl: (52)",
+        "returned error: 5",
+    ];
+    let is_local = ["getting credentials", "localhost:8080"].iter().any(|sign| ran.error.contains(sign));
+    ran.end == End::TimedOut || !ran.is_ok() && !is_local && SIGNS.iter().any(|sign| ran.error.contains(sign))
+}
+
+pub fn judge(expect: &Expect, ran: &Ran, other: &str) -> Seen {
+    let out = ran.out.trim();
+    let lines = || out.lines().map(str::trim);
+    let prints = || format!("it prints \"{}\"", lines().take(5).collect::<Vec<_>>().join(" "));
+    let json = |judge: &dyn Fn(&Value) -> Seen| match serde_json::from_str(out) {
+        Ok(value) => judge(&value),
+        Err(error) => Seen::Unknown(format!("the answer is not JSON: {error}")),
+    };
+    match expect {
+        Expect::Silent | Expect::Fenced(_) if is_silence(ran) => Seen::Yes,
+        Expect::Passes if !ran.is_ok() => match ran.end {
+            End::Status(status) => {
+                Seen::No(format!("it ended with status {status}; run it yourself to see its output"))
+            }
+            _ => Seen::No(ran.error.clone()),
+        },
+        // The differences themselves may show what somebody edited in by hand.
+        Expect::Applied if ran.end == End::Status(1) && out.starts_with("diff ") => none(
+            "these differ",
+            lines().filter(|line| line.starts_with("diff ")).filter_map(|line| line.rsplit('/').next()),
+        ),
+        Expect::Applied if !ran.is_ok() => Seen::Unknown(reason(&Ran { out: String::new(), ..ran.clone() })),
+        Expect::Members(Members::NoStranger) if matches!(ran.end, End::Status(_)) && !is_silence(ran) => {
+            members(&Members::NoStranger, &answers::members(out), &answers::members(other))
+        }
+        _ if !ran.is_ok() => Seen::Unknown(reason(ran)),
+        Expect::Succeeds | Expect::Passes | Expect::Applied => Seen::Yes,
+        Expect::Silent => Seen::No("it answers".to_owned()),
+        Expect::Prints(text) => unless(out.eq_ignore_ascii_case(text), prints()),
+        Expect::PrintsNot(text) => unless(lines().all(|line| line != text), prints()),
+        Expect::PrintsSomething => unless(!out.is_empty(), "it has none yet"),
+        Expect::Completed if out.contains("Complete") || out.contains("Failed") => {
+            unless(out.contains("Complete"), "it has failed")
+        }
+        Expect::Completed => Seen::Unknown("it still runs".to_owned()),
+        Expect::Same => unless(out == other, "they differ"),
+        Expect::Lists(wanted) => {
+            let there: BTreeSet<&str> = lines().collect();
+            none("missing", wanted.iter().filter(|line| !there.contains(line.as_str())))
+        }
+        Expect::ServesApis => {
+            let wanted: BTreeSet<&str> = other.lines().filter_map(|line| line.strip_prefix("apiVersion: ")).collect();
+            none("missing", wanted.difference(&lines().collect()))
+        }
+        Expect::Epoch(low, high) => match if out.is_empty() { Ok(0) } else { out.parse::<u32>() } {
+            Ok(epoch) => unless((*low..=*high).contains(&epoch), format!("it is at epoch {epoch}")),
+            Err(_) => Seen::Unknown(prints()),
+        },
+        Expect::Fenced(epoch) => {
+            let field = |name: &str| out.split(' ').find_map(|word| word.strip_prefix(name)?.parse::<u32>().ok());
+            let is_stopped = field("wanted=") == Some(0) && field("running=").unwrap_or(0) == 0;
+            unless(out.is_empty() || is_stopped || field("epoch=") > Some(*epoch), prints())
+        }
+        Expect::Spread(count) => {
+            let zones: BTreeMap<&str, &str> = other.lines().filter_map(|line| line.split_once(' ')).collect();
+            let used: BTreeSet<_> = lines().filter_map(|node| zones.get(node)).collect();
+            unless(used.len() >= *count, format!("they run in {}", used.len()))
+        }
+        Expect::Below(limit) => match answers::value(out) {
+            Some(value) => unless(value < *limit, format!("it is {value:.1}")),
+            None => Seen::Unknown("Prometheus has no value".to_owned()),
+        },
+        Expect::LowRisk { databases, demoted } => json(&|report| low_risk(report, databases, *demoted)),
+        Expect::Available => json(&available),
+        Expect::Members(wanted) => members(wanted, &answers::members(out), &answers::members(other)),
+    }
+}
+
+fn low_risk(report: &Value, databases: &[String], demoted: bool) -> Seen {
+    if !report["differences"].is_array() {
+        return Seen::Unknown("hagen diff gave no list of differences".to_owned());
+    }
+    // An apply deletes nothing, so objects that are left over carry no risk.
+    let risky = items(&report["differences"]).filter(|found| found["what"] != "left").filter_map(|found| {
+        let subject = found["subject"].as_str().unwrap_or_default();
+        let risk = Risk::from_str(found["risk"].as_str().unwrap_or_default(), false).unwrap_or(Risk::DataLoss);
+        let name = subject.rsplit('/').next().unwrap_or_default();
+        let is_database = databases.iter().any(|object| name == object || name.starts_with(&format!("{object}-")));
+        let is_planned = is_database && (risk < Risk::Recreate || demoted && risk == Risk::DataLoss);
+        let why = items(&found["changes"])
+            .find(|change| change["risk"] == found["risk"])
+            .and_then(|change| change["why"].as_str());
+        (risk > Risk::RollingRestart && !is_planned)
+            .then(|| format!("{subject} ({}: {})", risk.name(), why.unwrap_or_default()))
+    });
+    none("riskier", risky)
+}
+
+fn available(list: &Value) -> Seen {
+    let of = |kind: &'static str| items(&list["items"]).filter(move |item| item["kind"] == kind);
+    let count = |value: &Value| value.as_u64().unwrap_or(0);
+    let least: BTreeMap<_, _> = of("HorizontalPodAutoscaler")
+        .map(|scaler| (scaler["spec"]["scaleTargetRef"]["name"].as_str(), count(&scaler["spec"]["minReplicas"])))
+        .collect();
+    let behind = of("Deployment").filter_map(|deployment| {
+        let (name, status) = (deployment["metadata"]["name"].as_str(), &deployment["status"]);
+        let wanted = least.get(&name).copied().unwrap_or(count(&deployment["spec"]["replicas"]));
+        let (ready, old) = (
+            count(&status["availableReplicas"]),
+            count(&status["replicas"]).saturating_sub(count(&status["updatedReplicas"])),
+        );
+        let is_seen = count(&status["observedGeneration"]) >= count(&deployment["metadata"]["generation"]);
+        (!is_seen || old > 0 || ready < wanted)
+            .then(|| format!("{} ({ready} of {wanted} available, {old} old)", name.unwrap_or_default()))
+    });
+    if of("Deployment").next().is_none() {
+        Seen::No("there is no such Deployment".to_owned())
+    } else {
+        none("not yet", behind)
+    }
+}
+
+fn members(wanted: &Members, here: &[Member], there: &[Member]) -> Seen {
+    let writers = here.iter().filter(|member| member.writes).count();
+    let counts = format!("{} answer, {writers} of them write", here.len());
+    let streams = |host: &String| here.iter().any(|member| member.source.as_ref() == Some(host));
+    match wanted {
+        Members::OneWrites => return unless(writers == 1, counts),
+        Members::StandBy(least) => return unless(writers == 0 && here.len() >= *least, counts),
+        Members::CutOff(host) => return unless(!here.is_empty() && !streams(host), "it still receives WAL"),
+        Members::Follow(_) | Members::CaughtUp(_) | Members::NoStranger => {}
+    }
+    let Some(source) = there.iter().max_by_key(|member| member.position) else {
+        return Seen::Unknown("no member of the other region answers".to_owned());
+    };
+    if let Some(stranger) = here.iter().find(|member| member.system != source.system) {
+        return Seen::No(format!("it holds ANOTHER DATABASE: system {} instead of {}", stranger.system, source.system));
+    }
+    match wanted {
+        _ if writers > 0 => Seen::No("a member TAKES WRITES".to_owned()),
+        Members::Follow(host) => unless(streams(host), format!("{} answer, and none streams from there", here.len())),
+        Members::CaughtUp(count) => {
+            let behind = here.iter().map(|member| source.position.saturating_sub(member.position)).max().unwrap_or(0);
+            unless(
+                here.len() >= *count && behind == 0,
+                format!("{} of {count} answer, up to {behind} bytes behind", here.len()),
+            )
+        }
+        _ => Seen::Yes,
+    }
+}

@@ -1,0 +1,72 @@
+//! A dry run: asks every check and tries every credential. It writes nothing, not even the journal.
+
+use super::book::Book;
+use super::world::{Seen, together};
+use super::{identity, judge};
+use crate::procedure::call::{Call, Check};
+use crate::procedure::site::Part;
+use crate::procedure::step::{Action, Step};
+
+/// The server-side dry run of a command, if it has one.
+fn tried(action: &Action) -> Option<Call> {
+    let (Action::Run(call) | Action::Try(call) | Action::Apply { call, .. }) = action else { return None };
+    let has_one = call.words.first()? == "kubectl"
+        && matches!(call.words.get(5)?.as_str(), "apply" | "create" | "patch" | "scale");
+    has_one.then(|| call.clone().with(&["--dry-run=server"]))
+}
+
+/// Prints what it finds, and counts what would stop a real run.
+pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
+    let (procedure, world) = (&book.saved.procedure, &book.world);
+    let mut problems = 0;
+    let mut verdict = |what: &str, complaint: Option<&str>| {
+        problems += usize::from(complaint.is_some());
+        say(&complaint.map_or_else(|| format!("  ok       {what}"), |why| format!("  PROBLEM  {what}: {why}")));
+    };
+    say("clusters and credentials");
+    let mut absent = Vec::new();
+    for site in &procedure.sites {
+        let seen = match identity::identify(book, site) {
+            Ok(uid) => {
+                verdict(&format!("the context {} leads to {} (clusterId: {uid})", site.context, site.key()), None);
+                continue;
+            }
+            Err(seen) => seen,
+        };
+        absent.push(site.key());
+        let is_silent = || site.part == Part::Lost && judge::is_silence(&world.run(&site.epoch().within(6)));
+        match &seen {
+            Seen::Unknown(why) if site.part == Part::New || is_silent() => {
+                say(&format!("  absent   {}: {why}", site.key()))
+            }
+            _ => verdict(&site.key(), seen.complaint()),
+        }
+    }
+    verdict("the plan fits the epoch of the cluster", identity::is_current(book).complaint());
+    for (check, seen) in procedure.credentials.iter().zip(together(&procedure.credentials, |check| world.ask(check))) {
+        verdict(&check.says, seen.complaint());
+    }
+    let journal = book.journal();
+    for step in steps {
+        say(&format!("{}  {}", step.id, step.title));
+        if step.site.as_ref().is_some_and(|site| absent.contains(site)) {
+            continue;
+        }
+        let checks: Vec<&Check> = step.before.iter().chain(&step.after).filter(|check| !check.writes).collect();
+        for (check, seen) in checks.iter().zip(together(&checks, |check| world.ask(check))) {
+            say(&seen.complaint().map_or_else(
+                || format!("  holds    {}", check.says),
+                |why| format!("  not now  {}: {why}", check.says),
+            ));
+        }
+        // The objects of a new region need their namespace first.
+        let is_new = procedure.sites.iter().any(|site| site.part == Part::New && Some(site.key()) == step.site);
+        for call in step.actions.iter().filter_map(tried).filter(|_| !is_new && journal.done(&step.id).is_none()) {
+            verdict(
+                &format!("the API server would accept kubectl {}", call.words[5]),
+                world.output(&call).err().as_deref(),
+            );
+        }
+    }
+    problems
+}

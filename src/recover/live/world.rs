@@ -1,0 +1,86 @@
+//! Runs the commands of a plan, and asks its checks.
+
+use std::path::PathBuf;
+
+pub use super::judge::Seen;
+use super::judge::{judge, reason};
+use crate::diff::Masks;
+use crate::env::process::{self, End, Ran};
+use crate::procedure::call::{Call, Check, POD};
+
+/// Where commands run.
+pub struct World {
+    /// The directory of the plan, from the root.
+    pub directory: PathBuf,
+    /// The directory of the blueprint.
+    pub home: PathBuf,
+}
+
+/// Maps the items side by side. They mostly wait, so each has a thread.
+pub fn together<T: Sync, R: Send>(items: &[T], map: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    std::thread::scope(|scope| {
+        let threads: Vec<_> = items.iter().map(|item| scope.spawn(|| map(item))).collect();
+        threads
+            .into_iter()
+            .map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
+    })
+}
+
+impl World {
+    pub(super) fn run(&self, call: &Call) -> Ran {
+        if call.pods.is_empty() {
+            return self.once(call, POD);
+        }
+        let mut all = Vec::new();
+        if call.name.is_some() {
+            all = together(&call.pods, |pod| self.once(call, pod));
+        } else {
+            for pod in &call.pods {
+                all.push(self.once(call, pod));
+                if all.last().is_some_and(Ran::is_ok) {
+                    break;
+                }
+            }
+        }
+        if !all.iter().any(Ran::is_ok) {
+            return all.swap_remove(0);
+        }
+        let out = all.iter().filter(|ran| ran.is_ok()).map(|ran| ran.out.as_str()).collect();
+        Ran { end: End::Status(0), out, error: String::new() }
+    }
+
+    fn once(&self, call: &Call, pod: &str) -> Ran {
+        let mut words: Vec<String> =
+            call.words.iter().map(|word| if word == POD { pod } else { word }.to_owned()).collect();
+        // Another hagen on the PATH may be another version.
+        if let (Some(first), Ok(own)) = (words.first_mut().filter(|word| *word == "hagen"), std::env::current_exe()) {
+            *first = own.display().to_string();
+        }
+        let directory = if call.beside_blueprint { &self.home } else { &self.directory };
+        process::run(&words, directory, &[], call.input.as_deref().unwrap_or_default(), call.seconds)
+    }
+
+    /// What a command prints, or why it failed.
+    pub fn output(&self, call: &Call) -> Result<String, String> {
+        let ran = self.run(call);
+        if ran.is_ok() { Ok(ran.out.trim().to_owned()) } else { Err(reason(&ran)) }
+    }
+
+    pub fn ask(&self, check: &Check) -> Seen {
+        match check.other.as_ref().map(|other| self.output(other)).transpose() {
+            Ok(other) => judge(&check.expect, &self.run(&check.ask), &other.unwrap_or_default()),
+            Err(why) => Seen::Unknown(why),
+        }
+    }
+
+    /// The last lines of each of these commands.
+    pub fn progress(&self, calls: &[Call]) -> Vec<String> {
+        let outputs =
+            together(calls, |call| Masks::default().text(&self.output(&call.clone().within(10)).unwrap_or_default()));
+        outputs
+            .iter()
+            .flat_map(|text| text.lines().rev().take(4).map(|line| line.chars().take(300).collect()))
+            .collect()
+    }
+}

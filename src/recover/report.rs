@@ -1,0 +1,280 @@
+//! What a recovery achieved, beside its targets and expectations.
+
+use std::fmt::Write as _;
+
+use serde::Serialize;
+
+use super::answers;
+use super::journal::{Entry, Event, Journal};
+use crate::blueprint::units::Duration;
+use crate::env::clock;
+use crate::procedure::Procedure;
+use crate::procedure::step::{Mark, Step};
+use crate::render::quote;
+
+/// The report of one run. All times are milliseconds; `None` is unknown or not reached.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Report {
+    pub title: String,
+    /// `incident`, `drill` or `planned move`.
+    pub kind: &'static str,
+    pub started: Option<u64>,
+    pub finished: bool,
+    /// What the times are counted from.
+    pub from: Option<&'static str>,
+    pub first_write: Figure,
+    pub rto: Figure,
+    pub redundancy: Figure,
+    pub rpo_target: Option<u64>,
+    pub losses: Vec<Loss>,
+    pub steps: Vec<Timed>,
+}
+
+#[derive(Serialize)]
+pub struct Figure {
+    pub target: Option<u64>,
+    pub expected: Option<u64>,
+    pub achieved: Option<u64>,
+    /// The part in which no step of the machine ran.
+    pub people: Option<u64>,
+    pub witnesses: Option<u64>,
+}
+
+/// What one database lost.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Loss {
+    pub step: String,
+    /// From the last commit that arrived until the region was known to be silent.
+    pub at_most: Option<u64>,
+    /// The WAL that the global Prometheus saw written and that never arrived.
+    pub bytes_at_least: Option<u64>,
+}
+
+#[derive(Serialize)]
+pub struct Timed {
+    pub id: String,
+    pub state: String,
+    pub people: Option<String>,
+    pub expected: Option<u64>,
+    pub measured: Option<u64>,
+    /// Whether it took more than twice its expectation.
+    pub slow: bool,
+    pub said: Vec<String>,
+}
+
+/// Milliseconds, rounded up to seconds.
+pub fn span(millis: u64) -> String {
+    Duration::from_secs(millis.div_ceil(1000)).to_string()
+}
+
+/// A cell of a table.
+pub fn cell(text: &str) -> String {
+    let mut bytes = Vec::new();
+    let _ = quote::markdown(text, &mut bytes);
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+pub fn shown(millis: Option<u64>) -> String {
+    millis.map_or_else(|| "unknown".to_owned(), span)
+}
+
+/// The entries that noted a standby's position.
+fn positions(journal: &Journal) -> impl Iterator<Item = &Entry> {
+    journal.0.iter().filter(|entry| entry.values.contains_key("members"))
+}
+
+fn members(entry: &Entry) -> Vec<answers::Member> {
+    answers::members(entry.values.get("members").map_or("", String::as_str))
+}
+
+fn last_commit(entry: &Entry) -> Option<u64> {
+    members(entry).iter().filter_map(|member| Some((member.committed? * 1000.0) as u64)).max()
+}
+
+/// When the outage began, and how that is known.
+pub fn outage_began(procedure: &Procedure, journal: &Journal) -> Option<(u64, &'static str)> {
+    let stopped = || {
+        let stops = procedure.steps.iter().filter(|step| step.mark == Some(Mark::Stops));
+        stops
+            .filter_map(|step| journal.first(&step.id, &[Event::Acts]))
+            .map(|entry| (entry.at, "the old primary was stopped"))
+            .min()
+    };
+    if procedure.intent.lost.is_none() || journal.is_drill() && stopped().is_some() {
+        return stopped();
+    }
+    let started = journal.first("", &[Event::Started])?.at;
+    let seen = positions(journal).filter_map(|entry| answers::value(entry.values.get("seen")?));
+    let seen = seen.map(|seconds| ((seconds * 1000.0) as u64, "the global Prometheus last saw the old primary"));
+    let committed =
+        positions(journal).filter_map(last_commit).map(|at| (at, "the last commit that reached the standby"));
+    let alive = seen.chain(committed).max().filter(|(at, _)| *at <= started);
+    Some(alive.unwrap_or((started, "the run started (the outage began earlier)")))
+}
+
+/// The periods in which the machine worked on a step, or people had it.
+fn periods(step: &Step, journal: &Journal) -> Vec<(u64, u64)> {
+    let (mut all, mut open) = (Vec::new(), None);
+    for entry in journal.about(&step.id) {
+        match entry.event {
+            Event::Began => open = open.or(Some(entry.at)),
+            Event::Waits if step.people.is_some() => open = open.or(Some(entry.at)),
+            Event::Approved if step.approval => all.extend(open.take().map(|from| (from, entry.at))),
+            Event::Failed | Event::Done | Event::Found => all.extend(open.take().map(|from| (from, entry.at))),
+            _ => {}
+        }
+        if matches!(entry.event, Event::Done | Event::Found) {
+            break;
+        }
+    }
+    all
+}
+
+fn figure(procedure: &Procedure, journal: &Journal, marks: &[Mark], target: Option<u64>) -> Figure {
+    let steps = || procedure.steps_of(journal.is_drill());
+    let last = steps().rfind(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
+    let end = last.and_then(|step| journal.done(&step.id)).map(|entry| entry.at);
+    let range = outage_began(procedure, journal).map(|(at, _)| at).zip(end);
+    let within = |picks: &dyn Fn(&&Step) -> bool| {
+        let (from, to) = range?;
+        let all = steps().filter(picks).flat_map(|step| periods(step, journal));
+        Some(all.map(|(began, ended)| ended.min(to).saturating_sub(began.max(from))).sum::<u64>())
+    };
+    let achieved = range.map(|(from, to)| to.saturating_sub(from));
+    Figure {
+        target: target.map(|seconds| seconds * 1000),
+        expected: procedure.expected(marks, journal.is_drill()).and_then(|sum| Some(sum.seconds? * 1000)),
+        achieved,
+        people: achieved.zip(within(&|step| step.people.is_none())).map(|(all, machine)| all.saturating_sub(machine)),
+        witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),
+    }
+}
+
+fn losses(procedure: &Procedure, journal: &Journal) -> Vec<Loss> {
+    if procedure.intent.lost.is_none() {
+        // The step passes only if the standby has replayed everything that the stopped primary wrote.
+        let proofs =
+            journal.0.iter().filter(|entry| entry.step.starts_with("pg.promote") && entry.event == Event::Acts);
+        return proofs
+            .map(|entry| Loss { step: entry.step.clone(), at_most: Some(0), bytes_at_least: Some(0) })
+            .collect();
+    }
+    // If the witnesses were overruled or not asked, the region may have written until it was fenced.
+    let witness = procedure
+        .steps
+        .iter()
+        .find(|step| step.mark == Some(Mark::Witnesses) && !journal.has(&step.id, Event::Approved));
+    let silent =
+        witness.and_then(|step| Some(journal.first(&step.id, &[Event::Done])?.at.saturating_sub(step.hold * 1000)));
+    let loss = |entry: &Entry| {
+        let arrived = members(entry).iter().map(|member| member.position).max();
+        let written = entry.values.get("written").and_then(|text| answers::value(text));
+        Loss {
+            step: entry.step.clone(),
+            at_most: last_commit(entry).map(|commit| silent.unwrap_or(entry.at).saturating_sub(commit)),
+            bytes_at_least: written.zip(arrived).map(|(written, arrived)| (written as u64).saturating_sub(arrived)),
+        }
+    };
+    positions(journal).map(loss).collect()
+}
+
+impl Report {
+    pub fn new(procedure: &Procedure, journal: &Journal) -> Self {
+        let timed = |step: &Step| {
+            let measured =
+                journal.done(&step.id).map(|_| periods(step, journal).iter().map(|(from, to)| to - from).sum::<u64>());
+            let expected = step.expected.seconds.map(|seconds| seconds * 1000);
+            let says = |entry: &Entry| match entry.event {
+                Event::Approved | Event::Skipped => Some(format!("{}: {}", entry.who, entry.text)),
+                Event::Failed | Event::Fenced => entry.text.lines().next().map(str::to_owned),
+                _ => None,
+            };
+            let mut said: Vec<String> = journal.about(&step.id).filter_map(says).collect();
+            said.dedup();
+            Timed {
+                id: step.id.clone(),
+                state: journal.state(step),
+                people: step.people.clone(),
+                expected,
+                measured,
+                slow: measured.zip(expected).is_some_and(|(measured, expected)| measured > 2 * expected),
+                said,
+            }
+        };
+        let real = if procedure.intent.lost.is_some() { "incident" } else { "planned move" };
+        Self {
+            title: format!("{}: {}", procedure.system, procedure.title()),
+            kind: if journal.is_drill() { "drill" } else { real },
+            started: journal.first("", &[Event::Started]).map(|entry| entry.at),
+            finished: journal.has("", Event::Finished),
+            from: outage_began(procedure, journal).map(|(_, what)| what),
+            first_write: figure(procedure, journal, &[Mark::Writes], None),
+            rto: figure(procedure, journal, &[Mark::Writes, Mark::Serves], procedure.rto),
+            redundancy: figure(procedure, journal, &[Mark::Redundant], None),
+            rpo_target: procedure.rpo.map(|seconds| seconds * 1000),
+            losses: losses(procedure, journal),
+            steps: procedure.steps_of(journal.is_drill()).map(timed).collect(),
+        }
+    }
+
+    pub fn markdown(&self) -> String {
+        let mut text = format!("# {}\n\n", cell(&self.title));
+        let Some(started) = self.started else { return text + "This plan has not been run.\n" };
+        let state = if self.finished { "finished" } else { "not finished" };
+        let _ = writeln!(text, "This {} started at {}Z and is {state}.", self.kind, clock::moment(started));
+        let _ = writeln!(text, "Times count from: {}.\n", self.from.unwrap_or("no outage has begun"));
+        text.push_str("| | target | expected | achieved | of it people and alerting | of it witnesses |\n|---|---|---|---|---|---|\n");
+        let dash = |millis: Option<u64>| millis.map_or_else(|| "-".to_owned(), span);
+        for (name, figure) in
+            [("first write", &self.first_write), ("RTO", &self.rto), ("redundancy back", &self.redundancy)]
+        {
+            let Figure { target, expected, achieved, people, witnesses } = *figure;
+            if name != "RTO" && achieved.is_none() {
+                continue;
+            }
+            let missed = if target.is_some() && achieved > target { " **missed**" } else { "" };
+            let cells = [dash(target), shown(expected), dash(achieved) + missed, dash(people), dash(witnesses)];
+            let _ = writeln!(text, "| {name} | {} |", cells.join(" | "));
+        }
+        for loss in &self.losses {
+            let time = loss.at_most.map_or_else(|| "unknown".to_owned(), |time| format!("at most {}", span(time)));
+            let bytes = match loss.bytes_at_least {
+                Some(bytes) => format!("{bytes} bytes of WAL are known to be lost"),
+                None => "bytes unknown without an answer of operations.recovery.prometheus".to_owned(),
+            };
+            let _ = writeln!(
+                text,
+                "| RPO ({}) | {} | - | {time}; {bytes} | - | - |",
+                cell(&loss.step),
+                dash(self.rpo_target)
+            );
+        }
+        if self.losses.is_empty() {
+            let _ = writeln!(
+                text,
+                "| RPO | {} | - | not measured: hagen promoted no standby | - | - |",
+                dash(self.rpo_target)
+            );
+        }
+        text.push_str("\n| step | who | state | expected | measured | said |\n|---|---|---|---|---|---|\n");
+        for step in &self.steps {
+            let who = step.people.as_deref().unwrap_or("hagen");
+            let measured = step.measured.map(span).unwrap_or_default();
+            let cells = [&step.id, who, &step.state, &shown(step.expected), &measured, &step.said.join("; ")];
+            let _ = writeln!(text, "| {} |", cells.map(cell).join(" | "));
+        }
+        if self.steps.iter().any(|step| step.slow) {
+            text.push_str(
+                "\nThese steps took more than twice their expectation. If that is normal, tell the next plan:\n\n",
+            );
+            text.push_str("```yaml\noperations:\n  recovery:\n    measured:\n");
+            for step in self.steps.iter().filter(|step| step.slow) {
+                let _ = writeln!(text, "      {}: {}", step.id, shown(step.measured));
+            }
+            text.push_str("```\n");
+        }
+        text
+    }
+}

@@ -1,0 +1,66 @@
+//! `plan.json`: the steps of a recovery, with the digests that tell when they are stale.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::blueprint::version::VERSION;
+use crate::procedure::Procedure;
+use crate::procedure::intent::Stage;
+use crate::write::digest;
+
+/// The name of the file.
+pub const PLAN: &str = "plan.json";
+/// The version of its form.
+pub const FORMAT: u32 = 1;
+
+/// A plan as it lies in its directory. All paths start there.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Saved {
+    pub format: u32,
+    pub hagen: String,
+    /// The digest of each file and directory that it was made from.
+    pub sources: BTreeMap<String, String>,
+    /// The directory of the blueprint.
+    pub home: String,
+    /// The copies of the blueprint and its overlays, in their order.
+    pub inputs: Vec<String>,
+    /// The copies of the overlays that correct the new region.
+    pub corrections: Vec<String>,
+    /// The digest of each directory that was written.
+    pub parts: BTreeMap<String, String>,
+    pub allows_drills: bool,
+    /// The days between two drills of each name.
+    pub drills: BTreeMap<String, u64>,
+    pub namespace: String,
+    pub procedure: Procedure,
+}
+
+/// The overlays that make a stage of the blueprint. The user's corrections are about the new region.
+pub fn overlays(stage: Stage, corrections: &[String]) -> Vec<String> {
+    let corrections = corrections.iter().filter(|_| stage != Stage::Alone).cloned();
+    [format!("overlays/{}.yaml", stage.name())].into_iter().chain(corrections).collect()
+}
+
+impl Saved {
+    pub fn parse(bytes: &[u8]) -> Result<Self, String> {
+        let value: serde_json::Value = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+        if value["format"].as_u64().is_some_and(|format| format > u64::from(FORMAT)) {
+            return Err(format!("hagen {} wrote it, and this is hagen {VERSION}", value["hagen"]));
+        }
+        serde_json::from_value(value).map_err(|error| error.to_string())
+    }
+
+    /// Identifies the recovery. It does not depend on the new region, so planning again keeps what is done.
+    pub fn run(&self) -> String {
+        let Procedure { system, environment, epoch, intent, .. } = &self.procedure;
+        let identity = serde_json::json!([system, environment, epoch, intent.lost, intent.to]);
+        digest(identity.to_string().as_bytes())[..12].to_owned()
+    }
+
+    /// The name of the new region, or nothing. What was done for one new region does not count for another.
+    pub fn new_region(&self) -> &str {
+        self.procedure.intent.new.as_ref().map_or("", |new| &new.name)
+    }
+}

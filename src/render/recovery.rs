@@ -1,0 +1,154 @@
+//! The page of a recovery: the steps that `hagen recover` runs, for people who read along or do them by hand.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::{ArtifactKind, Engine, File, Jobs, TemplateError};
+use crate::blueprint::units::Duration;
+use crate::path;
+use crate::plan::Plan;
+use crate::procedure::call::{Call, Check};
+use crate::procedure::intent::{Intent, NewRegion, Stage};
+use crate::procedure::step::{Action, Again, Cause, Mark, Step, plan_again};
+use crate::procedure::{Inputs, Procedure};
+
+const TEMPLATE: &str = "runbooks/region.md.tera";
+
+#[derive(Serialize)]
+struct Page {
+    title: String,
+    /// The commands that make the plan. The page inside a plan has none.
+    plan: Vec<String>,
+    is_loss: bool,
+    rto: Option<String>,
+    rpo: Option<String>,
+    expected: Option<String>,
+    notice: String,
+    functions: Vec<String>,
+    steps: Vec<Shown>,
+}
+
+#[derive(Serialize)]
+struct Shown {
+    id: String,
+    title: String,
+    /// The phase that begins with it.
+    phase: Option<&'static str>,
+    who: String,
+    expected: String,
+    facts: String,
+    notes: Vec<String>,
+    blocks: Vec<Block>,
+    causes: Vec<Block>,
+}
+
+/// A sentence with its commands.
+#[derive(Serialize)]
+struct Block {
+    says: String,
+    commands: Vec<String>,
+}
+
+/// The runbooks for the loss of each region, and for the move to each secondary.
+pub(super) fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
+    let blueprint = plan.blueprint;
+    let environment: Vec<String> = blueprint.environment.iter().map(|name| format!("--environment={name}")).collect();
+    let arguments = |stage: Stage| {
+        [vec!["BLUEPRINT".to_owned(), format!("overlays/{}.yaml", stage.name())], environment.clone()].concat()
+    };
+    let inputs = Inputs { arguments: &arguments, joining: None, guessed: &[] };
+    let command = |flags: &[&str]| {
+        Call::new(&["hagen", "recover", "plan", "BLUEPRINT"]).with(&environment).with(flags).with(&["-o", "dr"]).line()
+    };
+    for region in &blueprint.regions {
+        let name = &region.name;
+        let mut push = |page: &str, intent: Intent, commands: Vec<String>| {
+            let (path, origins) = (format!("runbooks/{page}-{name}.md"), vec![path!["regions", name]]);
+            let file = File { path, kind: ArtifactKind::Markdown, region: None, template: TEMPLATE, origins };
+            jobs.push(file, &Page { plan: commands, ..self::page(&Procedure::new(plan, &intent, &inputs)) });
+        };
+        let to = Intent::survivor(blueprint, name);
+        let first = to.is_some().then(|| command(&["--lost", name]));
+        let commands =
+            first.into_iter().chain([command(&["--lost", name, "--as", "NEW", "--zones", "ZONES"])]).collect();
+        let new = Some(NewRegion { name: "NEW".to_owned(), zones: Vec::new(), balancer: None });
+        push("region", Intent { lost: Some(name.clone()), to, new }, commands);
+        if !region.is_primary() {
+            push(
+                "move-to",
+                Intent { lost: None, to: Some(name.clone()), new: None },
+                vec![command(&["--planned", "--to", name])],
+            );
+        }
+    }
+}
+
+/// The page inside a plan's directory.
+pub(crate) fn readme(engine: &Engine, procedure: &Procedure) -> Result<String, TemplateError> {
+    engine.render(TEMPLATE, &page(procedure))
+}
+
+fn page(procedure: &Procedure) -> Page {
+    let calls = procedure.steps_of(false).flat_map(Step::calls);
+    let named: BTreeMap<&String, &Call> = calls.filter_map(|call| Some((call.name.as_ref()?, call))).collect();
+    let time = |seconds: u64| Duration::from_secs(seconds).to_string();
+    let mut phase = None;
+    let steps = procedure.steps_of(false).map(|step| Shown {
+        phase: (phase.replace(step.phase) != Some(step.phase)).then(|| step.phase.name()),
+        ..shown(step)
+    });
+    let expected = procedure.expected(&[Mark::Writes, Mark::Serves], false);
+    Page {
+        title: procedure.title(),
+        plan: Vec::new(),
+        is_loss: procedure.intent.lost.is_some(),
+        rto: procedure.rto.map(time),
+        rpo: procedure.rpo.map(time),
+        expected: expected.map(|sum| sum.seconds.map_or_else(|| format!("unknown ({})", sum.source), time)),
+        notice: format!("{} ({})", procedure.notice, procedure.notice.source),
+        functions: named.iter().map(|(name, call)| format!("{name}() {{ {}; }}", call.line())).collect(),
+        steps: steps.collect(),
+    }
+}
+
+fn shown(step: &Step) -> Shown {
+    let line = |call: &Call| call.name.clone().unwrap_or_else(|| call.line());
+    let check = |when: &str, check: &Check| Block {
+        says: format!("{when} {}:", check.says),
+        commands: check.other.iter().chain([&check.ask]).map(line).collect(),
+    };
+    let action = |action: &Action| match action {
+        Action::NameBalancer(ask) => Some(format!("{} \"$({})\"", plan_again().line(), ask.line())),
+        Action::Try(call) => Some(format!("{} || true", call.line())),
+        other => other.call().map(line),
+    };
+    let mut blocks: Vec<Block> = step.before.iter().map(|before| check("Stop unless", before)).collect();
+    blocks.push(Block { says: "Run:".to_owned(), commands: step.actions.iter().filter_map(action).collect() });
+    let wait = match step.hold {
+        0 => "Wait until".to_owned(),
+        seconds => format!("Check for {} that", Duration::from_secs(seconds)),
+    };
+    blocks.extend(step.after.iter().map(|after| check(&wait, after)));
+    blocks.push(Block { says: "Only to go back:".to_owned(), commands: step.undo.iter().map(line).collect() });
+    blocks.retain(|block| !block.commands.is_empty());
+    let mut facts = vec![format!("Expected time: {} ({}).", step.expected, step.expected.source)];
+    let mut fact = |applies: bool, text: &str| facts.extend(applies.then(|| text.to_owned()));
+    fact(!step.credentials.is_empty(), &format!("Credentials: {}.", step.credentials.join(", ")));
+    fact(step.irreversible, "You cannot undo it.");
+    fact(!step.actions.is_empty(), if step.again == Again::Once { "Do it once." } else { "You can repeat it." });
+    fact(!step.needs.is_empty(), &format!("It needs {}.", step.needs.join(", ")));
+    fact(!step.blocks, "The next step need not wait for it.");
+    let cause = |cause: &Cause| Block { says: cause.says.clone(), commands: cause.look.iter().map(line).collect() };
+    Shown {
+        id: step.id.clone(),
+        title: step.title.clone(),
+        phase: None,
+        who: step.people.clone().unwrap_or_else(|| "hagen".to_owned()),
+        expected: step.expected.to_string(),
+        facts: facts.join(" "),
+        notes: step.notes.clone(),
+        blocks,
+        causes: step.causes.iter().map(cause).collect(),
+    }
+}

@@ -1,0 +1,122 @@
+//! Planning needs no network, so every plan that a night may need is made here.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{json, shell};
+use crate::cli::Shell;
+use crate::support;
+
+fn steps(shell: &Shell, directory: &str) -> Vec<Value> {
+    json(&shell.read(&format!("{directory}/plan.json")))["procedure"]["steps"].as_array().unwrap().clone()
+}
+
+fn ids(shell: &Shell, directory: &str) -> String {
+    steps(shell, directory).iter().map(|step| step["id"].as_str().unwrap()).collect::<Vec<_>>().join(" ")
+}
+
+/// Each step can end, has a sourced time, and names only files that the plan has.
+fn assert_sound(shell: &Shell, directory: &str) {
+    let mut earlier = BTreeSet::new();
+    for step in steps(shell, directory) {
+        let list = |key: &str| step[key].as_array().unwrap().clone();
+        assert!(list("needs").iter().all(|id| earlier.contains(&id.to_string())), "{step}");
+        assert!(list("until").iter().all(|id| !earlier.contains(&id.to_string())), "{step}");
+        assert!(earlier.insert(step["id"].to_string()), "{step}");
+        assert!(!step["expected"]["source"].as_str().unwrap().is_empty(), "{step}");
+        let only_records = !list("do").is_empty()
+            && list("do").iter().all(|action| action.get("note").or(action.get("push")).is_some());
+        assert!(!list("after").is_empty() || step["approval"] == true || only_records, "{step}");
+        for word in step.to_string().split(['"', ' ', '=']).map(|word| word.trim_end_matches(['.', ','])) {
+            let is_file = ["alone/", "joining/", "serving/", "serving-", "moved/", "overlays/"]
+                .iter()
+                .any(|top| word.starts_with(top));
+            assert!(
+                !is_file || shell.there(&format!("{directory}/{word}")),
+                "{directory}: {} names {word}",
+                step["id"]
+            );
+        }
+    }
+}
+
+#[test]
+fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
+    let (shell, root) = (Shell::new(), env!("CARGO_MANIFEST_DIR"));
+    let below =
+        |directory: &str| std::fs::read_dir(format!("{root}/{directory}")).unwrap().map(|entry| entry.unwrap().path());
+    let examples = below("examples").map(|directory| directory.join("blueprint.yaml"));
+    let files: Vec<_> = below("blueprints")
+        .chain(examples)
+        .chain(below("tests/conformance/blueprints"))
+        .filter(|file| file.is_file())
+        .collect();
+    assert!(files.len() > 15);
+    for (number, file) in files.iter().enumerate() {
+        shell.write("b.yaml", &std::fs::read_to_string(file).unwrap());
+        for region in &support::loaded(file.to_str().unwrap(), None).regions {
+            let directory = format!("{number}-{}", region.name);
+            shell.run(&format!("recover plan b.yaml --lost {} --as ap-south-1 -o {directory}", region.name)).ends(0);
+            assert_sound(&shell, &directory);
+        }
+    }
+}
+
+#[test]
+fn the_steps_have_their_order_and_the_runbook_has_the_same() {
+    let shell = shell();
+    shell
+        .run("recover plan b.yaml --lost east --as south -o dr")
+        .ends(0)
+        .says("guessed: `regions.south.kubeContext` is `lab-south`");
+    assert_eq!(
+        ids(&shell, "dr"),
+        "drill.announce see.lost decide.lost gitops.hold fence.try pg.far pg.promote pg.clients svc.size edge.answers dns.out pg.archive pg.backup tell \
+         new.name new.infra new.operators new.secrets new.ready pg.slot old.open new.base pg.seed pg.members svc.start \
+         edge.name edge.ready dns.name decide.traffic dns.5 watch.5 dns.25 watch.25 dns.apply watch pg.saved fence.end clean git.merge decide.home"
+    );
+    shell.run("render b.yaml -o out").ends(0);
+    let failover =
+        |page: &str| shell.read(page).split("## Phase ").nth(1).unwrap().replace("blueprint/input-1.yaml", "BLUEPRINT");
+    assert_eq!(failover("dr/README.md"), failover("out/runbooks/region-east.md"));
+    shell.run("render b.yaml dr/overlays/joining.yaml -o dr/joining --check").ends(0);
+
+    shell.run("recover plan b.yaml --lost west -o secondary").ends(0);
+    assert!(ids(&shell, "secondary").contains("fence.try pg.release pg.clients"));
+    shell.run("recover plan b.yaml --planned --to west -o moved").ends(0);
+    assert!(
+        ids(&shell, "moved").contains("decide.move gitops.hold gitops.hold.east pg.keep pg.demote pg.far pg.promote")
+    );
+    assert_sound(&shell, "moved");
+}
+
+#[test]
+fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
+    let shell = shell();
+    shell.edit("b.yaml", "witness: 10s", "measured: {pg.promote: 7m}, witness: 10s");
+    shell.run("recover plan b.yaml --lost east -o dr").ends(0);
+    let first = shell.read("dr/plan.json");
+    shell.run("recover plan --again -o dr").ends(0);
+    assert_eq!(first, shell.read("dr/plan.json"));
+    assert!(shell.read("dr/README.md").contains("takes writes | hagen | 7m |"));
+}
+
+#[test]
+fn a_wrong_request_says_what_to_change_and_writes_nothing() {
+    let shell = shell();
+    for (flags, status, says) in [
+        ("--lost nort", 2, "the blueprint has: east, west"),
+        ("--lost east --to east", 2, "cannot take over"),
+        ("--lost east --as west", 2, "--to names the one that takes over"),
+        ("--planned --to east", 2, "primary already"),
+        ("--lost east --balancer a.example.com", 2, "name it with --as"),
+        ("--lost east --as south --zones west-a,b,c", 1, "listed twice"),
+        ("--lost east --as ../up", 1, "nothing was written"),
+    ] {
+        shell.run(&format!("recover plan b.yaml {flags} -o dr")).ends(status).says(says);
+        assert!(!shell.there("dr"), "{flags}");
+    }
+    shell.run("recover plan b.yaml --lost east -o .").ends(2).says("holds files and no plan");
+    shell.run("recover status dr").ends(2).says("`hagen recover plan` writes it");
+}

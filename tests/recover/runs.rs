@@ -1,0 +1,176 @@
+//! The guards and the journal, in situations that are hard to make with real systems.
+
+use std::os::unix::fs::PermissionsExt;
+use std::process::Stdio;
+
+use super::{json, shell};
+use crate::cli::{Ran, Shell};
+
+const RUN: &str = "run dr --until pg.promote";
+const DECIDE: &str = "approve dr decide.lost --because gone --confirm east";
+
+/// A world in which east is silent and west stands by.
+struct Night(Shell);
+
+impl Night {
+    fn new() -> Self {
+        Self::with("witness: 10s", "witness: 10s")
+    }
+
+    fn with(old: &str, new: &str) -> Self {
+        let shell = shell();
+        shell.edit("b.yaml", old, new);
+        shell.edit("b.yaml", "witness: 10s", "witness: 1s");
+        for program in ["bin/kubectl", "bin/curl", "bin/aws"] {
+            shell.write(program, include_str!("kubectl"));
+            std::fs::set_permissions(shell.path().join(program), std::fs::Permissions::from_mode(0o755)).unwrap();
+        }
+        shell.write("world/changes", "");
+        shell.write("world/east.error", "Unable to connect to the server: dial tcp: i/o timeout");
+        shell.run("recover plan b.yaml --lost east -o dr").ends(0);
+        Self(shell)
+    }
+
+    fn run(&self, line: &str) -> Ran {
+        let (mut command, root) = (self.0.command(&format!("recover {line}")), self.0.path());
+        command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
+        command.env("WORLD", root.join("world")).env("KUBECONFIG", root.join("none"));
+        Ran::of(line, command.stdin(Stdio::null()).output().unwrap())
+    }
+
+    fn remove(&self, name: &str) {
+        std::fs::remove_file(self.0.path().join(name)).unwrap();
+    }
+
+    fn changes(&self) -> String {
+        self.0.read("world/changes")
+    }
+}
+
+#[test]
+fn people_decide_and_the_promotion_happens_once_wherever_the_journal_ends() {
+    let night = Night::new();
+    night.run(RUN).ends(1).says("hagen recover approve dr decide.lost");
+    night.run("status dr").ends(1).says(" NOW  decide.lost  Give up east? (waits for on-call)");
+    night.run("approve dr decide.lost --because gone").ends(2).says("nothing was approved");
+    night.run("skip dr decide.lost --because hurry").ends(2).says("cannot be skipped");
+    night.run("approve dr pg.promot --because hurry").ends(2).says("did you mean `pg.promote`?");
+    assert_eq!(night.changes(), "");
+    night.run(DECIDE).ends(0);
+    night.run(RUN).ends(0);
+    let report = json(&night.run("report dr --format json").out);
+    assert_eq!(report["from"], "the last commit that reached the standby");
+    assert!(report["losses"][0]["atMost"].is_u64() && report["losses"][0]["bytesAtLeast"].is_null(), "{report}");
+
+    let journal = night.0.read("dr/journal.jsonl");
+    for end in (journal.find("gitops.hold").unwrap()..journal.len()).step_by(397) {
+        night.0.write("dr/journal.jsonl", &journal[..end]);
+        night.remove("world/configmap");
+        night.run(RUN).ends(0);
+    }
+    night.remove("dr/journal.jsonl");
+    night.run(RUN).ends(0);
+    assert_eq!(night.changes(), "promote west\n");
+}
+
+#[test]
+fn a_region_that_answers_is_given_up_only_against_the_witnesses_and_is_fenced_first() {
+    let night = Night::new();
+    night.remove("world/east.error");
+    night.run(DECIDE).ends(0);
+    night.run(RUN).ends(1).says("the API server of east does not answer; seen: it answers");
+    assert_eq!(night.changes(), "");
+    night.run("approve dr see.lost --because disks --confirm east").ends(0).says("You overrule");
+    night.run(RUN).ends(0);
+    assert_eq!(night.changes(), "scale east\npromote west\n");
+}
+
+#[test]
+fn refused_credentials_are_no_sign_of_death() {
+    let night = Night::with("regionFailover: 5m", "regionFailover: automatic");
+    night.0.write("world/east.error", "error: You must be logged in to the server (Unauthorized)");
+    night.run(RUN).ends(1).says("Unauthorized");
+    assert_eq!(night.changes(), "");
+    night.0.write("world/east.error", "The connection to the server east:443 was refused");
+    night.run(RUN).ends(0);
+    assert_eq!(night.changes(), "promote west\n");
+}
+
+#[test]
+fn the_fence_never_hits_the_survivor() {
+    let night = Night::new();
+    night.0.write("world/east.leads-to", "west");
+    night.run(RUN).ends(1);
+    night.run("approve dr see.lost --because sure --confirm east").ends(0);
+    night.run(DECIDE).ends(0);
+    night.run(RUN).ends(1).says("lab-east leads to the wrong cluster: it is that of west");
+    assert_eq!(night.changes(), "");
+}
+
+#[test]
+fn an_old_decision_and_a_running_gitops_tool_stop_the_run() {
+    let night = Night::new();
+    night.run(DECIDE).ends(0);
+    let mut entry = json(&night.0.read("dr/journal.jsonl"));
+    entry["at"] = (entry["at"].as_u64().unwrap() - 5 * 3_600_000).into();
+    night.0.write("dr/journal.jsonl", &entry.to_string());
+    night.remove("world/configmap");
+    night.run(RUN).ends(1).says("WAITS   decide.lost");
+    night.run(DECIDE).ends(0);
+    night.0.write("world/tracked", "shop");
+    night.run(RUN).ends(1).says("FAILED  gitops.hold");
+    assert_eq!(night.changes(), "");
+}
+
+#[test]
+fn a_run_does_not_begin_on_wrong_ground() {
+    let night = Night::with("allowDrills: true", "allowDrills: false");
+    night.run(DECIDE).ends(0);
+    night.run("run dr --drill").ends(1).says("allowDrills");
+    night.0.write("world/epoch", "4");
+    night.run(RUN).ends(1).says("the plan is stale: it starts from epoch 0");
+    night.0.write("world/west.error", "Unable to connect to the server: i/o timeout");
+    night.run(RUN).ends(2).says("context lab-west: Unable to connect").says("by hand");
+    night.run("status dr").ends(1).says("local journal only");
+    night.0.write("b.yaml", &night.0.read("b.yaml").replace('\n', "\r\n"));
+    night.run(RUN).lacks("stale");
+    night.0.edit("b.yaml", "max: 6", "max: 7");
+    night.run(RUN).ends(1).says("b.yaml has changed");
+    night.0.edit("dr/alone/west/kubernetes/shop.yaml", "8080", "8081");
+    night.run("run dr --keep-plan").ends(1).says("alone/ is not as it was planned");
+    assert_eq!(night.changes(), "");
+}
+
+#[test]
+fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
+    let night = Night::with("  escalation:", "  drills: {region-failover: quarterly}\n  escalation:");
+    night.run(DECIDE).ends(0);
+    let run = json(&night.0.read("dr/journal.jsonl"))["run"].clone();
+    let members = r#"{"writes":false,"system":"7","position":100,"committed":990}"#;
+    let value = |value: &str| format!(r#"{{"data":{{"result":[{{"value":[0,"{value}"]}}]}}}}"#);
+    let values = serde_json::json!({"members": members, "written": value("612"), "seen": value("1000")});
+    let events = [
+        (1300, "", "started"),
+        (1300, "see.lost", "began"),
+        (1340, "see.lost", "done"),
+        (1340, "decide.lost", "waits"),
+        (2900, "decide.lost", "approved"),
+        (2900, "decide.lost", "done"),
+        (2900, "pg.far", "noted"),
+        (2900, "pg.clients", "began"),
+        (2920, "pg.clients", "done"),
+        (2920, "edge.answers", "began"),
+        (2950, "edge.answers", "done"),
+    ];
+    let line = |(at, step, event): (u64, &str, &str)| {
+        let values = if event == "noted" { values.clone() } else { serde_json::json!({}) };
+        serde_json::json!({"at": at * 1000, "step": step, "event": event, "who": "kim", "text": "a|<b>", "values": values, "run": run}).to_string()
+    };
+    night.0.write("dr/journal.jsonl", &events.map(line).join("\n"));
+    let report = night.run("report dr").ends(0).says("| 32m | 31m | 40s |").says("| 32m30s **missed** | 31m | 40s |");
+    report.says("512 bytes").says("      decide.lost: 26m").says(r"kim: a\|&lt;b&gt;");
+    night
+        .run("report dr --history")
+        .says("| incident | recover: east is lost | 32m30s | 30m |")
+        .says("| region-failover | no record |");
+}
