@@ -59,7 +59,7 @@ postgres:
     image: registry.example.com/recover/postgres-patroni:15.4@sha256:618f9f7315683797fe8c75fb1833bdf7f9663bf996f6cc3bf9db2356a9d69f6a
     consensus:
       kind: etcd
-      # One member saves CPU time. promotion-kubernetes runs three.
+      # One member saves CPU time. The trial `planned` runs three.
       members: 1
       image: registry.example.com/recover/etcd:3.5.21@sha256:3c141cc951fe872b2ec669316e7688dd63cc28b6e22d476cc2f0935d422e8a24
       storage: {size: 1Gi}

@@ -18,12 +18,10 @@ from postgres import NEW_KEY, Failure
 FINALIZER = "hagen.dev/lab"
 SHIM = """#!{python} -IS
 import json, os, socket, sys
-words, verb, spaces = sys.argv[1:], 0, {spaces!r}
-# One control plane plays several: the context says which namespace of it is meant.
+words, verb = sys.argv[1:], 0
+# The lab's kubeconfig does not have the blueprint's contexts.
 if words[:1] == ["--context"]:
-    context, words = words[1], words[2:]
-    if words[:1] == ["--namespace"]:
-        words[1] = spaces.get(context, words[1])
+    words = words[2:]
 while verb < len(words) and words[verb].startswith("-"):
     verb += 1 if "=" in words[verb] else 2
 if words[verb:verb + 1] not in (["exec"], ["logs"]):
@@ -40,11 +38,9 @@ sys.exit(code)
 
 
 class Follower:
-    """Follows a namespace while it is entered; `command` runs a rendered script beside it. `spaces` are the namespaces that play
-    the clusters of contexts."""
+    """Follows a namespace while it is entered; `command` runs a rendered script beside it."""
 
-    def __init__(self, kubelet, namespace, spaces=None):
-        self.spaces = spaces or {}
+    def __init__(self, kubelet, namespace):
         self.kubelet, self.namespace, self.path = kubelet, namespace, f"/api/v1/namespaces/{namespace}/pods"
         self.stopped, self.thread, self.known, self.pods = threading.Event(), None, {}, {}
         self.directory = kubelet.scratch / "kubectl"
@@ -53,7 +49,7 @@ class Follower:
         self.directory.mkdir()
         kubectl = str(tools() / "kubectl")
         shim, line = self.directory / "kubectl", str(self.directory / "line")
-        shim.write_text(SHIM.format(python=sys.executable, kubectl=kubectl, config=self.kubelet.api.config, socket=line, spaces=self.spaces), encoding="utf-8")
+        shim.write_text(SHIM.format(python=sys.executable, kubectl=kubectl, config=self.kubelet.api.config, socket=line), encoding="utf-8")
         shim.chmod(0o755)
         self.server = socketserver.ThreadingUnixStreamServer(line, self.handler())
         threading.Thread(target=self.server.serve_forever, daemon=True).start()

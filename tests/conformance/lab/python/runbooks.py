@@ -114,7 +114,12 @@ def damaged_backup(out, execute):
         return execute(words[words.index("exec") + 1], *words[words.index("--") + 1:])
     page = Page(next(out.glob("runbooks/postgres-*/*/lost-backups.md")), shell)
     page.run("backrest info", "full backup")
-    page.run("--verbose verify", "^status: error", NUMBER=1)
+    try:
+        page.run("--verbose verify", "^status: error", NUMBER=1)
+    except Failure as error:
+        # The page names both outcomes. The damaged byte decides between them.
+        if "zst error" not in str(error):
+            raise
     page.run("backrest stanza-create")
     page.run("backrest check")
     ok("lost-backups.md finds the damaged file, and that the archive works")
