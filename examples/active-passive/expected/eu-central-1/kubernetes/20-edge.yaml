@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   gatewayClassName: istio
   infrastructure:
@@ -54,6 +56,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   parentRefs:
     - name: public
@@ -76,6 +80,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   parentRefs:
     - name: public
@@ -107,6 +113,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   deployment: |
     spec:
@@ -186,6 +194,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -10,6 +10,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 automountServiceAccountToken: false
 ---
 apiVersion: apps/v1
@@ -23,6 +25,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   replicas: 3
   revisionHistoryLimit: 5
@@ -157,6 +161,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -183,6 +189,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   # A crashing pod must not block a node drain.
@@ -205,6 +213,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-central-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -15,6 +15,7 @@ metadata:
     pod-security.kubernetes.io/warn: restricted
     pod-security.kubernetes.io/warn-version: latest
   annotations:
+    hagen.dev/epoch: '0'
     # Stop GitOps tools from deleting the namespace, which would delete everything in it, including data.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -29,6 +30,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
@@ -42,6 +45,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector: {}
   policyTypes: [Egress]

@@ -10,6 +10,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 automountServiceAccountToken: false
 ---
 apiVersion: apps/v1
@@ -23,6 +25,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   # Cold region (warm: 0%): no pods until it is activated.
   replicas: 0
@@ -158,6 +162,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -184,6 +190,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   # A crashing pod must not block a node drain.
@@ -206,6 +214,8 @@ metadata:
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
     hagen.dev/region: eu-west-1
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -14,6 +14,7 @@ metadata:
     hagen.dev/region: east
   # The identity of the members at the object stores that hold the WAL archive.
   annotations:
+    hagen.dev/epoch: '0'
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
@@ -31,6 +32,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 rules:
   # `list`, `watch` and `create` cannot be narrowed to names.
   - apiGroups: ['']
@@ -68,6 +71,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -90,6 +95,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -122,6 +129,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -148,6 +157,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -175,6 +186,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     external-dns.alpha.kubernetes.io/hostname: catalog.east.db.example.com
     external-dns.alpha.kubernetes.io/ttl: '60'
 spec:
@@ -203,6 +215,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   patroni.yml: |
     # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
@@ -575,6 +589,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -927,6 +942,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -950,6 +967,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 automountServiceAccountToken: false
 ---
 # Members must find each other before any of them is ready.
@@ -27,6 +29,8 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -56,6 +60,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -243,6 +248,8 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -266,6 +273,8 @@ metadata:
     app.kubernetes.io/name: etcd
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

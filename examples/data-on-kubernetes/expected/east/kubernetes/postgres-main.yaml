@@ -14,6 +14,7 @@ metadata:
     hagen.dev/region: east
   # The identity of the members at the object stores that hold the WAL archive.
   annotations:
+    hagen.dev/epoch: '0'
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
@@ -30,6 +31,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -62,6 +65,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -87,6 +92,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -113,6 +120,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     external-dns.alpha.kubernetes.io/hostname: main.east.db.example.com
     external-dns.alpha.kubernetes.io/ttl: '60'
 spec:
@@ -140,6 +148,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   patroni.yml: |
     # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
@@ -483,6 +493,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -835,6 +846,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -858,6 +871,8 @@ metadata:
     app.kubernetes.io/name: postgres
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -14,6 +14,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -43,6 +45,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   selector:
     app.kubernetes.io/component: cache
@@ -66,6 +70,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   start.sh: |
     #!/bin/sh
@@ -1281,6 +1287,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:
@@ -1338,6 +1346,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:
@@ -1392,6 +1402,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   # A broken pod must not block a node drain (R-K8-09).
@@ -1418,6 +1430,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   # A broken pod must not block a node drain (R-K8-09).
@@ -1444,6 +1458,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   # A broken pod must not block a node drain (R-K8-09).
@@ -1471,6 +1487,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-a
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -1591,6 +1609,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-a
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -1816,6 +1835,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-b
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -1936,6 +1957,7 @@ metadata:
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-b
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -2161,6 +2183,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-c
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -2281,6 +2305,7 @@ metadata:
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-c
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -2506,6 +2531,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-b
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2626,6 +2653,7 @@ metadata:
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: east-b
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -2851,6 +2879,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-c
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -2971,6 +3001,7 @@ metadata:
     hagen.dev/shard: '1'
     topology.kubernetes.io/zone: east-c
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -3196,6 +3227,8 @@ metadata:
     hagen.dev/region: east
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-a
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -3316,6 +3349,7 @@ metadata:
     hagen.dev/shard: '2'
     topology.kubernetes.io/zone: east-a
   annotations:
+    hagen.dev/epoch: '0'
     # To protect the data, stop GitOps tools from deleting this when it leaves the repository or its application is deleted.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -3541,6 +3575,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   backoffLimit: 6
   template:
@@ -3633,6 +3669,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   suspend: true
   schedule: 0 0 1 1 *
@@ -3730,6 +3768,7 @@ metadata:
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
   annotations:
+    hagen.dev/epoch: '0'
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
@@ -3746,6 +3785,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: store
     hagen.dev/region: east
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   schedule: '*/30 * * * *'
   timeZone: Etc/UTC

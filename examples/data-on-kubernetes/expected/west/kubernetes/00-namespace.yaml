@@ -14,6 +14,7 @@ metadata:
     pod-security.kubernetes.io/warn: restricted
     pod-security.kubernetes.io/warn-version: latest
   annotations:
+    hagen.dev/epoch: '0'
     # Stop GitOps tools from deleting the namespace, which would delete everything in it, including data.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -28,6 +29,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
@@ -41,6 +44,8 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector: {}
   policyTypes: [Egress]

@@ -11,6 +11,8 @@ metadata:
     app.kubernetes.io/name: pgbackrest
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   look.sh: |
     #!/bin/bash
@@ -51,6 +53,8 @@ metadata:
     app.kubernetes.io/name: pgbackrest
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   # Never runs on a schedule.
   suspend: true

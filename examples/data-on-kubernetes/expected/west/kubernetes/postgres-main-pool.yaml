@@ -14,6 +14,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 automountServiceAccountToken: false
 ---
 # Services reach PostgreSQL here (`via: pool`).
@@ -29,6 +31,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   type: ClusterIP
   selector:
@@ -53,6 +57,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   pgbouncer.ini: |
     ; PgBouncer relies on the primary's Service to follow a failover (X-PT-9).
@@ -122,6 +128,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   replicas: 3
   revisionHistoryLimit: 5
@@ -307,6 +315,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -329,6 +339,8 @@ metadata:
     app.kubernetes.io/name: pgbouncer
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

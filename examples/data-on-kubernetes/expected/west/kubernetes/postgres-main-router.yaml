@@ -13,6 +13,8 @@ metadata:
     app.kubernetes.io/name: haproxy
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -27,6 +29,8 @@ metadata:
     app.kubernetes.io/name: haproxy
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 data:
   haproxy.cfg: |
     # HAProxy probes Patroni, not the database port: an isolated primary still answers there (R-PG-20, X-PT-4).
@@ -118,6 +122,8 @@ metadata:
     app.kubernetes.io/name: haproxy
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   replicas: 3
   revisionHistoryLimit: 5
@@ -300,6 +306,8 @@ metadata:
     app.kubernetes.io/name: haproxy
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -322,6 +330,8 @@ metadata:
     app.kubernetes.io/name: haproxy
     app.kubernetes.io/part-of: store
     hagen.dev/region: west
+  annotations:
+    hagen.dev/epoch: '0'
 spec:
   podSelector:
     matchLabels:

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Restores the newest backup of each repository and all later WAL into a separate directory. Starts PostgreSQL on it without a TCP
-# port, reads every row, and reports the duration. The running cluster is not affected (R-BK-13).
+# Restores each repository to a random moment, in a separate directory. Starts PostgreSQL on it without a TCP
+# port, reads every row, runs the data checks, and reports the duration. The running cluster is not affected (R-BK-13).
 set -euo pipefail
 umask 077
 
 # Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: restores the newest backups into a separate directory, and reads them"; }
+usage() { echo "usage: ${0##*/}, without arguments: restores a random moment into a separate directory, and checks the data"; }
 case $#:${1:-} in
     0:) ;;
     1:--help | 1:-h) usage; exit 0 ;;
@@ -24,7 +24,7 @@ user=postgres
 # Use separate lock and spool paths. The running member archives with those in pgbackrest.conf, and a restore or WAL fetch that
 # shared them would block its archiving for a minute at a time.
 export PGBACKREST_LOCK_PATH="$data.pgbackrest/lock" PGBACKREST_SPOOL_PATH="$data.pgbackrest/spool" PGBACKREST_LOG_LEVEL_FILE=off
-pgbackrest=(pgbackrest --config="$config" --stanza="$stanza") from=() target=latest
+pgbackrest=(pgbackrest --config="$config" --stanza="$stanza") from=()
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
 refuse() { fail "$@"; }
@@ -149,10 +149,7 @@ sound() {
 }
 
 backrest() { "${pgbackrest[@]}" "$@"; }
-
-export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
-ask() { "$bin/psql" --no-psqlrc --host="$socket" --port="$port" --username="$user" --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$1"; }
-ended() { tail -n 50 -- "$socket/log" >&2; fail "repository $repository: PostgreSQL does not run on the restored data"; }
+restore() { env "${from[@]}" "${pgbackrest[@]}" --pg1-path="$data" --tablespace-map-all="$data.tablespaces" --archive-mode=off restore; }
 
 stop() {
     if [ -f "$data/postmaster.pid" ]; then
@@ -168,29 +165,100 @@ trap stop EXIT
 stop
 # Do not fill the volume, because the running member keeps its data there too.
 room "${data%/*}"
-damaged=
-for repository in "${repositories[@]}"; do
-    started=$SECONDS
-    mkdir -p -- "$data" "$socket"
-    # Continue even if files are damaged, because the newest backup may still be intact.
-    sound "$repository" || damaged+=" $repository"
+
+# --- The restore drill
+
+# draw: picks a random moment between the oldest usable backup and now, and chooses the backup for it. To repeat a drill, set
+# HAGEN_MOMENT to the time that it printed.
+draw() {
+    local known ends end now
     from=(PGBACKREST_REPO="$repository")
+    known=$(backrest --repo="$repository" --output=json info) || fail "repository $repository cannot be read"
+    newest=$({ grep -o '"max":"[0-9A-F]*"' <<< "$known" || true; } | tail -n 1 | cut -d '"' -f 4)
+    mapfile -t ends < <(made <<< "$known" | awk '$6 ~ /F$/ { print $5 }' | sort -n)
+    # Leave out the oldest of several full backups: it may expire during the drill.
+    [ "${ends[2]:-}" = '' ] || ends=("${ends[@]:1}")
+    now=$(date -u +%s)
+    before=$((now + 1))
+    for end in "${ends[@]}"; do
+        # A backup on an abandoned timeline does not lead to the present data.
+        if (before=$((end + 1)) choose) >/dev/null 2>&1; then
+            before=$((end + 1 + (RANDOM * 32768 + RANDOM) % (now > end ? now - end : 1)))
+            break
+        fi
+    done
+    if [ -n "${HAGEN_MOMENT:-}" ]; then before=$(date -u -d "$HAGEN_MOMENT" +%s) || fail 'HAGEN_MOMENT is not a time'; fi
+    target=$(date -u -d "@$before" '+%Y-%m-%d %H:%M:%S+00')
+    say "repository $repository: the moment is $target"
     choose
-    env "${from[@]}" "${pgbackrest[@]}" --pg1-path="$data" --tablespace-map-all="$data.tablespaces" --archive-mode=off restore
-    restored=$((SECONDS - started))
-    # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby, a private
-    # socket.
-    "$bin/pg_ctl" --pgdata="$data" --wait --timeout=86400 --log="$socket/log" \
-        --options="-p $port -c listen_addresses='' -c unix_socket_directories='$socket' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" start || ended
-    until recovers=$(ask 'SELECT pg_is_in_recovery()') || ended; [ "$recovers" = f ]; do sleep 5; done
-    replayed=$((SECONDS - started))
-    databases=$(ask 'SELECT datname FROM pg_database WHERE datallowconn')
+    from+=(PGBACKREST_TYPE=time PGBACKREST_TARGET="$target" PGBACKREST_TARGET_ACTION=promote)
+}
+
+# serve OPTIONS: starts PostgreSQL on the copy and waits until it has replayed the WAL. Fails if it stops instead.
+serve() {
+    # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby, a readable log.
+    # Without hot_standby, replay does not pause where the primary raised a limit such as max_connections.
+    local options="-p $port -c listen_addresses='' -c unix_socket_directories='$socket' -c unix_socket_permissions=0700"
+    options+=" -c hba_file='$socket/hba' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c shared_buffers=128MB"
+    options+=" -c synchronous_standby_names='' -c hot_standby=off"
+    options+=" -c logging_collector=off -c log_destination=stderr -c log_min_messages=warning -c lc_messages=C"
+    # The copy has the passwords of its moment, which may have changed since. Only this account can open the socket.
+    echo 'local all all trust' > "$socket/hba"
+    # Fetch WAL only from this repository, or another one would hide what is missing here.
+    PGBACKREST_REPO=$repository "$bin/pg_ctl" --pgdata="$data" --wait --timeout=43200 --log="$socket/log" \
+        --options="$options $1" start >> "$socket/log" 2>&1 || return 1
+    until "$bin/pg_isready" --quiet --host="$socket" --port="$port" --username="$user"; do
+        "$bin/pg_ctl" --pgdata="$data" status >/dev/null || return 1
+        sleep 1
+    done
+}
+
+ended() { tail -n 50 -- "$socket/log" >&2; fail "repository $repository: ${1:-PostgreSQL does not run on the restored data}"; }
+
+# replay: brings the copy to the moment. PostgreSQL recognises a moment only by a later commit, and an idle database has none.
+# The end of the archive then holds the data of that moment, provided that no gap ended the replay early.
+replay() {
+    if serve ''; then return 0; fi
+    grep -q 'recovery ended before configured recovery target was reached' "$socket/log" || ended
+    grep -q "restored log file \"$newest\"" "$socket/log" || ended "the archive has a gap before $newest"
+    say "repository $repository: the archive has no later commit, so its end stands for that moment"
+    serve "-c recovery_target_time=''" || ended
+}
+
+# ask DATABASE SQL: runs a read-only query. The leading blank keeps psql from reading the text as one of its own commands.
+ask() {
+    PGDATABASE=$1 PGOPTIONS="-c default_transaction_read_only=on -c statement_timeout=1h -c hagen.moment=${target/ /T}" \
+        "$bin/psql" --no-psqlrc --quiet --host="$socket" --port="$port" --username="$user" --tuples-only --no-align --command=" $2"
+}
+
+# examine: reads the copy and runs the data checks of the blueprint.
+# shellcheck disable=SC1003,SC1112,SC2016  # the queries are text
+examine() {
+    local database databases
+    databases=$(ask postgres 'SELECT datname FROM pg_database WHERE datallowconn')
     while IFS= read -r database; do
         # This reads every row and verifies the checksums of their pages. It does not read index pages.
-        "$bin/pg_dump" --host="$socket" --port="$port" --username="$user" --format=plain --file=/dev/null --dbname="$database"
-    done <<<"$databases"
+        PGDATABASE=$database "$bin/pg_dump" --host="$socket" --port="$port" --username="$user" --format=plain --file=/dev/null
+    done <<< "$databases"
+}
+
+damaged='' wrong='' longest=0
+for repository in "${repositories[@]}"; do
+    mkdir -p -- "$data" "$socket"
+    # Continue even if files are damaged, because the chosen backup may still be intact.
+    sound "$repository" || damaged+=" $repository"
+    draw
+    started=$SECONDS
+    restore
+    restored=$((SECONDS - started))
+    replay
+    replayed=$((SECONDS - started))
+    longest=$((replayed > longest ? replayed : longest))
+    examine
     readable=$((SECONDS - started))
     stop
-    echo "repository $repository: restored in $restored s, WAL replayed after $replayed s, read after $readable s"
+    say "repository $repository: restored in $restored s, WAL replayed after $replayed s, read after $readable s"
 done
 [ -z "$damaged" ] || fail "damaged files in repository$damaged: see the output of \`verify\` above"
+[ -z "$wrong" ] || fail "failed data checks:$wrong"
+
