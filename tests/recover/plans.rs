@@ -120,3 +120,16 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
     shell.run("recover plan b.yaml --lost east -o .").ends(2).says("holds files and no plan");
     shell.run("recover status dr").ends(2).says("`hagen recover plan` writes it");
 }
+
+#[test]
+fn a_third_region_gets_its_slot_before_the_promotion_and_follows_afterwards() {
+    let shell = shell();
+    shell.edit("b.yaml", "platform: {namespace", "  yonder: {role: secondary, zones: [a, b, c], traffic: 0%}\nplatform: {namespace");
+    shell.edit("b.yaml", "to: [west]", "to: [west, yonder]");
+    shell.edit("b.yaml", "endpoints: {", "endpoints: {yonder: main.yonder.example.com, ");
+    shell.run("recover plan b.yaml --lost east -o dr").ends(0);
+    assert_sound(&shell, "dr");
+    let page = shell.read("dr/README.md");
+    let order = ["--replicas=0 --request-timeout=5s", "slots.standby_yonder.type", "standby_cluster=null", "standby_cluster.host=main.west"];
+    assert!(order.map(|command| page.find(command).expect(command)).is_sorted());
+}

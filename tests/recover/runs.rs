@@ -174,3 +174,16 @@ fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
         .says("| incident | recover: east is lost | 32m30s | 30m |")
         .says("| region-failover | no record |");
 }
+
+#[test]
+fn a_drill_stops_the_living_primary_itself_and_its_decisions_count_for_no_incident() {
+    let night = Night::new();
+    night.remove("world/east.error");
+    night.run("run dr --drill").ends(1).says("WAITS   drill.announce");
+    night.run("approve dr drill.announce --because told").ends(0);
+    night.run(DECIDE).ends(0);
+    night.run(RUN).ends(1).says("began as a drill");
+    night.run("run dr --drill --until pg.promote").ends(0);
+    assert_eq!(night.changes(), "scale east\npromote west\n");
+    night.run("report dr").says("This drill").says("the old primary was stopped");
+}
