@@ -29,6 +29,11 @@ pub fn add(script: &mut Script<'_>) {
     if script.blueprint.spec.monitoring.is_some() && script.intent.to.is_some() {
         tell = tell.note(format!("Deploy alone/global/alerts, so that {} pages nobody any more.", lost.region));
     }
+    if script.intent.to.is_some() {
+        tell = tell.note(
+            "Until the step git.merge, deploy nothing from the former blueprint, and use the pages in alone/runbooks.",
+        );
+    }
     if !script.blueprint.redis.is_empty() {
         tell = tell.note(format!("Redis is not replicated between regions. Its data in {} is gone.", lost.region));
     }
@@ -66,7 +71,8 @@ fn witness(script: &mut Script<'_>, lost: &Site) -> usize {
             .after(checks.into_iter().map(|check| check.overrulable()))
             .takes(times::witnesses(blueprint))
             .until(&[&point_of_no_return])
-            .cause("If only the link between the regions is down, do not fail over. If the region is healthy, use a planned move, which loses nothing.");
+            .cause("If only the link between the regions is down, do not fail over. If the region is healthy, use a planned move, which loses nothing.")
+            .cause("If the region answers but its database is beyond repair, approve this step. The fence then stops that database.");
         let (hold, confirm) = (blueprint.spec.operations.recovery.witness.secs(), Some(lost.region.clone()));
         script.add(Step { mode: Mode::Incident, hold, confirm, ..step.marks(Mark::Witnesses) });
     }
@@ -85,6 +91,7 @@ fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
         false => "The primary stops keeping WAL for it, so it will need a new copy.",
     };
     let step = script.people("decide.lost", format!("Give up {}?", lost.region)).note(cost);
+    let step = step.note("The coordinator of the incident decides. Until one has joined, that is you.");
     let step = step.takes(Estimate::field(decision.region_failover, "operations.decision.regionFailover"));
     script.add(Step { confirm: Some(lost.region.clone()), ..step });
 }
@@ -100,6 +107,7 @@ fn fence(script: &mut Script<'_>, lost: &Site) {
         let step = step
             .note("If the cluster is silent, go on. Cut the region off at the provider as soon as you can.")
             .note("A returning region elects its old primary again, so repeat this step until that cannot happen. hagen does so every 10 s for as long as it runs.")
+            .note("You can go back only before a promotion. After it, the old primary would be a second one.")
             .does(Action::Try(here.scale(0)))
             .after([here.is_fenced()])
             .takes(times::restart(here.cluster))

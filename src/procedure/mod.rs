@@ -88,6 +88,7 @@ impl Procedure {
         }
     }
 
+    #[cfg(feature = "live")]
     pub fn step(&self, id: &str) -> Option<&Step> {
         self.steps.iter().find(|step| step.id == id)
     }

@@ -50,13 +50,20 @@ pub fn add(script: &mut Script<'_>) {
     }
     for cluster in others {
         let here = script.database(cluster, &site);
-        let what =
-            if primary.is_some() { "Start it and wait until it has the data" } else { "Restore the newest backup" };
+        let (region, name) = (&site.region, &cluster.name);
+        let what = match (&primary, &cluster.spec.backup) {
+            (Some(_), _) => {
+                format!("Start it and wait until it has the data: joining/{region}/patroni/{name}/README.md.")
+            }
+            (None, Some(_)) => {
+                format!("Restore the newest backup: joining/runbooks/postgres-{name}/{region}/data-corruption.md.")
+            }
+            (None, None) => {
+                "It has no backup and no other region, so ALL ITS DATA IS LOST. Approve to start it empty.".to_owned()
+            }
+        };
         let step = script.people(here.id("pg.seed"), format!("Fill {}", here.title())).marks(Mark::Redundant);
-        script.add(step.note(format!(
-            "{what}: joining/{}/patroni/{}/README.md. Start no service before that, or it writes into an empty database.",
-            site.region, cluster.name
-        )));
+        script.add(step.note(what).note("Lead no client there before that, or it writes into an empty database."));
     }
     for store in blueprint.redis.iter().filter(|store| has(model, "redis", &store.name)) {
         redis(script, &site, store);

@@ -15,7 +15,7 @@ use crate::plan::Kind;
 pub fn promote(here: Database<'_>, guards: impl IntoIterator<Item = Check>) -> Step {
     let step = Step::new(here.id("pg.promote"), format!("{} takes writes", here.title()))
         .at(here.site)
-        .note("Two regions that both accept writes cannot be merged again. After this step, never start the old primary unchanged.")
+        .note("Do this only after the decision. Two regions that both accept writes cannot be merged again. After this step, never start the old primary unchanged.")
         .before([here.stands_by(1)])
         .before(guards)
         .runs(here.edit(&["standby_cluster=null".to_owned()]))

@@ -20,6 +20,7 @@ struct Page {
     title: String,
     /// The commands that make the plan. The page inside a plan has none.
     plan: Vec<String>,
+    directory: String,
     is_loss: bool,
     rto: Option<String>,
     rpo: Option<String>,
@@ -55,18 +56,24 @@ pub(super) fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = plan.blueprint;
     let environment: Vec<String> = blueprint.environment.iter().map(|name| format!("--environment={name}")).collect();
     let arguments = |stage: Stage| {
-        [vec!["BLUEPRINT".to_owned(), format!("overlays/{}.yaml", stage.name())], environment.clone()].concat()
+        [vec!["/PATH/TO/BLUEPRINT".to_owned(), format!("overlays/{}.yaml", stage.name())], environment.clone()].concat()
     };
     let inputs = Inputs { arguments: &arguments, joining: None, guessed: &[] };
-    let command = |flags: &[&str]| {
-        Call::new(&["hagen", "recover", "plan", "BLUEPRINT"]).with(&environment).with(flags).with(&["-o", "dr"]).line()
-    };
+    let command =
+        |flags: &[&str]| Call::new(&["hagen", "recover", "plan", "BLUEPRINT"]).with(&environment).with(flags).line();
     for region in &blueprint.regions {
         let name = &region.name;
         let mut push = |page: &str, intent: Intent, commands: Vec<String>| {
             let (path, origins) = (format!("runbooks/{page}-{name}.md"), vec![path!["regions", name]]);
             let file = File { path, kind: ArtifactKind::Markdown, region: None, template: TEMPLATE, origins };
-            jobs.push(file, &Page { plan: commands, ..self::page(&Procedure::new(plan, &intent, &inputs)) });
+            jobs.push(
+                file,
+                &Page {
+                    plan: commands,
+                    directory: format!("dr/{page}-{name}"),
+                    ..self::page(&Procedure::new(plan, &intent, &inputs))
+                },
+            );
         };
         let to = Intent::survivor(blueprint, name);
         let first = to.is_some().then(|| command(&["--lost", name]));
@@ -102,6 +109,7 @@ fn page(procedure: &Procedure) -> Page {
     Page {
         title: procedure.title(),
         plan: Vec::new(),
+        directory: ".".to_owned(),
         is_loss: procedure.intent.lost.is_some(),
         rto: procedure.rto.map(time),
         rpo: procedure.rpo.map(time),
@@ -114,9 +122,12 @@ fn page(procedure: &Procedure) -> Page {
 
 fn shown(step: &Step) -> Shown {
     let line = |call: &Call| call.name.clone().unwrap_or_else(|| call.line());
+    // A run reads JSON where people read a table.
+    let for_people =
+        |line: String| line.trim_end_matches(" --output=json").trim_end_matches(" --format=json").to_owned();
     let check = |when: &str, check: &Check| Block {
         says: format!("{when} {}:", check.says),
-        commands: check.other.iter().chain([&check.ask]).map(line).collect(),
+        commands: check.other.iter().chain([&check.ask]).map(line).map(for_people).collect(),
     };
     let action = |action: &Action| match action {
         Action::NameBalancer(ask) => Some(format!("{} \"$({})\"", plan_again().line(), ask.line())),

@@ -77,8 +77,9 @@ fn the_steps_have_their_order_and_the_runbook_has_the_same() {
          edge.name edge.ready dns.name decide.traffic dns.5 watch.5 dns.25 watch.25 dns.apply watch pg.saved fence.end clean git.merge decide.home"
     );
     shell.run("render b.yaml -o out").ends(0);
-    let failover =
-        |page: &str| shell.read(page).split("## Phase ").nth(1).unwrap().replace("blueprint/input-1.yaml", "BLUEPRINT");
+    let failover = |page: &str| {
+        shell.read(page).split("## Phase ").nth(1).unwrap().replace("blueprint/input-1.yaml", "/PATH/TO/BLUEPRINT")
+    };
     assert_eq!(failover("dr/README.md"), failover("out/runbooks/region-east.md"));
     shell.run("render b.yaml dr/overlays/joining.yaml -o dr/joining --check").ends(0);
 
@@ -112,6 +113,7 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
         ("--planned --to east", 2, "primary already"),
         ("--lost east --balancer a.example.com", 2, "name it with --as"),
         ("--lost east --as south --zones west-a,b,c", 1, "listed twice"),
+        ("--lost east --as south --zones east-a,b,c", 2, "lies in the lost region"),
         ("--lost east --as ../up", 1, "nothing was written"),
     ] {
         shell.run(&format!("recover plan b.yaml {flags} -o dr")).ends(status).says(says);
@@ -124,12 +126,21 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
 #[test]
 fn a_third_region_gets_its_slot_before_the_promotion_and_follows_afterwards() {
     let shell = shell();
-    shell.edit("b.yaml", "platform: {namespace", "  yonder: {role: secondary, zones: [a, b, c], traffic: 0%}\nplatform: {namespace");
+    shell.edit(
+        "b.yaml",
+        "platform: {namespace",
+        "  yonder: {role: secondary, zones: [a, b, c], traffic: 0%}\nplatform: {namespace",
+    );
     shell.edit("b.yaml", "to: [west]", "to: [west, yonder]");
     shell.edit("b.yaml", "endpoints: {", "endpoints: {yonder: main.yonder.example.com, ");
     shell.run("recover plan b.yaml --lost east -o dr").ends(0);
     assert_sound(&shell, "dr");
     let page = shell.read("dr/README.md");
-    let order = ["--replicas=0 --request-timeout=5s", "slots.standby_yonder.type", "standby_cluster=null", "standby_cluster.host=main.west"];
+    let order = [
+        "--replicas=0 --request-timeout=5s",
+        "slots.standby_yonder.type",
+        "standby_cluster=null",
+        "standby_cluster.host=main.west",
+    ];
     assert!(order.map(|command| page.find(command).expect(command)).is_sorted());
 }

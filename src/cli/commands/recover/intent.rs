@@ -55,6 +55,10 @@ pub fn intent(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Failure> {
     if name.is_none() && !args.planned && (args.balancer.is_some() || !args.with.is_empty()) {
         return refuse("--balancer and --with are about a new region".to_owned(), "name it with --as");
     }
+    let lost = args.lost.as_ref().filter(|lost| name.as_ref() != Some(lost)).and_then(|lost| blueprint.region(lost));
+    if let Some(zone) = args.zones.iter().find(|zone| lost.is_some_and(|lost| lost.spec.zones.contains(zone))) {
+        return refuse(format!("the zone {zone} lies in the lost region"), "give --zones of the new region");
+    }
     let zones = args.zones.iter().map(|zone| zone.trim().to_owned()).filter(|zone| !zone.is_empty()).collect();
     Ok(Intent { lost: args.lost.clone(), to, new: name.map(|name| NewRegion { name, zones, balancer: None }) })
 }

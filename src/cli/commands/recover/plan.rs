@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::{directory, intent};
-use crate::blueprint::Blueprint;
 use crate::blueprint::load::{Decoded, Loaded};
 use crate::blueprint::version::VERSION;
+use crate::blueprint::{Blueprint, Postgres};
 use crate::cli::args::{FindingsFormat, Rendering, recover::Plan as Args};
 use crate::cli::commands::rendering::{self, Rendered};
 use crate::cli::commands::templates;
@@ -126,6 +126,14 @@ pub fn run(args: &Args, output: &mut Output) -> Result<ExitStatus, Failure> {
     };
     may_replace(&args.output, &saved)?;
     save(&args.output, &mut saved, &material, &overlays, &blueprints)?;
+    let has_copy =
+        |cluster: &&Postgres| intent.to.as_ref().and_then(|to| cluster.role(blueprint.region(to)?)).is_some();
+    for cluster in blueprint.postgres.iter().filter(|p| p.is_rendered() && p.spec.backup.is_none() && !has_copy(p)) {
+        output.note(&format!(
+            "warning: PostgreSQL {} loses all its data; give it `backup` or `crossRegion`",
+            cluster.name
+        ));
+    }
     summarise(&args.output, &saved.procedure, &overlays, output);
     Ok(ExitStatus::Ok)
 }
