@@ -75,8 +75,8 @@ impl Call {
 
     /// A check of this command. `says` is a statement that is true if the check holds.
     pub fn shows(self, expect: Expect, says: impl Into<String>) -> Check {
-        let (other, fleeting, overrulable, writes) = Default::default();
-        Check { says: says.into(), ask: self, other, expect, fleeting, overrulable, writes }
+        let (other, fleeting, overrulable, writes, standing) = Default::default();
+        Check { says: says.into(), ask: self, other, expect, fleeting, overrulable, writes, standing }
     }
 }
 
@@ -96,6 +96,8 @@ pub struct Check {
     pub overrulable: bool,
     /// Asking may write something, so a dry run leaves it out.
     pub writes: bool,
+    /// It must hold in quiet times already, so a dry run fails without it.
+    pub standing: bool,
 }
 
 impl Check {
@@ -105,6 +107,10 @@ impl Check {
 
     pub fn fleeting(self) -> Self {
         Self { fleeting: true, ..self }
+    }
+
+    pub fn standing(self) -> Self {
+        Self { standing: true, ..self }
     }
 
     pub fn overrulable(self) -> Self {
@@ -146,7 +152,7 @@ pub enum Expect {
     Available,
     /// The nodes of these pods lie in so many zones. The other command lists the nodes with their zones.
     Spread(usize),
-    /// The StatefulSet is silent, gone or stopped, or it was made after this epoch.
+    /// The StatefulSet is silent, gone or stopped. One of a later epoch belongs to another recovery.
     Fenced(u32),
     /// Prometheus returns a value below this.
     Below(f64),

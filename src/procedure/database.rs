@@ -127,6 +127,26 @@ impl Database<'_> {
         Some(ask.shows(Expect::PrintsNot(old.clone()), format!("no member has {old} any more")).fleeting())
     }
 
+    /// Creates the repositories of the next generation, so that archiving works as soon as a member has the new path.
+    pub fn prepare_archive(self) -> Option<Call> {
+        let mut next = self.cluster.clone();
+        next.spec.backup.as_mut()?.generation += 1;
+        let stores = next.spec.backup.as_ref()?.to.iter().filter_map(|to| self.blueprint.spec.backup.get(to.parts().1));
+        let path = |(store, number)| {
+            format!("--repo{number}-path={}", next.repository(&self.site.system, self.blueprint.primary(), store))
+        };
+        let stanza = format!("--stanza={}", names::stanza(&next.name));
+        Some(
+            self.exec(&["pgbackrest", &stanza, "--no-online", "stanza-create"])
+                .with(&stores.zip(1..).map(path).collect::<Vec<_>>()),
+        )
+    }
+
+    /// Writes dirty pages now, so that a shutdown has little left to write.
+    pub fn checkpoint(self) -> Call {
+        self.sql("checkpoint", "CHECKPOINT").within(600)
+    }
+
     pub fn slots(self) -> Call {
         self.sql("slots", "SELECT slot_name FROM pg_replication_slots")
     }

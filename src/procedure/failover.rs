@@ -5,8 +5,9 @@ use super::database::Database;
 use super::script::Script;
 use super::site::{Part, Site};
 use super::step::{Action, Again, Mark, Mode, Step};
-use super::{edge, gitops, takeover};
+use super::{edge, gitops, takeover, traffic};
 use crate::assess::{Estimate, region as times};
+use crate::blueprint::raw::DnsFailover;
 use crate::blueprint::{PostgresRole, names};
 
 pub fn add(script: &mut Script<'_>) {
@@ -18,9 +19,13 @@ pub fn add(script: &mut Script<'_>) {
     if let Some(site) = script.site(Part::Primary) {
         databases(script, &lost, &site);
         takeover::clients(script, &site);
+        // Where health checks have moved the clients already, the smoke tests hold nothing back.
+        let is_held = script.records().iter().any(|record| record.failover != DnsFailover::Automatic);
+        let tests = traffic::smoke_tests(script, &site);
+        tests.iter().filter(|_| is_held).for_each(|test| script.add(test.clone()));
         takeover::public_names(script, &site);
         takeover::start_backups(script, &site);
-        takeover::others(script, &site);
+        tests.into_iter().filter(|_| !is_held).for_each(|test| script.add(test.aside()));
     }
     let mut tell = script.people("tell", "Tell people").note("Send the messages of runbooks/incident.md.");
     if let Some(status) = &script.blueprint.spec.operations.channels.status {
@@ -127,7 +132,14 @@ fn databases(script: &mut Script<'_>, lost: &Site, site: &Site) {
             Some(PostgresRole::Standby) if in_pods => {
                 script.add(note_position(here, lost));
                 takeover::keep_wal(script, here);
-                script.add(takeover::promote(here, [old.is_fenced()]));
+                // A slow API server looks silent, too. A primary that still sends WAL is alive for sure.
+                let mut step = takeover::promote(here, [old.is_fenced(), here.is_cut_off(old)]);
+                for third in script.all(&[Part::Living]).iter().filter(|site| script.role(cluster, site).is_some()) {
+                    let third = script.database(cluster, third);
+                    step = step.before([third.stands_by(1).overrulable(), here.has_caught_up(third).overrulable()]);
+                    step = step.cause(format!("If {0} is ahead or promoted, plan with --to {0}.", third.site.region));
+                }
+                script.add(step.cause("If WAL still arrives, the old primary runs. Stop it, or cut it off."));
             }
             _ => script.add(takeover::promote_by_hand(script, here)),
         }

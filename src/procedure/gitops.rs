@@ -40,10 +40,11 @@ pub(super) fn hold(script: &mut Script<'_>) {
                     .kubectl(&["get", "namespace", &site.namespace, marks])
                     .shows(Expect::Prints(String::new()), says);
                 let step = step.cause("Suspend the tool yourself and approve. With operations.gitops, hagen does it.");
-                Step { strict: true, ..step.after([free.fleeting().overrulable()]) }
+                Step { strict: true, ..step.after([free.fleeting().overrulable().standing()]) }
             }
         };
-        script.add(step);
+        // A failover does not wait for a third region.
+        script.add(Step { blocks: site.part == Part::Primary || script.intent.lost.is_none(), ..step });
     }
 }
 
@@ -65,7 +66,7 @@ pub(super) fn release(script: &mut Script<'_>, stage: Stage) {
     ));
     let Some(gitops) = &script.blueprint.spec.operations.gitops else { return script.add(merge) };
     script.add(merge.does(Action::Publish(stage)).after(merged(gitops, stage)));
-    for site in living(script) {
+    for site in script.sites().into_iter().filter(|site| site.part != Part::Lost) {
         let Some((resume, state)) = script.suspend(&site, false).zip(state(script, &site)) else { continue };
         let same = site.server_side("diff", stage, None).shows(Expect::Applied, "the repository holds what runs");
         let step = Step::new(site.step("gitops.release"), format!("The GitOps tool applies to {} again", site.region));

@@ -1,8 +1,11 @@
 //! A planned move of the primary. The old one becomes a standby first, so no row is lost and nothing is copied again.
 
+use super::call::Expect;
+use super::database::Database;
+use super::intent::Stage;
 use super::script::Script;
 use super::site::Part;
-use super::step::{Again, Mark, Step};
+use super::step::{Action, Again, Mark, Step};
 use super::{gitops, takeover, traffic};
 use crate::assess::region as times;
 use crate::blueprint::names;
@@ -23,14 +26,18 @@ pub fn add(script: &mut Script<'_>) {
         decide.note("Writes fail from the step pg.demote until the pools lead to the new primary. Clients must retry.");
     script.add(Step { confirm: Some(site.region.clone()), ..decide });
     gitops::hold(script);
-    for &(_, new) in &pairs {
+    for &(old, new) in &pairs {
         takeover::keep_wal(script, new);
+        if old.cluster.has_router() {
+            script.add(route(old, new));
+        }
     }
     for &(old, new) in &pairs {
         let step = Step::new(old.id("pg.demote"), format!("{} becomes a standby", old.title()))
             .at(&home)
             .note("You can undo this only before the step pg.promote.")
             .before([new.follows(old)])
+            .does(Action::Try(old.checkpoint()))
             .runs(old.edit(&old.standby_of(new)))
             .after([old.stands_by(old.count())])
             .takes(times::restart(old.cluster))
@@ -41,6 +48,9 @@ pub fn add(script: &mut Script<'_>) {
         let step = Step::new(new.id("pg.far"), format!("{} has every row", new.title())).at(&site);
         let step = step.after([new.has_caught_up(old)]).takes(times::restart(old.cluster));
         script.add(Step { undo, ..step.until(&[&new.id("pg.promote")]) });
+    }
+    // Until here, every database can still go back.
+    for &(old, new) in &pairs {
         script.add(takeover::promote(new, [old.stands_by(old.count()), new.has_caught_up(old)]));
     }
     for cluster in blueprint.postgres.iter().filter(|cluster| clusters.iter().all(|moved| moved.name != cluster.name)) {
@@ -50,12 +60,25 @@ pub fn add(script: &mut Script<'_>) {
         );
     }
     takeover::clients(script, &site);
-    takeover::others(script, &site);
     for &(old, _) in &pairs {
         let readers = old.cluster.spec.cross_region.iter().flat_map(|cross| &cross.to);
         script.add(takeover::drop_slots(old, &readers.map(|region| names::standby_slot(region)).collect::<Vec<_>>()));
     }
     takeover::start_backups(script, &site);
-    traffic::smoke_tests(script, &site);
+    traffic::smoke_tests(script, &site).into_iter().for_each(|test| script.add(test));
     takeover::public_names(script, &site);
+}
+
+/// A primary's router drops a leader that stops writing, and with it the last WAL. A standby's router does not.
+fn route(old: Database<'_>, new: Database<'_>) -> Step {
+    let labels = format!("{}={},{}=router", names::INSTANCE, old.cluster.object(), names::COMPONENT);
+    let call = |verb| old.site.server_side(verb, Stage::Moved, Some(&labels));
+    let applied = call("diff").shows(Expect::Applied, "the router equals the stage moved").fleeting();
+    Step::new(old.id("pg.route"), format!("The router of {} also leads to a standby", old.title()))
+        .at(old.site)
+        .note("The last WAL leaves through it. Its pods are replaced, so clients reconnect once.")
+        .runs(call("apply"))
+        .after([applied, old.site.available("router", "every router has"), new.follows(old)])
+        .takes(times::pods(3))
+        .until(&[&old.id("pg.demote")])
 }

@@ -48,6 +48,9 @@ pub fn add(script: &mut Script<'_>) {
     for &(here, source) in &pairs {
         seed(script, here, source);
     }
+    // Without a running member, the last wave would start an empty primary.
+    let filled = others.iter().filter(|p| p.on_kubernetes() && (primary.is_some() || p.spec.backup.is_some()));
+    let filled: Vec<Check> = filled.map(|cluster| script.database(cluster, &site).writes()).collect();
     for cluster in others {
         let here = script.database(cluster, &site);
         let (region, name) = (&site.region, &cluster.name);
@@ -70,7 +73,7 @@ pub fn add(script: &mut Script<'_>) {
     }
     if site.on_kubernetes {
         let step = Step::new("svc.start", format!("Everything runs in {}", site.region));
-        let step = step.before(pairs.iter().map(|(here, source)| here.follows(*source)));
+        let step = step.before(pairs.iter().map(|(here, source)| here.follows(*source))).before(filled);
         let runs =
             model.components.iter().any(|part| matches!(part.id.kind, Kind::Service | Kind::Pool | Kind::Router));
         let step = script.applies(step, &site, Stage::Joining, None);
@@ -147,6 +150,11 @@ fn provide(script: &mut Script<'_>, site: &Site, model: &RegionPlan<'_>) {
             .after([apis.against(objects).fleeting()])
             .after(storage_classes(script, site))
             .after(is_autoscaled.then(|| metrics.fleeting().overrulable()));
+    let operators = match script.suspend(site, true) {
+        Some(_) => operators
+            .note("Create the GitOps object of this region suspended. hagen resumes it after the data is there."),
+        None => operators,
+    };
     let made = secrets(site, model, Maker::People).map(|check| {
         let step = script.people("new.secrets", format!("Create the Secrets in {}", site.region));
         listed(
@@ -182,7 +190,8 @@ fn open(script: &mut Script<'_>, new: &Site) {
         } else {
             step.needs.push(format!("pg.follow.{}", site.region));
         }
-        script.add(script.applies(step, site, Stage::Joining, None).takes(times::pods(1)));
+        let step = script.applies(step, site, Stage::Joining, None).takes(times::pods(1));
+        script.add(Step { blocks: site.part == Part::Primary, ..step });
     }
 }
 

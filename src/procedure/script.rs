@@ -165,6 +165,8 @@ impl<'a> Script<'a> {
             .server_side("diff", stage, labels)
             .shows(Expect::Applied, format!("the objects equal the stage {name}"));
         let (call, resume) = (site.server_side("apply", stage, labels), self.suspend(site, false));
+        // A GitOps tool would apply all waves at once, past the guards between them.
+        let resume = resume.filter(|_| labels.is_none());
         let mild = (site.part != Part::New).then(|| self.low_risk(site, stage));
         let step = step.at(site).before([not_later]).before(mild).does(Action::Apply { stage, call, resume });
         Step { progress: site.troubles(), ..step.after([reached, applied.fleeting().overrulable()]) }
@@ -178,7 +180,7 @@ impl<'a> Script<'a> {
         let demoted = stage == Stage::Moved && site.region == self.blueprint.primary().name;
         let says = "no change is riskier than a rolling restart, except the planned ones of PostgreSQL";
         let diff = diff.with(&["--live=kubernetes", &region, &context, "--exit-zero", "--format=json"]).within(300);
-        diff.shows(Expect::LowRisk { databases, demoted }, says).overrulable()
+        diff.shows(Expect::LowRisk { databases, demoted }, says).overrulable().standing()
     }
 
     /// The rendered DNS script of a stage.

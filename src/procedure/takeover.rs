@@ -5,7 +5,7 @@ use super::database::Database;
 use super::edge;
 use super::script::Script;
 use super::site::{Part, Site};
-use super::step::{Again, Mark, Step};
+use super::step::{Action, Again, Mark, Step};
 use crate::assess::region as times;
 use crate::blueprint::raw::DnsFailover;
 use crate::blueprint::{PostgresRole, names};
@@ -91,7 +91,7 @@ pub fn clients_write(here: Database<'_>) -> impl Iterator<Item = Check> {
     pools.into_iter().chain([here.accepts_clients()])
 }
 
-/// Applies the stage in the new primary region, and waits for its services.
+/// Applies the stage in the new primary region and the other living ones, and waits for the services.
 pub fn clients(script: &mut Script<'_>, site: &Site) {
     let (blueprint, stage) = (script.blueprint, script.first_stage());
     if blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
@@ -109,8 +109,12 @@ pub fn clients(script: &mut Script<'_>, site: &Site) {
     let step = Step::new("pg.clients", format!("{} runs as the primary region", site.region))
         .note("This leads the region's clients to its own database, and turns its backups on. It needs no DNS change.")
         .before(databases.iter().map(|db| db.writes()));
-    let step = script.applies(step, site, stage, None).after(databases.iter().flat_map(|db| clients_write(*db)));
+    let mut step = script.applies(step, site, stage, None).after(databases.iter().flat_map(|db| clients_write(*db)));
+    let promoted = script.standbys(site).into_iter().filter(|_| script.intent.lost.is_some());
+    step.actions
+        .extend(promoted.filter_map(|cluster| script.database(cluster, site).prepare_archive()).map(Action::Try));
     script.add(step.takes(times::pods(pools.max().unwrap_or(1))).until(&["old.open"]).marks(Mark::Writes));
+    others(script, site);
     if script.has(Kind::Service) {
         let step = Step::new("svc.size", format!("The services of {} have their full size", site.region))
             .at(site)
@@ -122,11 +126,12 @@ pub fn clients(script: &mut Script<'_>, site: &Site) {
 }
 
 /// Leads the other living regions to the primary region.
-pub fn others(script: &mut Script<'_>, primary: &Site) {
+fn others(script: &mut Script<'_>, primary: &Site) {
     let (blueprint, stage) = (script.blueprint, script.first_stage());
     for site in script.all(&[Part::Living]).iter().filter(|site| site.on_kubernetes) {
         let title = format!("{} follows {}", site.region, primary.region);
         let mut step = Step::new(format!("pg.follow.{}", site.region), title);
+        step.needs.push(site.step("gitops.hold"));
         let mut streams = Vec::new();
         for cluster in script.standbys(primary).into_iter().filter(|cluster| script.role(cluster, site).is_some()) {
             let (here, there) = (script.database(cluster, site), script.database(cluster, primary));

@@ -21,7 +21,7 @@ pub fn add(script: &mut Script<'_>) {
         if has_records {
             balancer(script, site);
         }
-        smoke_tests(script, site);
+        smoke_tests(script, site).into_iter().for_each(|test| script.add(test));
         if script.blueprint.spec.monitoring.is_some() {
             monitor(script, site);
         }
@@ -75,8 +75,9 @@ fn balancer(script: &mut Script<'_>, site: &Site) {
     script.add(step);
 }
 
-/// Adds the user's smoke tests of a region.
-pub fn smoke_tests(script: &mut Script<'_>, site: &Site) {
+/// The user's smoke tests of a region.
+pub fn smoke_tests(script: &Script<'_>, site: &Site) -> Vec<Step> {
+    let mut steps = Vec::new();
     for (name, test) in &script.blueprint.spec.operations.checks {
         let fill = |word: &String| {
             word.replace("{region}", &site.region)
@@ -86,12 +87,16 @@ pub fn smoke_tests(script: &mut Script<'_>, site: &Site) {
         let words = test.run.iter().map(fill).collect();
         let call = Call { words, seconds: test.timeout.secs(), beside_blueprint: true, ..Call::default() };
         let passes = call.shows(Expect::Passes, "the test ends with status 0").fleeting().overrulable();
-        let step = Step::new(format!("check.{name}"), format!("Your smoke test {name} passes in {}", site.region))
-            .note("Run it in the directory of the blueprint.")
-            .after([Check { writes: true, ..passes }])
-            .takes(Estimate::field(Some(test.timeout), &format!("operations.checks.{name}.timeout")));
-        script.add(Step { strict: true, ..step });
+        let step = Step::new(
+            format!("check.{name}.{}", site.region),
+            format!("Your smoke test {name} passes in {}", site.region),
+        )
+        .note("Run it in the directory of the blueprint.")
+        .after([Check { writes: true, ..passes }])
+        .takes(Estimate::field(Some(test.timeout), &format!("operations.checks.{name}.timeout")));
+        steps.push(Step { strict: true, ..step });
     }
+    steps
 }
 
 fn shift(script: &mut Script<'_>, site: &Site) {

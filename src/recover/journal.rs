@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::saved::Saved;
-use crate::procedure::step::Step;
+use crate::procedure::step::{Mark, Phase, Step};
 
 /// The name of the file.
 pub const JOURNAL: &str = "journal.jsonl";
 
-/// The milliseconds of silence after which an attempt that changed nothing is over. Its decisions end with it.
+/// The milliseconds of silence after which an attempt that can still be undone is over. Its decisions end with it.
 const DORMANT: u64 = 4 * 3600 * 1000;
 
 /// What happened.
@@ -73,16 +73,19 @@ impl Journal {
         let is_own = |entry: &Entry| entry.run == run && entry.new.as_ref().is_none_or(|new| new == saved.new_region());
         let mut journal = Self::default();
         for entry in all.into_iter().filter(is_own) {
-            journal.expire(entry.at);
+            journal.expire(saved, entry.at);
             journal.0.push(entry);
         }
-        journal.expire(now.unwrap_or_default());
+        journal.expire(saved, now.unwrap_or_default());
         journal
     }
 
-    fn expire(&mut self, now: u64) {
+    fn expire(&mut self, saved: &Saved, now: u64) {
         let is_old = self.0.last().is_some_and(|last| now.saturating_sub(last.at) > DORMANT);
-        if is_old && !self.0.iter().any(|entry| matches!(entry.event, Event::Acts | Event::Finished)) {
+        let is_final =
+            |step: &&Step| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
+        let has_happened = |step: &Step| self.first(&step.id, &[Event::Acts, Event::Done, Event::Found]).is_some();
+        if is_old && !saved.procedure.steps.iter().filter(is_final).any(has_happened) {
             self.0.clear();
         }
     }

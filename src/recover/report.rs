@@ -12,6 +12,8 @@ use crate::procedure::Procedure;
 use crate::procedure::step::{Mark, Step};
 use crate::render::quote;
 
+const RUN_STARTED: &str = "the run started (the outage began earlier)";
+
 /// The report of one run. All times are milliseconds; `None` is unknown or not reached.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -32,10 +34,13 @@ pub struct Report {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Figure {
     pub target: Option<u64>,
     pub expected: Option<u64>,
     pub achieved: Option<u64>,
+    /// Whether the outage may be longer: its start is unknown, or people vouched for its end.
+    pub at_least: bool,
     /// The part in which no step of the machine ran.
     pub people: Option<u64>,
     pub witnesses: Option<u64>,
@@ -111,7 +116,7 @@ pub fn outage_began(procedure: &Procedure, journal: &Journal) -> Option<(u64, &'
     let committed =
         positions(journal).filter_map(last_commit).map(|at| (at, "the last commit that reached the standby"));
     let alive = seen.chain(committed).max().filter(|(at, _)| *at <= started);
-    Some(alive.unwrap_or((started, "the run started (the outage began earlier)")))
+    Some(alive.unwrap_or((started, RUN_STARTED)))
 }
 
 /// The periods in which the machine worked on a step, or people had it.
@@ -134,7 +139,8 @@ fn periods(step: &Step, journal: &Journal) -> Vec<(u64, u64)> {
 
 fn figure(procedure: &Procedure, journal: &Journal, marks: &[Mark], target: Option<u64>) -> Figure {
     let steps = || procedure.steps_of(journal.is_drill());
-    let last = steps().rfind(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
+    let marked = || steps().filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
+    let last = marked().next_back();
     let end = last.and_then(|step| journal.done(&step.id)).map(|entry| entry.at);
     let range = outage_began(procedure, journal).map(|(at, _)| at).zip(end);
     let within = |picks: &dyn Fn(&&Step) -> bool| {
@@ -147,6 +153,8 @@ fn figure(procedure: &Procedure, journal: &Journal, marks: &[Mark], target: Opti
         target: target.map(|seconds| seconds * 1000),
         expected: procedure.expected(marks, journal.is_drill()).and_then(|sum| Some(sum.seconds? * 1000)),
         achieved,
+        at_least: marked().any(|step| journal.has(&step.id, Event::Approved))
+            || outage_began(procedure, journal).is_some_and(|(_, what)| what == RUN_STARTED),
         people: achieved.zip(within(&|step| step.people.is_none())).map(|(all, machine)| all.saturating_sub(machine)),
         witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),
     }
@@ -173,7 +181,8 @@ fn losses(procedure: &Procedure, journal: &Journal) -> Vec<Loss> {
         let written = entry.values.get("written").and_then(|text| answers::value(text));
         Loss {
             step: entry.step.clone(),
-            at_most: last_commit(entry).map(|commit| silent.unwrap_or(entry.at).saturating_sub(commit)),
+            at_most: last_commit(entry)
+                .map(|commit| silent.filter(|at| *at >= commit).unwrap_or(entry.at).saturating_sub(commit)),
             bytes_at_least: written.zip(arrived).map(|(written, arrived)| (written as u64).saturating_sub(arrived)),
         }
     };
@@ -230,16 +239,22 @@ impl Report {
         for (name, figure) in
             [("first write", &self.first_write), ("RTO", &self.rto), ("redundancy back", &self.redundancy)]
         {
-            let Figure { target, expected, achieved, people, witnesses } = *figure;
+            let Figure { target, expected, achieved, at_least, people, witnesses } = *figure;
             if name != "RTO" && achieved.is_none() {
                 continue;
             }
             let missed = if target.is_some() && achieved > target { " **missed**" } else { "" };
-            let cells = [dash(target), shown(expected), dash(achieved) + missed, dash(people), dash(witnesses)];
+            let doubt = if at_least && achieved.is_some() { " or more" } else { "" };
+            let cells = [dash(target), shown(expected), dash(achieved) + doubt + missed, dash(people), dash(witnesses)];
             let _ = writeln!(text, "| {name} | {} |", cells.join(" | "));
         }
         for loss in &self.losses {
             let time = loss.at_most.map_or_else(|| "unknown".to_owned(), |time| format!("at most {}", span(time)));
+            let time = if self.rpo_target.is_some() && loss.at_most > self.rpo_target {
+                time + ", which **may miss** the target"
+            } else {
+                time
+            };
             let bytes = match loss.bytes_at_least {
                 Some(bytes) => format!("{bytes} bytes of WAL are known to be lost"),
                 None => "bytes unknown without an answer of operations.recovery.prometheus".to_owned(),
@@ -256,6 +271,11 @@ impl Report {
                 text,
                 "| RPO | {} | - | not measured: hagen promoted no standby | - | - |",
                 dash(self.rpo_target)
+            );
+        }
+        if self.kind == "incident" && !self.losses.is_empty() {
+            text.push_str(
+                "\nThe RPO holds only if the lost region took no writes while it was silent. Its volumes can tell.\n",
             );
         }
         text.push_str("\n| step | who | state | expected | measured | said |\n|---|---|---|---|---|---|\n");

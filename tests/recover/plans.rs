@@ -87,7 +87,8 @@ fn the_steps_have_their_order_and_the_runbook_has_the_same() {
     assert!(ids(&shell, "secondary").contains("fence.try pg.release pg.clients"));
     shell.run("recover plan b.yaml --planned --to west -o moved").ends(0);
     assert!(
-        ids(&shell, "moved").contains("decide.move gitops.hold gitops.hold.east pg.keep pg.demote pg.far pg.promote")
+        ids(&shell, "moved")
+            .contains("decide.move gitops.hold gitops.hold.east pg.keep pg.route pg.demote pg.far pg.promote")
     );
     assert_sound(&shell, "moved");
 }

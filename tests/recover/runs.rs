@@ -187,3 +187,18 @@ fn a_drill_stops_the_living_primary_itself_and_its_decisions_count_for_no_incide
     assert_eq!(night.changes(), "scale east\npromote west\n");
     night.run("report dr").says("This drill").says("the old primary was stopped");
 }
+
+#[test]
+fn nothing_is_promoted_beside_a_primary_that_sends_wal_or_that_another_recovery_has_kept() {
+    let night = Night::new();
+    night.run("approve dr drill.announce --because told").ends(0);
+    night.run(DECIDE).ends(0);
+    night.0.write("world/source", "main.east.recover.example.com");
+    night.run("run dr --drill").ends(1).says("FAILED  pg.promote").says("it still receives WAL");
+    night.run("approve dr pg.promote --because hurry").ends(2);
+    night.remove("world/source");
+    night.remove("world/east.error");
+    night.0.write("world/east.epoch", "1");
+    night.run("run dr --drill").ends(1).says("ANOTHER RECOVERY");
+    assert_eq!(night.changes(), "");
+}

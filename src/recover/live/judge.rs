@@ -126,7 +126,12 @@ pub fn judge(expect: &Expect, ran: &Ran, other: &str) -> Seen {
         Expect::Fenced(epoch) => {
             let field = |name: &str| out.split(' ').find_map(|word| word.strip_prefix(name)?.parse::<u32>().ok());
             let is_stopped = field("wanted=") == Some(0) && field("running=").unwrap_or(0) == 0;
-            unless(out.is_empty() || is_stopped || field("epoch=") > Some(*epoch), prints())
+            if !is_stopped && field("epoch=") > Some(*epoch) {
+                return Seen::Unknown(
+                    "ANOTHER RECOVERY has changed that region, so it may be a second primary".to_owned(),
+                );
+            }
+            unless(out.is_empty() || is_stopped, prints())
         }
         Expect::Spread(count) => {
             let zones: BTreeMap<&str, &str> = other.lines().filter_map(|line| line.split_once(' ')).collect();

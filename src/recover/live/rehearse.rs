@@ -3,7 +3,7 @@
 use super::book::Book;
 use super::world::{Seen, together};
 use super::{identity, judge};
-use crate::procedure::call::{Call, Check};
+use crate::procedure::call::{Call, Check, Expect, Members};
 use crate::procedure::site::Part;
 use crate::procedure::step::{Action, Step};
 
@@ -47,6 +47,7 @@ pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
         verdict(&check.says, seen.complaint());
     }
     let journal = book.journal();
+    let is_quiet = journal.0.is_empty() && procedure.intent.lost.as_ref().is_some_and(|lost| !absent.contains(lost));
     for step in steps {
         say(&format!("{}  {}", step.id, step.title));
         if step.site.as_ref().is_some_and(|site| absent.contains(site)) {
@@ -54,6 +55,16 @@ pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
         }
         let checks: Vec<&Check> = step.before.iter().chain(&step.after).filter(|check| !check.writes).collect();
         for (check, seen) in checks.iter().zip(together(&checks, |check| world.ask(check))) {
+            if check.standing && journal.done(&step.id).is_none() {
+                verdict(&check.says, seen.complaint());
+                continue;
+            }
+            if is_quiet && step.hold > 0 && matches!(check.expect, Expect::Members(Members::CutOff(_))) {
+                verdict(
+                    "the standby receives WAL",
+                    (seen == Seen::Yes).then_some("it does not, although the primary region answers"),
+                );
+            }
             say(&seen.complaint().map_or_else(
                 || format!("  holds    {}", check.says),
                 |why| format!("  not now  {}: {why}", check.says),

@@ -11,9 +11,11 @@ use super::lease::{self, Denied};
 use super::stepper::{Halt, Stepper};
 use super::world::Seen;
 use crate::env::{Env, Os};
+use crate::procedure::call::Check;
 use crate::procedure::step::{Action, Again, Phase, Step};
 use crate::recover::journal::Event;
 use crate::recover::report::Report;
+use crate::recover::saved::{PLAN, Saved};
 
 /// The time between two heartbeats, and between two looks at the lost region.
 const BEAT: Duration = Duration::from_secs(10);
@@ -149,8 +151,18 @@ fn fences<'a>(book: &Book<'a>) -> Vec<&'a Step> {
 fn keep_fenced(stepper: &Stepper<'_>) {
     let book = stepper.book;
     for step in fences(book) {
-        if !step.after.iter().any(|check| matches!(book.world.ask(check), Seen::No(_))) {
-            continue;
+        // Nobody waits for this answer, so a slow login gets more time.
+        let mut answers = step
+            .after
+            .iter()
+            .map(|check| book.world.ask(&Check { ask: check.ask.clone().within(15), ..check.clone() }));
+        match answers.find(|seen| *seen != Seen::Yes) {
+            None => continue,
+            Some(Seen::Unknown(why)) => {
+                stepper.tell(step, "DANGER", &format!("the lost region cannot be fenced: {why}"));
+                continue;
+            }
+            Some(_) => {}
         }
         if let Some(Err(seen)) = stepper.site(step).map(|site| identity::identify(book, site)) {
             stepper.tell(step, "DANGER", seen.complaint().unwrap_or_default());
@@ -218,9 +230,20 @@ fn rounds(stepper: &Stepper<'_>, options: &Options<'_>) -> Result<Outcome, Halt>
             if let Some(who) = stepper.shared().ousted.clone() {
                 return Err(Halt::Refused(format!("the recovery was taken over by {who}")));
             }
-            std::thread::sleep(Duration::from_millis(500));
+            if is_replanned(book) {
+                return Err(Halt::Replanned);
+            }
+            std::thread::sleep(Duration::from_secs(1));
         }
     }
+}
+
+/// Whether somebody has planned again in the meantime, and has finished writing.
+fn is_replanned(book: &Book<'_>) -> bool {
+    let now = Os.read(&book.world.directory.join(PLAN)).ok().and_then(|bytes| Saved::parse(&bytes).ok());
+    now.is_some_and(|now| {
+        now.run() == book.saved.run() && now.parts != book.saved.parts && !now.parts.values().any(String::is_empty)
+    })
 }
 
 fn save_report(book: &Book<'_>) -> Result<(), String> {

@@ -48,6 +48,11 @@ fn failed(why: String) -> Halt {
     Halt::Failed(why, Vec::new())
 }
 
+/// Waiting does not help against a witness that answers or cannot be asked, and a fence is not set on what is not understood.
+fn is_hopeless((check, seen): &(&Check, Seen)) -> bool {
+    matches!((&check.expect, seen), (Expect::Silent, _) | (Expect::Fenced(_), Seen::Unknown(_)))
+}
+
 /// The checks that do not hold.
 struct Faults<'a>(Vec<(&'a Check, Seen)>);
 
@@ -172,8 +177,7 @@ impl Stepper<'_> {
         if step.strict && step.actions.is_empty() && faults.is_certain() {
             return Err(Halt::Failed(faults.text(), faults.overrulable()));
         }
-        // Waiting does not help against a witness that answers or cannot be asked. Only a standby needs time to notice.
-        if faults.0.iter().any(|(check, _)| check.expect == Expect::Silent) {
+        if faults.0.iter().any(is_hopeless) {
             return Err(Halt::Failed(faults.text(), faults.overrulable()));
         }
         self.tell(step, "runs", &format!("{} (expected: {})", step.title, step.expected));

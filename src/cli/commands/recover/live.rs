@@ -128,6 +128,10 @@ pub fn decide(args: &Decide, event: Event, output: &mut Output) -> Result<ExitSt
             "the step is done when its checks hold; `hagen recover run` asks them, and says if you may overrule one";
         return Err(Failure::new(format!("{id} has nothing to approve")).hint(hint));
     }
+    // A decision may be made ahead. That a database is promoted or filled cannot be known ahead.
+    if step.approval && step.mark.is_some() && !book.journal().has(id, Event::Waits) {
+        return Err(Failure::new(format!("the run has not reached {id}")).hint("run the plan first"));
+    }
     checks.iter().for_each(|check| output.note(&format!("You overrule this check: {check}")));
     if let Some(region) = step.confirm.as_ref().filter(|_| event == Event::Approved) {
         let typed = args.confirm.clone().unwrap_or_else(|| {

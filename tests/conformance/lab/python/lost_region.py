@@ -45,7 +45,9 @@ def fail_over(me):
     me.run(says="approve dr decide.lost")
     expect(me.west.sql("SELECT pg_is_in_recovery()") == "t", "nothing is promoted before people decide")
     me.approve("decide.lost", "tell", confirm="east")
-    me.run("--phase failover", 0)
+    (me.home / "west.works").touch()
+    text = me.run("--phase failover", 0)
+    expect(" tried " not in text, "the new archive is prepared at once", text)
     me.writes_again()
     me.outage = me.writer.gap(me.cut - 5)
 
