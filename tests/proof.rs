@@ -139,3 +139,27 @@ fn only_a_slot_that_exists_fills_the_disk() {
         assert_eq!(levels("PG026", &[("postgresql.conf", "max_replication_slots = 4\n"), ("a.sql", script)]), [level]);
     }
 }
+
+#[test]
+fn an_error_needs_a_file_that_is_applied_as_it_is() {
+    let gone = web(2, "", "").replace("apps/v1", "extensions/v1beta1");
+    for (name, level) in [
+        ("app/a.yaml", Error),
+        ("app/b.yaml", Warning),
+        ("b.yaml", Error),
+        ("a.yaml.in", Warning),
+        ("docs/a.txt", Info),
+    ] {
+        assert_eq!(
+            levels("K8109", &[(name, &gone), ("app/kustomization.yaml", "resources: [a.yaml]")]),
+            [level],
+            "{name}"
+        );
+    }
+    let spread = "topologySpreadConstraints: [{topologyKey: zone, labelSelector: {matchLabels: {name: web}}}]";
+    for (pods, more, level) in [(3, "", Error), (1, "", Info), (3, "commonLabels: {name: web}", Info)] {
+        let files =
+            [("a.yaml", &*web(pods, "", spread)), ("kustomization.yaml", &format!("resources: [a.yaml]\n{more}"))];
+        assert_eq!(levels("K8006", &files), [level], "{pods} {more}");
+    }
+}

@@ -176,8 +176,9 @@ fn an_error_needs_more_than_a_small_risk() {
     for (id, name, text, level) in [
         ("K8010", "a.yaml", scaled(3).as_str(), Warning),
         ("K8010", "a.yaml", scaled(4).as_str(), Error),
-        ("PG105", "pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
-        ("PG105", "pg_hba.conf", "host all all fd00::/32 trust\n", Error),
+        ("PG105", "prod/pg_hba.conf", "host all all fd00::/32 trust\n", Error),
+        ("PG105", "prod/pg_hba.conf", "host all all 10.0.0.7/32 trust\n", Warning),
+        ("PG105", "pg_hba.conf", "host all all fd00::/32 trust\n", Warning),
         ("PG022", "redis.conf", "port 6379\nuser app on >admin321 +get\n", Info),
         ("PG022", "redis.conf", "port 6379\nuser app on >admin321 >Zq81xKw0v +get\n", Error),
         ("K8109", "archive/shop/a.yaml", old, Info),

@@ -121,7 +121,7 @@ impl<'a> Purposes<'a> {
             () if is_copy || is_archived && !says(PRODUCTION) || marked == Some(Purpose::Retired) => {
                 Some(Purpose::Retired)
             }
-            () if self.notes.contains(&file) => Some(Purpose::Note),
+            () if self.notes.contains(&file) || is_raw_text(name) && marked.is_some() => Some(Purpose::Note),
             () if says(PRODUCTION) => None,
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
@@ -144,6 +144,19 @@ pub fn is_production(estate: &Estate, object: Object<'_>) -> bool {
         ["labels", "annotations"].into_iter().flat_map(|key| texts(at(object.node, &["metadata", key])).into_values());
     marks.any(|text| has_word(text, PRODUCTION))
         || [path, object.name(), object.namespace()].iter().any(|text| has_word(text, PRODUCTION))
+}
+
+/// Whether a path mentions production.
+pub fn names_production(path: &str) -> bool {
+    has_word(path, PRODUCTION)
+}
+
+/// Why a finding in a file of [`is_raw_text`] is lowered.
+pub const RAW_TEXT: &str = "the file's ending suggests that no program reads it as it is";
+
+/// Whether a name is that of a note, of saved output or of a generator's input.
+pub fn is_raw_text(name: &str) -> bool {
+    [".txt", ".in", ".log"].iter().any(|end| name.ends_with(end))
 }
 
 /// The directory of a file with its final `/`, and its name.

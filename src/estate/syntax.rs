@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::places::Places;
-use super::purpose::{Purpose, Purposes};
+use super::purpose::{Purpose, Purposes, RAW_TEXT, is_raw_text};
 use super::{Estate, Kind};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::yaml::{NOT_YAML, SAME_VALUE};
@@ -28,6 +28,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
             (Level::Info, "the file is test data")
+        } else if is_raw_text(&source.name) {
+            (Level::Info, RAW_TEXT)
         } else if problem.id == "BP001"
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {

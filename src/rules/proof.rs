@@ -6,6 +6,7 @@ use crate::document::Span;
 use crate::estate::Estate;
 use crate::estate::objects::{at, list_at};
 use crate::estate::places::Places;
+use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
 const UNPROVEN: [(&str, &str); 14] = [
@@ -31,6 +32,9 @@ const COMBINED: [&str; 6] = ["K8003", "K8008", "K8010", "K8011", "K8102", "K8106
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
     let derived = derived(estate);
+    let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
+    let lists = estate.sources.iter().filter_map(|source| Some(source.name.rsplit_once("kustomization.y")?.0));
+    let lists: Vec<&str> = lists.collect();
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
         let Place::Span(span) = found.primary.place else { continue };
         let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
@@ -40,6 +44,17 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
             lower(found, Level::Warning, "a Kustomization lists only some of these objects");
+        } else if found.id == "PG105" && !names_production(name(span)) {
+            lower(found, Level::Warning, "the files do not show who can reach the server");
+        } else if found.id == "K8101" && places.is_built(span.file) && !names_production(name(span)) {
+            lower(found, Level::Warning, "an overlay elsewhere may replace the volume");
+        } else if found.id.starts_with("K8")
+            && !places.is_built(span.file)
+            && lists.iter().any(|above| name(span).starts_with(above))
+        {
+            lower(found, Level::Warning, "no Kustomization beside or above the file lists it");
+        } else if found.id != "PG022" && is_raw_text(name(span)) {
+            lower(found, Level::Warning, RAW_TEXT);
         }
     }
 }

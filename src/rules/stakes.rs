@@ -69,7 +69,7 @@ const fn reason(purpose: Purpose) -> &'static str {
     match purpose {
         Purpose::Input => "the file is test data",
         Purpose::Retired => "the path marks the file as no longer used",
-        Purpose::Note => "the file is a note that mixes settings with shell commands",
+        Purpose::Note => "the file looks like a note",
         Purpose::Example => "the path marks the file as an example",
         Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",
         Purpose::SingleHost => "a Compose file runs several members of the cluster on one machine",

@@ -46,7 +46,11 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     }
     let alerts = estate.alerts();
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
-    let scraping = estate.sources.iter().zip(0u32..).filter(|(source, _)| !source.name.ends_with(".md") && source.text.contains("scrape_configs:"));
+    let scraping = estate
+        .sources
+        .iter()
+        .zip(0u32..)
+        .filter(|(source, _)| !source.name.ends_with(".md") && source.text.contains("scrape_configs:"));
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
@@ -65,12 +69,11 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .map(|asked| format!("{}{}\"{}\"", asked.label, asked.operator, asked.value.escape_debug()))
             .collect();
         let selector = format!("up{{{}}}", asked.join(","));
-        let mut found = RULE.finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
-                .label("returns nothing without the target")
-                .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
-                .fix(format!(
-                    "add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"
-                ));
+        let mut found = RULE
+            .finding(alert.place(), format!("`{}` does not fire when the target disappears", alert.name))
+            .label("returns nothing without the target")
+            .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
+            .fix(format!("add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"));
         if is_beside_fixed(estate, &configurations, alert.node.span.file) {
             lower(&mut found, Level::Info, "the nearest Prometheus configuration has only static targets");
         }
@@ -86,8 +89,10 @@ fn is_fixed(estate: &Estate) -> bool {
 
 /// Whether the configuration nearest to a plain rule file discovers no targets. Each one is a file and whether it discovers any.
 fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32) -> bool {
-    let nearest = configurations.iter().map(|(other, discovers)| (estate.places().nearness(file, *other), *discovers)).max();
-    nearest.is_some_and(|(_, discovers)| !discovers) && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
+    let nearest =
+        configurations.iter().map(|(other, discovers)| (estate.places().nearness(file, *other), *discovers)).max();
+    nearest.is_some_and(|(_, discovers)| !discovers)
+        && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
 }
 
 /// Whether the targets of a job are written down, wherever a job of this name is.

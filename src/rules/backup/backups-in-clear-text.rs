@@ -72,10 +72,11 @@ fn find_unencrypted_backups_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
             }
             None => continue,
         };
-        let mut found = RULE.finding(place, format!("backups in repo{number} are not encrypted"))
-                .label(label)
-                .because("anyone who can read them has all data (R-BK-17)")
-                .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"));
+        let mut found = RULE
+            .finding(place, format!("backups in repo{number} are not encrypted"))
+            .label(label)
+            .because("anyone who can read them has all data (R-BK-17)")
+            .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"));
         if kind == "posix" && !repository.contains_key("cipher-type") {
             lower(&mut found, Level::Info, "the local disk may be encrypted, or the environment may set the cipher");
         }

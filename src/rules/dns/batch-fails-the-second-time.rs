@@ -54,7 +54,11 @@ fn find_create_actions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if name.starts_with('_') {
             lower(&mut found, Level::Info, "a validation record is created only once");
         } else if at(change, &["ResourceRecordSet", "SetIdentifier"]).is_none() {
-            lower(&mut found, Level::Info, "the record has no routing policy, so no failover depends on repeating the batch");
+            lower(
+                &mut found,
+                Level::Info,
+                "the record has no routing policy, so no failover depends on repeating the batch",
+            );
         } else if !reported.insert(action.span.file) {
             lower(&mut found, Level::Info, "the batch is reported already");
         }

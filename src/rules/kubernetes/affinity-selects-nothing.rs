@@ -38,6 +38,7 @@ use super::selector::{Selector, Test};
 use super::services::{Picked, is_later};
 use super::workloads::{Workload, may_share, settled, shown};
 use crate::document::Node;
+use crate::estate::kustomize::Kustomize;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -54,7 +55,9 @@ fn find_unmatched_placement_selectors(estate: &View<'_>, findings: &mut Vec<Diag
     let all: Vec<_> = settled(estate, &["affinity", "topologySpreadConstraints", "labels"]).collect();
     let adds = |object: Object<'_>| ["labels", "commonLabels"].iter().any(|key| object.node.get(key).is_some());
     let relabeled = of_kind(estate, "Kustomization").any(adds);
+    let selecting = Kustomize::of(estate).selecting();
     for workload in all.iter().copied() {
+        let first = findings.len();
         for term in workload.required().chain(workload.preferred()) {
             let Some(selector) = term.get("labelSelector") else { continue };
             // Where all pods are known, one that is meant to keep away from others keeps away from none.
@@ -74,6 +77,14 @@ fn find_unmatched_placement_selectors(estate: &View<'_>, findings: &mut Vec<Diag
                         findings.push(misses(workload, selector, "spread"));
                     }
                 }
+            }
+        }
+        let is_single = workload.most().is_some_and(|most| most.count <= 1);
+        for found in findings[first..].iter_mut().filter(|_| !estate.is_whole()) {
+            if selecting.contains(&workload.object.node.span.file) {
+                lower(found, Level::Info, "a Kustomization adds labels to these pods");
+            } else if is_single {
+                lower(found, Level::Info, "one pod cannot be spread");
             }
         }
     }

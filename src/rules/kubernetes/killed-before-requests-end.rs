@@ -32,8 +32,8 @@
 //! X-K8-9, F-K8-11.
 
 use super::objects::{at, text_at};
-use super::services::backends;
 use super::probes::pre_stops;
+use super::services::backends;
 use super::traffic::Traffic;
 use super::workloads::{number, settled, shown};
 use crate::blueprint::Service;
@@ -142,8 +142,8 @@ fn find_short_grace_periods_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
         }
         let services: Vec<_> = backends(route.object).into_iter().map(|backend| text_at(backend, &["name"])).collect();
         let mut found = found
-                .because(format!("preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"))
-                .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5));
+            .because(format!("preStop {drain} s + longest request {longest} s = {needed} s > {grace} s (X-K8-9)"))
+            .fix(format!("write `terminationGracePeriodSeconds: {}` or more", needed + 5));
         if services.iter().any(|name| Some(name) != services.first()) {
             lower(&mut found, Level::Info, "the Ingress has one timeout for several Services");
         }

@@ -103,7 +103,10 @@ pub(super) fn guards_nobody(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if let Some((pods, has)) = cluster.nearest(namespace, selector) {
             finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
         }
-        if !estate.is_whole() && (cluster.has_charts(policy, estate.places()) && !cluster.means(policy, selector, estate.places()) || has_pods_elsewhere(estate, selector)) {
+        if !estate.is_whole()
+            && (cluster.has_charts(policy, estate.places()) && !cluster.means(policy, selector, estate.places())
+                || has_pods_elsewhere(estate, selector))
+        {
             lower(&mut finding, Level::Info, "a chart, a template or another directory may define the pods");
         }
         findings.push(finding);

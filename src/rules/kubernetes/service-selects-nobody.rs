@@ -71,10 +71,13 @@ fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
         }
         let stem = service.name().trim_end_matches("-service").trim_end_matches("-svc");
         let is_here = cluster.near(service, estate.places()).any(|pods| {
-            pods.object.node.span.file == node.span.file || [stem, service.name()].contains(&pods.object.name().trim_end_matches("-deployment"))
+            pods.object.node.span.file == node.span.file
+                || [stem, service.name()].contains(&pods.object.name().trim_end_matches("-deployment"))
         });
         if !is_here && !estate.is_whole() {
-            if has_pods_elsewhere(estate, selector) { continue; }
+            if has_pods_elsewhere(estate, selector) {
+                continue;
+            }
             lower(&mut finding, Level::Warning, "the workload may be defined elsewhere");
         }
         findings.push(finding);

@@ -3,7 +3,7 @@
 //! # What it finds
 //! A line of pg_hba.conf, or of `pg_hba` in a patroni.yml, with the method `trust` for addresses that are not loopback. Lines for
 //! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported. The finding is a warning if the line
-//! trusts a single address, because only that host can use it.
+//! trusts a single address, because only that host can use it, or if the file's path does not say production.
 //!
 //! # Why it matters
 //! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete

@@ -107,7 +107,11 @@ fn find_slow_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic
         let archives = |text: &str| boolean(text) == Some(true) || text == "always";
         let Some(mode) = server.setting("archive_mode").filter(|mode| archives(mode.text)) else { continue };
         // Without a working command nothing is archived at all: PG014 says so.
-        if server.setting("archive_command").or_else(|| server.setting("archive_library")).is_none() || server.setting("archive_command").is_some_and(|command| !command.text.is_empty() && archiver(command.text) == Archiver::Nothing) {
+        if server.setting("archive_command").or_else(|| server.setting("archive_library")).is_none()
+            || server
+                .setting("archive_command")
+                .is_some_and(|command| !command.text.is_empty() && archiver(command.text) == Archiver::Nothing)
+        {
             continue;
         }
         let timeout = server.setting("archive_timeout");

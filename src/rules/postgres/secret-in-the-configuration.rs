@@ -148,7 +148,14 @@ fn is_imitation(key: &str, text: &str) -> bool {
     // The mark in the sample keys of AWS, and the start of the passphrase in the user guide of pgBackRest.
     const SAMPLES: [&str; 2] = ["EXAMPLE", "zWaf6XtpjIVZ"];
     let is_issued = ["_key", "token", "_url", "api_secret"].iter().any(|end| key.ends_with(end));
-    let is_random = |run: &str| run.len() >= 20 || run.len() >= 8 && run.bytes().skip(1).any(|b| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase));
+    let is_random = |run: &str| {
+        run.len() >= 20
+            || run.len() >= 8
+                && run
+                    .bytes()
+                    .skip(1)
+                    .any(|b| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase))
+    };
     SAMPLES.iter().any(|sample| text.contains(sample))
         // People choose a bearer token themselves.
         || is_issued && key != "bearer_token" && !text.split(|c: char| !c.is_ascii_alphanumeric()).any(is_random)
@@ -231,7 +238,11 @@ fn is_to_be_written(text: &str) -> bool {
     }
     let text = text.to_ascii_lowercase();
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    let asks = |word: &str| ASKS.contains(&word) || word.strip_prefix("your").is_some_and(is_plain) || word.len() > 3 && word.bytes().all(|b| b == b'x');
+    let asks = |word: &str| {
+        ASKS.contains(&word)
+            || word.strip_prefix("your").is_some_and(is_plain)
+            || word.len() > 3 && word.bytes().all(|b| b == b'x')
+    };
     let bracketed = text.split_once('<').is_some_and(|(_, behind)| behind.contains('>'));
     bracketed || text.contains("placeholder") || words.clone().any(asks) || words.next_back() == Some("here")
 }
@@ -280,7 +291,10 @@ fn level_of_one(text: &str) -> Level {
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
         () if plain && !stem.is_empty() => Level::Warning,
-        () if counts && (1..=if end.len() < 3 { 12 } else { 24 }).contains(&stem.len()) && stem.bytes().all(|b| b.is_ascii_lowercase()) => {
+        () if counts
+            && (1..=if end.len() < 3 { 12 } else { 24 }).contains(&stem.len())
+            && stem.bytes().all(|b| b.is_ascii_lowercase()) =>
+        {
             Level::Warning
         }
         () if is_made_up(own) => Level::Warning,
