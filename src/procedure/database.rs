@@ -67,6 +67,7 @@ impl Database<'_> {
              (SELECT timeline_id FROM pg_control_checkpoint()) AS timeline, \
              CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - $$0/0$$::pg_lsn AS position, \
              (SELECT sender_host FROM pg_stat_wal_receiver WHERE status = $$streaming$$ AND last_msg_receipt_time > now() - interval $${UNHEARD}s$$) AS source, \
+             substring(current_setting($$primary_conninfo$$) FROM $$host=([^ ]+)$$) AS upstream, \
              extract(epoch FROM pg_last_xact_replay_timestamp()) AS committed FROM pg_control_system()) m"
         );
         self.sql("members", &query)
@@ -149,6 +150,15 @@ impl Database<'_> {
 
     pub fn slots(self) -> Call {
         self.sql("slots", "SELECT slot_name FROM pg_replication_slots")
+    }
+
+    /// Prints how old the copy is.
+    pub fn last_commit(self) -> Call {
+        let query = format!(
+            "SELECT concat($$The last commit in {} is from $$, coalesce(pg_last_xact_replay_timestamp()::text, $$an unknown time$$))",
+            self.title()
+        );
+        Call { name: None, ..self.sql("", &query) }
     }
 
     /// Prints how far the running copies of this database are.

@@ -86,7 +86,16 @@ fn witness(script: &mut Script<'_>, lost: &Site) -> usize {
 
 fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
     let decision = &script.blueprint.spec.operations.decision;
-    if decision.is_automatic() && witnesses >= 2 {
+    let site = script.site(Part::Primary);
+    let standbys: Vec<_> =
+        site.iter().flat_map(|site| script.standbys(site).into_iter().map(|p| script.database(p, site))).collect();
+    for &here in &standbys {
+        let step = Step::new(here.id("pg.healthy"), format!("{} is ready to take over", here.title())).at(here.site);
+        let step = step.after([here.follows(script.database(here.cluster, lost))]).until(&[&here.id("fence.try")]);
+        script.add(Step { mode: Mode::Drill, ..step });
+    }
+    // The other witnesses are asked from the computer of the run, which may itself be the one that is cut off.
+    if decision.is_automatic() && witnesses >= 2 && !standbys.is_empty() {
         return;
     }
     let cost = match lost.region == script.blueprint.primary().name {
@@ -98,12 +107,13 @@ fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
     let step = script.people("decide.lost", format!("Give up {}?", lost.region)).note(cost);
     let step = step.note("The coordinator of the incident decides. Until one has joined, that is you.");
     let step = step.takes(Estimate::field(decision.region_failover, "operations.decision.regionFailover"));
-    script.add(Step { confirm: Some(lost.region.clone()), ..step });
+    let progress = standbys.iter().map(|here| here.last_commit()).collect();
+    script.add(Step { progress, confirm: Some(lost.region.clone()), ..step });
 }
 
 fn fence(script: &mut Script<'_>, lost: &Site) {
     let clusters: Vec<_> = script.blueprint.postgres_in_pods().filter(|p| script.role(p, lost).is_some()).collect();
-    let returns = script.intent.new.as_ref().is_some_and(|new| new.name == lost.region);
+    let returns = script.intent.returns();
     for cluster in clusters {
         let here = script.database(cluster, lost);
         let mut step =
@@ -154,7 +164,9 @@ fn drop_slot(script: &mut Script<'_>, here: Database<'_>, lost: &Site) {
         _ => return,
     };
     if here.cluster.on_kubernetes() {
-        return script.add(takeover::drop_slots(here, &[slot]).until(&["old.open"]));
+        // A region that returns under its name gets the same slot again.
+        let step = takeover::drop_slots(here, &[slot]);
+        return script.add(if script.intent.returns() { step.until(&["old.open"]) } else { step });
     }
     let step = script.people(here.id("pg.release"), format!("Drop the slot of {} in {}", lost.region, here.title()));
     script.add(step.note(format!("On a member, run: patronictl edit-config --force --set slots.{slot}=null")));

@@ -17,8 +17,13 @@ pub struct Intent {
 }
 
 impl Intent {
+    /// Whether the lost region is built again under its own name.
+    pub fn returns(&self) -> bool {
+        self.new.as_ref().is_some_and(|new| self.lost.as_ref() == Some(&new.name))
+    }
+
     /// The region that is primary after a loss: the primary if it lives, or else the one with most databases.
-    pub fn survivor(blueprint: &crate::blueprint::Blueprint, lost: &str) -> Option<String> {
+    pub fn survivor(blueprint: &Blueprint, lost: &str) -> Option<String> {
         let living = blueprint.regions.iter().filter(|region| region.name != lost);
         let best = living.min_by_key(|region| blueprint.postgres.iter().filter(|p| p.role(region).is_none()).count());
         best.map(|region| region.name.clone())

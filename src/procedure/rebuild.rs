@@ -138,6 +138,12 @@ fn provide(script: &mut Script<'_>, site: &Site, model: &RegionPlan<'_>) {
         step.at(site)
     };
     let infra = infra.note(format!("A Kubernetes cluster with the context {}.", site.context));
+    let is_replicated = script.blueprint.spec.backup.values().any(|store| store.replicate_to.is_some());
+    let infra = if is_replicated {
+        infra.note("Copy the existing backups into a new replica bucket. Replication brings only new objects.")
+    } else {
+        infra
+    };
     let infra = listed(infra, Layer::Infrastructure).after([site.has_nodes()]);
     let objects = Call::new(&["kubectl", "kustomize", &site.objects(Stage::Joining)]).within(300);
     let apis =

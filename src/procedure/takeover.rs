@@ -53,12 +53,14 @@ pub fn slots(id: &str, here: Database<'_>, regions: &[&str]) -> Step {
     let slots: Vec<String> = regions.iter().map(|region| names::standby_slot(region)).collect();
     let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}.type=physical")).collect();
     let says = format!("the slots include {}", slots.join(", "));
-    Step::new(here.id(id), format!("{} keeps WAL for {}", here.title(), regions.join(", ")))
+    let undo = Some(here.edit(&slots.iter().map(|slot| format!("slots.{slot}=null")).collect::<Vec<_>>()));
+    let step = Step::new(here.id(id), format!("{} keeps WAL for {}", here.title(), regions.join(", ")))
         .at(here.site)
         .note("Without its slot, a standby becomes Ready and receives nothing.")
         .runs(here.edit(&settings))
         .after([here.slots().shows(Expect::Lists(slots), says)])
-        .takes(times::patroni(here.cluster))
+        .takes(times::patroni(here.cluster));
+    Step { undo, ..step }
 }
 
 /// Drops slots that nobody reads any more. They would fill the disk.

@@ -114,15 +114,26 @@ fn shift(script: &mut Script<'_>, site: &Site) {
     let back = survives.then(|| Script::dns_script(Stage::Joining, &[]));
     let healthy = Script::dns_script(Stage::Joining, &["--healthy", &site.region]);
     let healthy = healthy.shows(Expect::Succeeds, format!("Route 53 finds {} healthy", site.region)).overrulable();
+    // After somebody has moved the traffic back, an idle region must not pass as a healthy one.
+    let still = |at: usize| {
+        let percent = *SHARES.get(at.checked_sub(1)?).filter(|_| shares)?;
+        let ask = Script::dns_script(Stage::Share(percent), &["--check"]);
+        Some(ask.shows(Expect::Succeeds, format!("{} still has {percent}%", site.region)).overrulable())
+    };
     for (at, percent) in SHARES.into_iter().enumerate().filter(|_| shares) {
         let step =
             Script::dns(ids[at], format!("{} gets {percent}% of its clients", site.region), Stage::Share(percent));
-        script.add(Step { undo: back.clone(), ..step.before([healthy.clone()]).until(&ids[at + 1..]) });
+        script
+            .add(Step { undo: back.clone(), ..step.before([healthy.clone()]).before(still(at)).until(&ids[at + 1..]) });
         script
             .add(Step { undo: back.clone(), ..watch(script, &format!("watch.{percent}"), site).until(&ids[at + 1..]) });
     }
     let step = Script::dns("dns.apply", format!("{} has its full place in DNS", site.region), Stage::Serving);
-    let step = step.before(shares.then_some(healthy)).marks(if survives { Mark::Redundant } else { Mark::Serves });
+    let step = step.before(shares.then_some(healthy)).before(still(SHARES.len())).marks(if survives {
+        Mark::Redundant
+    } else {
+        Mark::Serves
+    });
     script.add(Step { undo: back.clone(), ..step });
     if shares {
         script.add(Step { undo: back, ..watch(script, "watch", site) });
@@ -165,7 +176,7 @@ fn monitor(script: &mut Script<'_>, site: &Site) {
 /// Ends the watch over the lost region, and removes its records.
 fn forget(script: &mut Script<'_>, stage: Stage) {
     let Some(lost) = script.intent.lost.as_ref() else { return };
-    if script.intent.new.as_ref().is_some_and(|new| new.name == *lost) {
+    if script.intent.returns() {
         return;
     }
     let step = script.people("fence.end", format!("Make sure that {lost} cannot start again"));

@@ -14,6 +14,8 @@ pub struct Member {
     pub position: u64,
     /// The host that it receives WAL from.
     pub source: Option<String>,
+    /// The host that it is set to receive WAL from.
+    pub upstream: Option<String>,
     /// When the last replayed transaction was committed, in seconds since 1970.
     pub committed: Option<f64>,
 }

@@ -35,6 +35,8 @@ pub enum Event {
     /// The lost region came back and was stopped.
     Fenced,
     Finished,
+    /// Somebody ended the attempt.
+    Aborted,
 }
 
 /// A line of the journal.
@@ -81,13 +83,18 @@ impl Journal {
     }
 
     fn expire(&mut self, saved: &Saved, now: u64) {
-        let is_old = self.0.last().is_some_and(|last| now.saturating_sub(last.at) > DORMANT);
-        let is_final =
-            |step: &&Step| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
-        let has_happened = |step: &Step| self.first(&step.id, &[Event::Acts, Event::Done, Event::Found]).is_some();
-        if is_old && !saved.procedure.steps.iter().filter(is_final).any(has_happened) {
+        let has_ended = |last: &Entry| last.event == Event::Aborted || now.saturating_sub(last.at) > DORMANT;
+        if self.0.last().is_some_and(has_ended) && !self.is_final(saved) {
             self.0.clear();
         }
+    }
+
+    /// Whether something has happened that cannot be undone.
+    pub fn is_final(&self, saved: &Saved) -> bool {
+        let counts =
+            |step: &&Step| step.irreversible || step.mark == Some(Mark::Writes) || step.phase > Phase::Failover;
+        let has_happened = |step: &Step| self.first(&step.id, &[Event::Acts, Event::Done, Event::Found]).is_some();
+        saved.procedure.steps.iter().filter(counts).any(has_happened)
     }
 
     /// The entries of a step. Those of the whole run have an empty id.

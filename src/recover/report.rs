@@ -39,7 +39,7 @@ pub struct Figure {
     pub target: Option<u64>,
     pub expected: Option<u64>,
     pub achieved: Option<u64>,
-    /// Whether the outage may be longer: its start is unknown, or people vouched for its end.
+    /// Whether the outage may be longer: its start is unknown, a drill left out alerting and deciding, or people vouched for its end.
     pub at_least: bool,
     /// The part in which no step of the machine ran.
     pub people: Option<u64>,
@@ -153,7 +153,8 @@ fn figure(procedure: &Procedure, journal: &Journal, marks: &[Mark], target: Opti
         target: target.map(|seconds| seconds * 1000),
         expected: procedure.expected(marks, journal.is_drill()).and_then(|sum| Some(sum.seconds? * 1000)),
         achieved,
-        at_least: marked().any(|step| journal.has(&step.id, Event::Approved))
+        at_least: journal.is_drill() && procedure.intent.lost.is_some()
+            || marked().any(|step| journal.has(&step.id, Event::Approved))
             || outage_began(procedure, journal).is_some_and(|(_, what)| what == RUN_STARTED),
         people: achieved.zip(within(&|step| step.people.is_none())).map(|(all, machine)| all.saturating_sub(machine)),
         witnesses: within(&|step| step.mark == Some(Mark::Witnesses)),

@@ -179,12 +179,14 @@ fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
 fn a_drill_stops_the_living_primary_itself_and_its_decisions_count_for_no_incident() {
     let night = Night::new();
     night.remove("world/east.error");
+    night.0.write("world/source", "main.east.recover.example.com");
     night.run("run dr --drill").ends(1).says("WAITS   drill.announce");
     night.run("approve dr drill.announce --because told").ends(0);
     night.run(DECIDE).ends(0);
     night.run(RUN).ends(1).says("began as a drill");
     night.run("run dr --drill --until pg.promote").ends(0);
     assert_eq!(night.changes(), "scale east\npromote west\n");
+    night.run("abort dr").ends(2).says("too late");
     night.run("report dr").says("This drill").says("the old primary was stopped");
 }
 
@@ -201,4 +203,17 @@ fn nothing_is_promoted_beside_a_primary_that_sends_wal_or_that_another_recovery_
     night.0.write("world/east.epoch", "1");
     night.run("run dr --drill").ends(1).says("ANOTHER RECOVERY");
     assert_eq!(night.changes(), "");
+}
+
+#[test]
+fn an_aborted_attempt_names_the_way_back_and_leaves_no_decision_behind() {
+    let night = Night::new();
+    night.remove("world/east.error");
+    night.run(RUN).ends(1);
+    night.run("approve dr see.lost --because disks --confirm east").ends(0);
+    night.run(DECIDE).ends(0);
+    night.run("run dr --until fence.try").ends(0);
+    night.run("abort dr").ends(0).says("scale statefulset/postgres-main --replicas=2");
+    night.run(RUN).ends(1).says("FAILED  see.lost");
+    assert_eq!(night.changes(), "scale east\n");
 }

@@ -19,6 +19,8 @@ pub enum Recover {
     Approve(Decide),
     /// Leave out the commands of a step, because you did it another way. Its checks after must still hold.
     Skip(Decide),
+    /// End an attempt that has promoted nothing, with its decisions, and print the commands that go back.
+    Abort(Abort),
     /// Show where the recovery stands.
     Status(Status),
     /// Show the measured times beside the targets. Several directories give a table of drills and incidents.
@@ -114,6 +116,13 @@ pub struct Decide {
     /// The region's name, for a decision that cannot be undone. Default: hagen asks for it.
     #[arg(long, value_name = "REGION")]
     pub confirm: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub struct Abort {
+    /// The directory of the plan.
+    #[arg(value_name = "DIR")]
+    pub directory: PathBuf,
 }
 
 #[derive(Debug, Args)]

@@ -199,7 +199,10 @@ fn members(wanted: &Members, here: &[Member], there: &[Member]) -> Seen {
     match wanted {
         Members::OneWrites => return unless(writers == 1, counts),
         Members::StandBy(least) => return unless(writers == 0 && here.len() >= *least, counts),
-        Members::CutOff(host) => return unless(!here.is_empty() && !streams(host), "it still receives WAL"),
+        Members::CutOff(host) if !here.iter().any(|member| member.upstream.as_ref() == Some(host)) => {
+            return Seen::Unknown(format!("no standby leader answers ({counts})"));
+        }
+        Members::CutOff(host) => return unless(!streams(host), "it still receives WAL"),
         Members::Follow(_) | Members::CaughtUp(_) | Members::NoStranger => {}
     }
     let Some(source) = there.iter().max_by_key(|member| member.position) else {

@@ -47,7 +47,7 @@ pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
         verdict(&check.says, seen.complaint());
     }
     let journal = book.journal();
-    let is_quiet = journal.0.is_empty() && procedure.intent.lost.as_ref().is_some_and(|lost| !absent.contains(lost));
+    let is_reached = procedure.intent.lost.as_ref().is_some_and(|lost| !absent.contains(lost));
     for step in steps {
         say(&format!("{}  {}", step.id, step.title));
         if step.site.as_ref().is_some_and(|site| absent.contains(site)) {
@@ -59,11 +59,15 @@ pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
                 verdict(&check.says, seen.complaint());
                 continue;
             }
-            if is_quiet && step.hold > 0 && matches!(check.expect, Expect::Members(Members::CutOff(_))) {
-                verdict(
-                    "the standby receives WAL",
-                    (seen == Seen::Yes).then_some("it does not, although the primary region answers"),
-                );
+            if step.hold > 0 && journal.0.is_empty() && matches!(check.expect, Expect::Members(Members::CutOff(_))) {
+                let complaint = match (&seen, is_reached) {
+                    (Seen::Yes, true) => Some("its API server answers, but the standby receives nothing"),
+                    (Seen::No(_), false) => {
+                        Some("it sends WAL, but its API server cannot be reached, so it cannot be fenced")
+                    }
+                    _ => None,
+                };
+                verdict("the witnesses agree about the primary region", complaint);
             }
             say(&seen.complaint().map_or_else(
                 || format!("  holds    {}", check.says),

@@ -105,7 +105,7 @@ fn start(stepper: &Stepper<'_>, options: &Options<'_>) -> Result<(), Halt> {
         (false, true) => "this recovery did not begin as a drill; leave out --drill to go on",
         _ => return Ok(()),
     };
-    Err(Halt::Refused(format!("{why}. To start anew, move journal.jsonl away and delete the ConfigMap hagen-recover")))
+    Err(Halt::Refused(format!("{why}. To begin anew, use `hagen recover abort`")))
 }
 
 /// Repeats some work until the sender is dropped.

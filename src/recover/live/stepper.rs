@@ -10,7 +10,7 @@ use super::lease::{self, Denied};
 use super::world::{Seen, together};
 use super::{git, identity};
 use crate::env::clock;
-use crate::procedure::call::{Check, Expect};
+use crate::procedure::call::{Check, Expect, Members};
 use crate::procedure::gitops;
 use crate::procedure::intent::Stage;
 use crate::procedure::site::{Part, Site};
@@ -65,7 +65,15 @@ impl Faults<'_> {
     }
 
     fn overrulable(&self) -> Vec<String> {
-        self.0.iter().filter(|(check, _)| check.overrulable).map(|(check, _)| check.says.clone()).collect()
+        // People may vouch for a region that is silent, but not for one that is seen writing.
+        let is_writing = |fault: &&(&Check, Seen)| {
+            matches!((&fault.0.expect, &fault.1), (Expect::Members(Members::StandBy(_)), Seen::No(_)))
+        };
+        self.0
+            .iter()
+            .filter(|fault| fault.0.overrulable && !is_writing(fault))
+            .map(|(check, _)| check.says.clone())
+            .collect()
     }
 
     fn is_certain(&self) -> bool {
@@ -134,12 +142,18 @@ impl Stepper<'_> {
         lines.extend(text.lines().map(str::to_owned));
         if event == Event::Waits {
             lines.extend(step.notes.iter().cloned());
+            if step.approval {
+                lines.extend(self.book.world.progress(&step.progress));
+            }
         } else {
             for cause in &step.causes {
                 lines.push(cause.says.clone());
                 lines.extend(cause.look.iter().map(|call| format!("  {}", call.line())));
             }
             lines.extend(step.undo.iter().map(|call| format!("To go back, run in {}: {}", self.named, call.line())));
+        }
+        if event == Event::Failed && step.undo.is_some() && step.phase == Phase::Failover {
+            lines.push("Before you go back, end this attempt with `hagen recover abort`.".to_owned());
         }
         if step.approval || !checks.is_empty() {
             let why = if step.approval { "Next" } else { "To go on although this does not hold" };
@@ -151,6 +165,11 @@ impl Stepper<'_> {
 
     fn attempt(&self, step: &Step) -> Result<(), Halt> {
         let journal = self.book.journal();
+        if !journal.has("", Event::Started) {
+            return Err(Halt::Refused(
+                "this attempt was aborted or has been idle for too long; run again to begin anew".to_owned(),
+            ));
+        }
         let was_done = journal.done(&step.id).is_some();
         if step.until.iter().any(|later| journal.has(later, Event::Acts) || journal.done(later).is_some()) {
             return self.finish(step, Event::Found);
@@ -181,7 +200,9 @@ impl Stepper<'_> {
             return Err(Halt::Failed(faults.text(), faults.overrulable()));
         }
         self.tell(step, "runs", &format!("{} (expected: {})", step.title, step.expected));
-        let is_spent = was_done && step.again == Again::Once || journal.has(&step.id, Event::Skipped);
+        // Applying a stage again would undo what people have changed since.
+        let applies = step.actions.iter().any(|action| matches!(action, Action::Apply { .. }));
+        let is_spent = was_done && (applies || step.again == Again::Once) || journal.has(&step.id, Event::Skipped);
         if !is_spent && !step.actions.is_empty() {
             // A lost cluster that cannot be identified gets no command. People may still vouch for the fence.
             site.map_or(Ok(()), |site| self.identify(site)).map_err(|halt| match halt {

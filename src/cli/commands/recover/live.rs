@@ -1,4 +1,4 @@
-//! `hagen recover run`, `approve` and `skip`, and what `status` and `report` ask of running systems.
+//! `hagen recover run`, `approve`, `skip` and `abort`, and what `status` and `report` ask of running systems.
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -20,6 +20,8 @@ use crate::recover::live::{identity, lease, rehearse};
 use crate::recover::saved::Saved;
 use crate::report::said;
 
+/// The lock file of a run.
+const RUNNING: &str = ".running";
 /// The longest reason, in bytes. The journal must fit into a ConfigMap.
 const REASON: usize = 2000;
 
@@ -82,7 +84,7 @@ pub fn run(args: &Run, output: &mut Output) -> Result<ExitStatus, Failure> {
             say(&format!("Nothing was changed. Problems that would stop a run: {problems}."));
             return Ok(if problems == 0 { ExitStatus::Ok } else { ExitStatus::DoesNotPass });
         }
-        let lock = root.join(".running");
+        let lock = root.join(RUNNING);
         let Some(_lock) = Os.lock(&lock).map_err(|error| Failure::system("lock", &lock, &error))? else {
             return refuse("another hagen runs in this directory; follow it with `status --watch`");
         };
@@ -148,6 +150,36 @@ pub fn decide(args: &Decide, event: Event, output: &mut Output) -> Result<ExitSt
         output.note(&format!("Only this computer knows it so far: {why}"));
     }
     output.note(&format!("{id}: recorded. A run with --wait goes on now; otherwise run the plan again."));
+    Ok(ExitStatus::Ok)
+}
+
+/// Ends the attempt. It changes nothing but the journal.
+pub fn abort(directory: &Path, output: &mut Output) -> Result<ExitStatus, Failure> {
+    let saved = directory::saved(directory)?;
+    let (book, lock) = (Book::new(&saved, &paths::plain(directory)), directory.join(RUNNING));
+    // A run that is under way could promote between this look at the journal and the commands that go back.
+    let guard = Os.lock(&lock).map_err(|error| Failure::system("lock", &lock, &error))?;
+    if guard.is_none() || lease::take(&book, false).is_err() {
+        return Err(
+            Failure::new("a run is under way, or the surviving region cannot be asked").hint("stop the run first")
+        );
+    }
+    let ended = book.sync().and_then(|()| match book.journal() {
+        journal if journal.is_final(&saved) => {
+            Err("it is too late: finish the recovery, then go back by a planned move".to_owned())
+        }
+        journal => book.log("", Event::Aborted, "").and_then(|()| book.sync()).map(|()| journal),
+    });
+    lease::release(&book);
+    let journal = ended.map_err(Failure::new)?;
+    output.note("The attempt has ended. Unless somebody promoted a database by hand, these commands undo what it did:");
+    let acted = saved
+        .procedure
+        .steps
+        .iter()
+        .rev()
+        .filter(|step| journal.has(&step.id, Event::Acts) || journal.has(&step.id, Event::Fenced));
+    acted.filter_map(|step| step.undo.as_ref()).for_each(|call| output.result(&format!("{}\n", call.line())));
     Ok(ExitStatus::Ok)
 }
 

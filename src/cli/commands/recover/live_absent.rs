@@ -28,3 +28,7 @@ pub fn shared(_: &Path, _: &Saved) -> Result<(Journal, Option<String>), String> 
 pub fn drills(_: &str, _: &Saved) -> Result<serde_json::Value, Failure> {
     Err(absent())
 }
+
+pub fn abort(_: &Path, _: &mut Output) -> Result<ExitStatus, Failure> {
+    Err(absent())
+}

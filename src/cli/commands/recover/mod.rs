@@ -18,6 +18,7 @@ pub fn run(command: &Recover, output: &mut Output) -> Result<ExitStatus, Failure
         Recover::Run(args) => live::run(args, output),
         Recover::Approve(args) => live::decide(args, Event::Approved, output),
         Recover::Skip(args) => live::decide(args, Event::Skipped, output),
+        Recover::Abort(args) => live::abort(&args.directory, output),
         Recover::Status(args) => show::status(args, output),
         Recover::Report(args) => show::report(args, output),
     }
