@@ -163,3 +163,18 @@ fn an_error_needs_a_file_that_is_applied_as_it_is() {
         assert_eq!(levels("K8006", &files), [level], "{pods} {more}");
     }
 }
+
+#[test]
+fn branches_of_a_template_and_alerts_without_jobs_are_no_faults() {
+    let branches =
+        web(2, "", "").replace("  replicas: 2\n", "  #@ if big:\n  replicas: 9\n  #@ else:\n  replicas: 2\n  #@ end\n");
+    let estate = Estate::read([("./a.yaml".to_owned(), branches)]).below(&[".".to_owned()]);
+    assert_eq!(estate.problems.iter().map(|problem| problem.level).collect::<Vec<_>>(), [Info]);
+    for (operator, found) in [("!=", 0), ("=", 1)] {
+        let query = format!(
+            "kube_pod_status_ready{{condition=\"false\"}} * on (pod) kube_pod_info{{created_by_kind{operator}\"Job\"}} > 0"
+        );
+        let rules = format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: '{query}'\n");
+        assert_eq!(levels("AL007", &[("a.yaml", &rules)]).len(), found, "{query}");
+    }
+}

@@ -129,7 +129,11 @@ impl<'a> Purposes<'a> {
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
             () if says(LOCAL) || name.contains("-kind.") => Some(Purpose::Development),
-            () if self.bundles.contains(&file) || name.starts_with("upstream.") || is_generated(&source.text) => {
+            () if self.bundles.contains(&file)
+                || directories.iter().any(|own| is_unpacked_release(own))
+                || name.starts_with("upstream.")
+                || is_generated(&source.text) =>
+            {
                 Some(Purpose::Vendored)
             }
             () => marked,
@@ -183,6 +187,12 @@ fn notes(estate: &Estate) -> BTreeSet<u32> {
     let trees =
         [Haproxy, PgHba, Pgbackrest, Pgbouncer, Postgres, Redis, Sentinel].into_iter().flat_map(|kind| estate.of(kind));
     trees.map(|tree| tree.span.file).filter(is_note).collect()
+}
+
+/// Whether a directory is named like the unpacked archive of another project: `tool-release-0.8`, `tool-1.2.3`.
+fn is_unpacked_release(name: &str) -> bool {
+    let version = name.rsplit_once('-').map_or("", |(_, last)| last.trim_start_matches('v'));
+    version.contains('.') && version.split('.').all(|part| part.parse::<u32>().is_ok())
 }
 
 /// Whether the first lines forbid edits. A rendered tree is the user's own, and is judged in full.

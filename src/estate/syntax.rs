@@ -28,6 +28,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
             (Level::Info, "the file is test data")
+        } else if source.text.lines().any(|line| line.trim_start().starts_with("#@ if")) {
+            (Level::Info, "the file is a ytt template, whose branches may exclude each other")
         } else if is_raw_text(&source.name) {
             (Level::Info, RAW_TEXT)
         } else if problem.id == "BP001"

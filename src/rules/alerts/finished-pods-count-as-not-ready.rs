@@ -41,7 +41,12 @@ fn find_alerts_on_completed_pods(estate: &View<'_>, findings: &mut Vec<Diagnosti
             // Sums over several pods are about a service, not about a pod.
             ready && op == "==" && number == 0.0 && !part.calls(&["sum", "count", "avg"])
         });
-        if !(unready || none) || alert.series().any(|series| series.name == "kube_pod_status_phase") {
+        let mut matchers = alert.series().flat_map(|series| &series.matchers);
+        let picks_owners = matchers.any(|asked| {
+            matches!(&*asked.label, "created_by_kind" | "owner_kind")
+                && asked.is_positive() != asked.value.contains("Job")
+        });
+        if !(unready || none) || picks_owners || alert.series().any(|series| series.name == "kube_pod_status_phase") {
             continue;
         }
         findings.push(
