@@ -452,20 +452,14 @@ fn live_sources_that_do_not_answer_are_named() {
         let said = shell.run(&format!("diff two.yaml {flags}")).ends(2).err;
         assert!(said.contains(cause), "{flags}: {said}");
     }
-    if cfg!(feature = "live") {
-        shell.write("minimal.yaml", MINIMAL);
-        // Who names a kind wants to know of it; one that has something to say does not cover for one that has not.
-        let said = shell.run("diff minimal.yaml --live redis,patroni --timeout 2s").ends(2).err;
-        assert!(said.contains("nothing is rendered for redis") && said.contains("Patroni of home/"), "{said}");
-    }
+    shell.write("minimal.yaml", MINIMAL);
+    // Who names a kind wants to know of it; one that has something to say does not cover for one that has not.
+    let said = shell.run("diff minimal.yaml --live redis,patroni --timeout 2s").ends(2).err;
+    assert!(said.contains("nothing is rendered for redis") && said.contains("Patroni of home/"), "{said}");
     let said =
         shell.run("diff two.yaml --live prometheus --endpoint prometheus=http://127.0.0.1:1 --timeout 2s").ends(2).err;
-    if cfg!(feature = "live") {
-        assert!(said.contains("prometheus/us-east-1: http://127.0.0.1:1/api/v1/rules: "), "{said}");
-        assert!(said.contains("HAGEN_PROMETHEUS_AUTHORIZATION"), "{said}");
-    } else {
-        assert!(said.contains("built without the clients that `--live` needs"), "{said}");
-    }
+    assert!(said.contains("prometheus/us-east-1: http://127.0.0.1:1/api/v1/rules: "), "{said}");
+    assert!(said.contains("HAGEN_PROMETHEUS_AUTHORIZATION"), "{said}");
 }
 
 #[test]

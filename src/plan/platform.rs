@@ -1,5 +1,7 @@
 //! The Kubernetes cluster of a region: what runs in it besides the system, and how people address it.
 
+use std::collections::BTreeSet;
+
 use super::address::shell_word;
 use super::calls::services;
 use crate::blueprint::{Blueprint, Region, raw};
@@ -36,7 +38,7 @@ pub fn has_objects(blueprint: &Blueprint, region: &Region) -> bool {
 }
 
 /// The StorageClasses that volumes ask for. `None` is the cluster's default.
-pub fn storage_classes(blueprint: &Blueprint) -> std::collections::BTreeSet<Option<&str>> {
+pub fn storage_classes(blueprint: &Blueprint) -> BTreeSet<Option<&str>> {
     let postgres =
         blueprint.postgres_in_pods().flat_map(|cluster| [&cluster.spec.storage, &cluster.spec.consensus.storage]);
     let redis = blueprint.redis.iter().filter(|store| store.on_kubernetes()).map(|store| &store.spec.storage);

@@ -19,6 +19,7 @@ use crate::procedure::intent::Stage;
 use crate::procedure::step::Mark;
 use crate::procedure::{Inputs, Procedure};
 use crate::recover::journal::Event;
+use crate::recover::report::span;
 use crate::recover::saved::{self, FORMAT, PLAN, Saved};
 use crate::recover::stages::{self, Overlays};
 use crate::render::{Family, recovery};
@@ -231,7 +232,7 @@ fn summarise(root: &Path, procedure: &Procedure, overlays: &Overlays, output: &m
         (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
     output.note(&format!("{named}: {steps} steps, {people} of them for people; its README.md lists them"));
     if let Some(sum) = procedure.expected(&[Mark::Writes, Mark::Serves], false) {
-        let target = procedure.rto.map(|rto| crate::recover::report::span(rto * 1000));
+        let target = procedure.rto.map(|rto| span(rto * 1000));
         output.note(&match (sum.seconds, target) {
             (None, _) => format!("expected outage: unknown, because {}", sum.source),
             (seconds, Some(target)) if seconds > procedure.rto => {

@@ -127,7 +127,8 @@ def the_end(me):
     late = [step["id"] for step in report["steps"] if step["expected"] and not step["people"] and step["measured"] > step["expected"]]
     ok(f"steps above their expectation: {', '.join(late) or 'none'}")
     if me.kills is not None:
-        expect(me.kills >= 60, f"the run was killed {me.kills} times for {len(me.journal())} lines of the journal")
+        # The other lines are approvals, and the failures that end a run anyway.
+        expect(me.kills >= len(me.journal()) - 25, f"the run was killed {me.kills} times for {len(me.journal())} lines of the journal")
 
 
 def kill_every_run(me):
