@@ -323,9 +323,7 @@ fn a_function_that_hides_that_it_calls_itself_is_given_up() {
             "package main\nimport rego.v1\nf(x) := y if {{ y := {calls} }}\ndeny contains m if {{ m := f(\"a\") }}\n"
         );
         let said = said(&policy, 2);
-        // The speed of the machine decides which limit comes first.
-        let limits = ["1024 MiB of memory", "longer than", "exceeded time limit"];
-        assert!(limits.iter().any(|limit| said.contains(limit)), "{calls}: {said}");
+        assert!(said.contains("1024 MiB of memory") || said.contains("longer than"), "{calls}: {said}");
         assert!(said.contains("policy/a.rego:") && !said.contains("panicked"), "{calls}: {said}");
     }
 }
