@@ -1,7 +1,6 @@
 //! The questions that prove each credential before the night. None of them changes anything.
 
 use super::call::{Call, Check, Expect};
-use super::intent::Stage;
 use super::script::Script;
 use super::site::Part;
 
@@ -24,12 +23,13 @@ pub fn all(script: &Script<'_>) -> Vec<Check> {
             works(here.members(), format!("{} may run commands in {}", site.context, here.title()));
         }
     }
-    if !script.records().is_empty() {
-        let stage = if script.intent.to.is_some() { script.first_stage() } else { Stage::Serving };
-        works(
-            Script::dns_script(stage, &["--dry-run"]),
-            "Route 53 lets you read the zone (it has no dry run for changes)".into(),
-        );
+    if let Some(dns) = script.blueprint.spec.dns.as_ref().filter(|_| !script.records().is_empty()) {
+        // Without a survivor, every stage has a placeholder for its load balancer, which the script refuses.
+        let read = match script.intent.to {
+            Some(_) => Script::dns_script(script.first_stage(), &["--dry-run"]),
+            None => Call::new(&["aws", "route53", "get-hosted-zone", "--id", &dns.hosted_zone_id]),
+        };
+        works(read, "Route 53 lets you read the zone (it has no dry run for changes)".into());
     }
     let operations = &script.blueprint.spec.operations;
     if operations.gitops.is_some() {

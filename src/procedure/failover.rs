@@ -112,6 +112,13 @@ fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
 }
 
 fn fence(script: &mut Script<'_>, lost: &Site) {
+    let mut on_hosts = script.blueprint.postgres.iter().filter(|p| p.is_rendered() && !p.on_kubernetes());
+    if on_hosts.any(|cluster| script.role(cluster, lost) == Some(PostgresRole::Primary)) {
+        let step = script.people("fence.hosts", format!("Stop the PostgreSQL hosts of {}", lost.region));
+        script.add(step.note(
+            "Power them off, or cut off their network. hagen does not watch them, so make sure that they stay off.",
+        ));
+    }
     let clusters: Vec<_> = script.blueprint.postgres_in_pods().filter(|p| script.role(p, lost).is_some()).collect();
     let returns = script.intent.returns();
     for cluster in clusters {

@@ -88,7 +88,6 @@ impl Procedure {
         }
     }
 
-    #[cfg(feature = "live")]
     pub fn step(&self, id: &str) -> Option<&Step> {
         self.steps.iter().find(|step| step.id == id)
     }

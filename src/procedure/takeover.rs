@@ -39,6 +39,12 @@ pub fn promote_by_hand(script: &Script<'_>, here: Database<'_>) -> Step {
         (true, Some(_)) => format!(
             "This region is a logical subscriber, so its sequences are behind. Follow {page} of the tree that is deployed."
         ),
+        (true, None) if here.cluster.spec.backup.is_none() => {
+            format!(
+                "It has no copy here and no backup, so ALL ITS DATA IS LOST. Start it empty: {}/{page}.",
+                script.first_stage().name()
+            )
+        }
         (true, None) => format!(
             "This region has no copy. Restore the newest backup here before any service starts: {}/{page}.",
             script.first_stage().name()

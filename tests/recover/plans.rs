@@ -20,6 +20,12 @@ fn ids(shell: &Shell, directory: &str) -> String {
 fn assert_sound(shell: &Shell, directory: &str) {
     let mut earlier = BTreeSet::new();
     for step in steps(shell, directory) {
+        if step["id"].as_str().unwrap().starts_with("pg.promote") {
+            assert!(
+                earlier.iter().any(|id: &String| id.contains("fence.") || id.contains("pg.demote")),
+                "{directory}: no fence"
+            );
+        }
         let list = |key: &str| step[key].as_array().unwrap().clone();
         assert!(list("needs").iter().all(|id| earlier.contains(&id.to_string())), "{step}");
         assert!(list("until").iter().all(|id| !earlier.contains(&id.to_string())), "{step}");
@@ -96,8 +102,12 @@ fn the_steps_have_their_order_and_the_runbook_has_the_same() {
 #[test]
 fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
     let shell = shell();
-    shell.edit("b.yaml", "witness: 10s", "measured: {pg.promote: 7m}, witness: 10s");
-    shell.run("recover plan b.yaml --lost east -o dr").ends(0);
+    shell.edit("b.yaml", "witness: 10s", "measured: {pg.promote: 7m, pg.promot: 1m}, witness: 10s");
+    shell
+        .run("recover plan b.yaml --lost east -o dr")
+        .ends(0)
+        .says("`pg.promot`, which is not a step")
+        .lacks("`pg.promote`");
     let first = shell.read("dr/plan.json");
     shell.run("recover plan --again -o dr").ends(0);
     assert_eq!(first, shell.read("dr/plan.json"));

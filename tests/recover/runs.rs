@@ -131,6 +131,7 @@ fn a_run_does_not_begin_on_wrong_ground() {
     night.run(RUN).ends(1).says("the plan is stale: it starts from epoch 0");
     night.0.write("world/west.error", "Unable to connect to the server: i/o timeout");
     night.run(RUN).ends(2).says("context lab-west: Unable to connect").says("by hand");
+    night.run("abort dr").ends(2).says("context lab-west: Unable to connect");
     night.run("status dr").ends(1).says("local journal only");
     night.0.write("b.yaml", &night.0.read("b.yaml").replace('\n', "\r\n"));
     night.run(RUN).lacks("stale");

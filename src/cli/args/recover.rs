@@ -17,7 +17,7 @@ pub enum Recover {
     Run(Run),
     /// Record a decision, confirm a manual step, or overrule a check that failed.
     Approve(Decide),
-    /// Leave out the commands of a step, because you did it another way. Its checks after must still hold.
+    /// Leave out the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
     /// End an attempt that has promoted nothing, with its decisions, and print the commands that go back.
     Abort(Abort),

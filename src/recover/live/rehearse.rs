@@ -59,7 +59,10 @@ pub fn rehearse(book: &Book<'_>, steps: &[&Step], say: &dyn Fn(&str)) -> usize {
                 verdict(&check.says, seen.complaint());
                 continue;
             }
-            if step.hold > 0 && journal.0.is_empty() && matches!(check.expect, Expect::Members(Members::CutOff(_))) {
+            if step.hold > 0
+                && journal.done(&step.id).is_none()
+                && matches!(check.expect, Expect::Members(Members::CutOff(_)))
+            {
                 let complaint = match (&seen, is_reached) {
                     (Seen::Yes, true) => Some("its API server answers, but the standby receives nothing"),
                     (Seen::No(_), false) => {

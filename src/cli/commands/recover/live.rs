@@ -107,6 +107,12 @@ pub fn run(args: &Run, output: &mut Output) -> Result<ExitStatus, Failure> {
     }
 }
 
+/// Makes sure that the journal and the lease go to the right cluster.
+fn identify_keeper(book: &Book<'_>) -> Result<(), String> {
+    let found = book.keeper().map(|site| identity::identify(book, site)).transpose();
+    found.map(drop).map_err(|seen| seen.complaint().unwrap_or_default().to_owned())
+}
+
 /// Records an approval or a skip.
 pub fn decide(args: &Decide, event: Event, output: &mut Output) -> Result<ExitStatus, Failure> {
     let saved = directory::saved(&args.directory)?;
@@ -121,8 +127,7 @@ pub fn decide(args: &Decide, event: Event, output: &mut Output) -> Result<ExitSt
         );
     }
     let book = Book::new(&saved, &paths::plain(&args.directory));
-    let right = book.keeper().map(|site| identity::identify(&book, site)).transpose();
-    let reached = right.map_err(|seen| seen.complaint().unwrap_or_default().to_owned()).and_then(|_| book.sync());
+    let reached = identify_keeper(&book).and_then(|()| book.sync());
     let failing = book.journal().latest(id).map(|entry| entry.checks.clone()).unwrap_or_default();
     let checks = if event == Event::Approved { failing } else { Vec::new() };
     if event == Event::Approved && !step.approval && checks.is_empty() {
@@ -159,11 +164,14 @@ pub fn abort(directory: &Path, output: &mut Output) -> Result<ExitStatus, Failur
     let (book, lock) = (Book::new(&saved, &paths::plain(directory)), directory.join(RUNNING));
     // A run that is under way could promote between this look at the journal and the commands that go back.
     let guard = Os.lock(&lock).map_err(|error| Failure::system("lock", &lock, &error))?;
-    if guard.is_none() || lease::take(&book, false).is_err() {
-        return Err(
-            Failure::new("a run is under way, or the surviving region cannot be asked").hint("stop the run first")
-        );
-    }
+    let busy = |who: &str| Failure::new(format!("the recovery is run by {who}")).hint("stop that run first");
+    let unreached = |why: &str| Failure::new(why).hint("abort again when the surviving region answers");
+    let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
+    identify_keeper(&book).map_err(|why| unreached(&why))?;
+    lease::take(&book, false).map_err(|denied| match denied {
+        lease::Denied::Held(who) => busy(&who),
+        lease::Denied::Unreachable(why) => unreached(&why),
+    })?;
     let ended = book.sync().and_then(|()| match book.journal() {
         journal if journal.is_final(&saved) => {
             Err("it is too late: finish the recovery, then go back by a planned move".to_owned())

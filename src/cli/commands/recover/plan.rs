@@ -135,6 +135,10 @@ pub fn run(args: &Args, output: &mut Output) -> Result<ExitStatus, Failure> {
             cluster.name
         ));
     }
+    // Another plan may have the step, so this is no error.
+    for id in operations.recovery.measured.keys().filter(|id| saved.procedure.step(id).is_none()) {
+        output.note(&format!("operations.recovery.measured names `{id}`, which is not a step of this plan"));
+    }
     summarise(&args.output, &saved.procedure, &overlays, output);
     Ok(ExitStatus::Ok)
 }

@@ -1,7 +1,9 @@
 """The parts of the night in which east is lost. Each takes the person on call."""
 import json
+import re
 import time
 
+import runbooks
 from on_call import PROMETHEUS, expect
 from paged import Page
 from postgres import ok, wait
@@ -32,6 +34,25 @@ def before_the_night(me):
     ok("a wrong context is refused")
     me.type("echo '# changed' >> own.yaml; hagen recover run dr", 1, "the plan is stale: own.yaml has changed")
     ok("a stale plan is refused")
+
+
+def link_down(me):
+    """Only the link fails. The runbooks find that out, and the slot that now fills the primary's disk; hagen does not fail over."""
+    page = lambda region, name: runbooks.Page(me.home / f"out/runbooks/{POSTGRES}/{region.name}/{name}.md", me.type, f"pod={region.leader()}")
+    me.plan("--lost east")
+    me.east.proxy.cut(me.east.space, f"{POSTGRES}-endpoint")
+    wait("full-disk.md finds the slot that retains WAL", PATIENCE, lambda: page(me.east, "full-disk").run("wal_status", r"standby_west +\| f"))
+    partition = page(me.west, "network-partition")
+    partition.run("--context lab-east", r"Leader +\| running")
+    wait("network-partition.md shows why nothing arrives", PATIENCE, lambda: partition.run("k logs POD", "main.east.*failed", POD=me.west.leader()))
+    me.run(says="FAILED  see.lost")
+    me.west.kubectl("patch", "service/shop", "--type=json", '--patch=[{"op":"replace","path":"/spec/ports/0/targetPort","value":81}]')
+    text = me.run("--dry-run", says="the standby receives nothing")
+    expect("PROBLEM  no change is riskier" in text and "Service recover/shop" in text, "a dry run finds the dead link and a risky apply", text)
+    me.type(f"{APPLY.format('west', 'out')} && hagen recover abort dr")
+    me.east.proxy.restore(me.east.space, f"{POSTGRES}-endpoint")
+    wait("the standby streams again", PATIENCE, lambda: partition.run("ctl list", r"Standby Leader +\| streaming"))
+    me.writes_again()
 
 
 def power_cut(me):
@@ -80,11 +101,13 @@ def former_trees(me):
 
 
 def provide_south(me):
-    me.plan(REBUILD)
+    me.plan(f"{REBUILD},south-d")
     me.approve("new.name")
     me.lab.cluster("south")
     text = me.run(says=f"{POSTGRES}-tls/tls.key")
-    expect("metrics-server" in text and not me.has("new.base", "began"), "one run names everything that the new cluster lacks", text)
+    expect("metrics-server" in text and "missing: south-d Ready" in text and not me.has("new.base", "began"),
+           "one run names everything that the new cluster lacks, also a zone without nodes", text)
+    me.plan(REBUILD)
     me.south.provide(me.home / "dr/joining")
     # The lab has no metrics-server.
     me.approve("new.operators")
@@ -170,6 +193,15 @@ def east_returns(me):
     page, title = Page(me.home / "dr/joining/east/patroni/main/README.md"), "Start over, with the old volumes kept"
     for command in page.block(title), *page.step(title, 3):
         me.type(f"{page.head}\n{command}")
-    me.run("--until svc.start", None, "done    svc.start")
+    me.east.kubectl("cordon", "--selector=topology.kubernetes.io/zone")
+    # The real copy is over too soon to be seen, so a slow one runs beside it.
+    slow = "PGPASSWORD=$PATRONI_REPLICATION_PASSWORD timeout 70 pg_basebackup -h /run/postgresql -U replicator -D /tmp/slow -c fast -X none -r 64k"
+    me.start(f"kubectl --context lab-west --namespace recover exec {me.west.leader()} --container=patroni -- sh -c '{slow}'")
+    run = me.start("exec hagen recover run dr --until svc.start")
+    shows = lambda: time.sleep(2) or me.type("hagen recover status dr", 1)
+    wait("status shows the pending pods with the reason, and the copied bytes", 90, lambda: re.search(r"B of \d+ MB copied.*is pending.*unschedulable", shows(), re.S))
+    me.east.kubectl("uncordon", "--selector=topology.kubernetes.io/zone")
+    text = run.communicate(timeout=1200)[0]
+    expect("done    svc.start" in text, "the run goes on when the pods start", text)
     kept = me.east.kubectl("get", "pv", "--output=jsonpath={..phase}").count("Released")
     expect(me.east.whole("Standby Leader") and kept == 2, "east is a standby again, and its old volumes are kept", kept)
