@@ -13,6 +13,7 @@ pub(crate) mod paging;
 pub(crate) mod platform;
 pub(crate) mod pods;
 pub(crate) mod ports;
+pub(crate) mod promised;
 pub(crate) mod router;
 
 mod builder;

@@ -8,7 +8,6 @@ pub mod baseline;
 pub mod elsewhere;
 mod own;
 pub mod policy;
-mod promised;
 mod proof;
 pub mod rendered;
 mod rule;
@@ -39,6 +38,7 @@ use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::places::Places;
 use crate::estate::{Estate, Kind, has_conditions};
+use crate::plan::promised;
 
 /// The rules of a family, by id.
 const fn of(group: Group) -> &'static [&'static Rule] {
