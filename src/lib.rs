@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! text → document → blueprint → plan ─┬─ rules → findings
-//!                                     ├─ assess → procedure → recover
+//!                                     ├─ assess → procedure → verdict, recover
 //!                                     └─ render → verify ─┬─ write
 //!                                                         └─ diff ← state
 //! ```
@@ -19,9 +19,10 @@
 //! | [`document`] | reads YAML into a tree that keeps every position, and applies overlays | `diagnostics`, `location` |
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
-//! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | `assess` | derives how long things take, each time with its source | `blueprint`, `plan` |
+//! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
+//! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan` |
 //! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
+//! | `verdict` | compares the derived times with the targets, and finds what would mend them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
 //! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure` |
 //! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
 //! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
@@ -30,8 +31,8 @@
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
 //! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify` |
-//! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
-//! | [`report`] | formats findings and differences for people and programs | `diagnostics`, `diff`, `document`, `blueprint`, `rules` |
+//! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `assess`, `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
+//! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `rules`, `verdict` |
 //! | [`mod@env`] | touches the output directory and the clock, starts programs, and limits long work | nothing |
 //! | [`cli`] | parses arguments, reads the named files and sets the exit status | everything |
 //!
@@ -57,5 +58,6 @@ pub mod render;
 pub mod report;
 pub mod rules;
 pub mod state;
+mod verdict;
 pub mod verify;
 pub mod write;

@@ -4,6 +4,7 @@
 
 use std::collections::HashMap;
 
+use crate::assess;
 use crate::blueprint::load::{self, Files, Loaded, shared};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
@@ -40,6 +41,7 @@ fn alone(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
 fn finished(mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
         loaded.problems.extend(plan::problems(blueprint));
+        loaded.problems.extend(assess::constants::problems(blueprint));
         loaded.problems.extend(rules::policy::problems(blueprint));
         load::sort(&loaded.document, &mut loaded.problems);
     }

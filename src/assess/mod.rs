@@ -1,6 +1,13 @@
-//! How long things take. Every time names its formula or its field, and an unknown time names the field that is missing.
+//! How long things take. Every time names its formula and its fields, and an unknown time names the field that is missing.
+//!
+//! This module computes. `verdict` compares the results with the targets.
 
+pub mod constants;
+pub mod people;
 pub mod region;
+pub mod scenarios;
+pub mod time;
+pub mod working;
 
 mod estimate;
 

@@ -1,10 +1,14 @@
 //! The times of a region's failover and rebuild.
 
 use super::Estimate;
-use crate::blueprint::raw::{HealthCheck, Scenario, Severity, Tier};
+use super::constants::DNS_TTL;
+use super::people::{self, Alarm};
+use super::time::Time;
+use super::working::{Term, Working};
+use crate::blueprint::raw::{HealthCheck, Scenario, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Targets, service};
-use crate::plan::alerts::time::page_latency;
+use crate::path;
 
 /// The seconds that Route 53 waits for the answer to a health check (F-DN-02).
 pub const CHECK_TIMEOUT: u64 = 6;
@@ -26,13 +30,8 @@ pub fn targets(blueprint: &Blueprint) -> Targets {
 }
 
 /// From the loss until somebody starts the recovery (X-HU-1).
-pub fn notice(blueprint: &Blueprint) -> Estimate {
-    let Some(monitoring) = &blueprint.spec.monitoring else { return Estimate::unknown("monitoring is not set") };
-    let operations = &blueprint.spec.operations;
-    let page = page_latency(monitoring.interval, Duration::from_secs(120), Severity::Critical);
-    let respond = operations.escalation.first().and_then(|name| operations.contacts.get(name)?.respond_within);
-    Estimate::of(page.secs(), format!("{page} until the pager rings (X-PR-1)"))
-        .then(Estimate::field(respond, "respondWithin of the first contact"))
+pub fn notice(blueprint: &Blueprint, lost: &str) -> Estimate {
+    people::called(blueprint, "", Alarm::region(blueprint, lost)).into()
 }
 
 /// The checks and commands of a step.
@@ -42,20 +41,24 @@ pub fn commands(count: usize) -> Estimate {
 
 /// The witnesses notice the silence, and it lasts.
 pub fn witnesses(blueprint: &Blueprint) -> Estimate {
-    Estimate::of(UNHEARD, format!("{UNHEARD}s until a standby notices (X-RC-2)"))
-        .then(Estimate::field(Some(blueprint.spec.operations.recovery.witness), "operations.recovery.witness"))
+    Estimate::of(UNHEARD, format!("{UNHEARD}s until a standby notices (X-RC-2)")).then(Estimate::field(
+        Some(blueprint.spec.operations.recovery.witness),
+        &path!["operations", "recovery", "witness"],
+    ))
 }
 
 /// Patroni reads a changed setting and acts on it.
 pub fn patroni(cluster: &Postgres) -> Estimate {
     let wait = cluster.spec.failover.loop_wait;
-    Estimate::of(wait.secs() + 2, format!("loopWait {wait} + 2s (X-PT-6)"))
+    let term = Term::new("", "", Time::between(0, wait.millis() + 2000), format!("loopWait {wait} + 2s (X-PT-6)"));
+    term.field(&path!["postgres", cluster.name, "failover", "loopWait"], wait).into()
 }
 
 /// Patroni stops the members and starts them as standbys. The shutdown checkpoint is taken to fit into one `ttl`.
 pub fn restart(cluster: &Postgres) -> Estimate {
     let ttl = cluster.spec.failover.ttl;
-    patroni(cluster).then(Estimate::of(ttl.secs(), format!("ttl {ttl} for a restart, assumed (X-PT-6)")))
+    let term = Term::new("", "", Time::up_to(ttl), format!("ttl {ttl} for a restart, assumed (X-PT-6)"));
+    patroni(cluster).then(term.field(&path!["postgres", cluster.name, "failover", "ttl"], ttl).into())
 }
 
 /// Pods start in so many rounds, one after the other, on nodes that exist.
@@ -71,12 +74,12 @@ pub fn mounted_file() -> Estimate {
 
 /// The whole database is copied once.
 pub fn copy(cluster: &Postgres) -> Estimate {
-    match cluster.spec.data.as_ref().and_then(|data| data.size.zip(data.restore_throughput)) {
-        Some((size, rate)) => {
-            Estimate::of(size.get().div_ceil(rate.per_second().max(1)), format!("{size} at {rate} (X-PG-3)"))
-        }
-        None => Estimate::unknown(format!("postgres.{}.data needs size and restoreThroughput", cluster.name)),
-    }
+    let (data, at) = (cluster.spec.data.as_ref(), path!["postgres", cluster.name, "data"]);
+    let (size, rate) = (data.and_then(|data| data.size), data.and_then(|data| data.restore_throughput));
+    let seconds = size.zip(rate).map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
+    let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
+    let term = Term::new("", "", time, "size / restoreThroughput (X-PG-3)");
+    term.needs(&at.key("size"), size).needs(&at.key("restoreThroughput"), rate).into()
 }
 
 /// The seconds until a health check has changed its verdict, at most (X-DN-1).
@@ -84,11 +87,26 @@ pub fn detection(health: &HealthCheck) -> u64 {
     u64::from(health.failures) * health.interval.secs() + CHECK_TIMEOUT
 }
 
-/// Health checks move the clients.
+/// Health checks move the clients of one record (X-DN-2).
+pub fn record_failover(blueprint: &Blueprint, label: &str, health: &HealthCheck) -> Working {
+    let at = path!["dns", "records", label, "health"];
+    let time = Time::of_checks(health.interval, health.failures, Duration::from_secs(CHECK_TIMEOUT));
+    Term::new(
+        "dns-check",
+        "Route 53's health checks fail",
+        time,
+        format!("failures × interval + {CHECK_TIMEOUT} s (X-DN-1)"),
+    )
+    .field(&at.key("interval"), health.interval)
+    .field(&at.key("failures"), health.failures)
+    .then(DNS_TTL.of(blueprint, ""))
+}
+
+/// Health checks move the clients of all records.
 pub fn dns_failover(blueprint: &Blueprint) -> Estimate {
-    let records = blueprint.spec.dns.iter().flat_map(|dns| dns.records.values());
-    let slowest = records.map(|record| detection(&record.health)).max().unwrap_or_default();
-    Estimate::of(slowest + TTL, format!("{slowest}s for health checks + {TTL}s TTL (X-DN-2)"))
+    let records = blueprint.spec.dns.iter().flat_map(|dns| &dns.records);
+    let slowest = records.max_by_key(|(_, record)| detection(&record.health));
+    slowest.map(|(label, record)| record_failover(blueprint, label.as_str(), &record.health)).unwrap_or_default().into()
 }
 
 /// Changed records reach Route 53's name servers. The names of regions, the pairs and the answers go one after the other.

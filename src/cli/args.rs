@@ -1,5 +1,6 @@
 //! The arguments, and nothing else.
 
+pub mod assess;
 pub mod recover;
 
 use std::path::PathBuf;
@@ -83,6 +84,10 @@ pub enum Command {
     Validate(Validate),
     /// Check a blueprint for reliability risks.
     Check(Check),
+    /// Derive the outage and the data loss of each failure, and compare them with your targets.
+    ///
+    /// Exit status: 0 all targets hold, 1 a target fails or is unknown or the blueprint is invalid, 2 hagen could not do its work.
+    Assess(assess::Assess),
     /// List the rules of `check`.
     Rules(Rules),
     /// Test your own rules (Rego policies).
@@ -562,6 +567,9 @@ pub struct Schema {
     /// Print the schema of `.hagen.yaml`.
     #[arg(long, conflicts_with_all = ["overlay", "report", "diff"])]
     pub config: bool,
+    /// Print the schema of `assess --format json`.
+    #[arg(long, conflicts_with_all = ["overlay", "report", "diff", "config"])]
+    pub assessment: bool,
 }
 
 /// Arguments of `completions`.

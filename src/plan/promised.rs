@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::blueprint::raw::{Name, Scenario, Target, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Redis, Service};
-use crate::document::Path;
+use crate::document::{Path, Step};
 use crate::path;
 
 /// What is promised: how long it may take, or how much may be lost.
@@ -86,9 +86,31 @@ pub fn rpo(blueprint: &Blueprint, item: &Item<'_>, scenario: Option<Scenario>) -
     target(blueprint, item, Objective::Rpo, scenario)
 }
 
-/// The target that counts: the first one written of the item's own for the scenario, its own, its tier's for the scenario, the
+/// The target that names this very scenario.
+pub fn named(blueprint: &Blueprint, item: &Item<'_>, objective: Objective, scenario: Scenario) -> Option<Written> {
+    let key = Step::Key(name(scenario).to_owned());
+    let mut all = targets(blueprint, item, objective, Some(scenario));
+    all.find(|written| written.at.steps().iter().nth_back(1) == Some(&key))
+}
+
+/// The target that counts.
+pub fn target(
+    blueprint: &Blueprint,
+    item: &Item<'_>,
+    objective: Objective,
+    scenario: Option<Scenario>,
+) -> Option<Written> {
+    targets(blueprint, item, objective, scenario).next()
+}
+
+/// The written targets in the order in which they count: the item's own for the scenario, its own, its tier's for the scenario, the
 /// global one for the scenario, its tier's, the global one.
-fn target(blueprint: &Blueprint, item: &Item<'_>, objective: Objective, scenario: Option<Scenario>) -> Option<Written> {
+fn targets(
+    blueprint: &Blueprint,
+    item: &Item<'_>,
+    objective: Objective,
+    scenario: Option<Scenario>,
+) -> impl Iterator<Item = Written> + use<> {
     let all = &blueprint.spec.objectives;
     let (own_at, all_at) = (item.at.key("objectives"), path!["objectives"]);
     let tier = item.tier.and_then(|name| Some((all_at.key("tiers").key(name), all.tiers.get(name)?)));
@@ -106,9 +128,8 @@ fn target(blueprint: &Blueprint, item: &Item<'_>, objective: Objective, scenario
         tier.as_ref().map(|(at, tier)| (of(tier.rto, tier.rpo), at.clone())),
         Some((of(all.rto, all.rpo), all_at.clone())),
     ];
-    let (value, at) = chain.into_iter().flatten().find_map(|(value, at)| Some((value?, at)))?;
     let field = if objective == Objective::Rto { "rto" } else { "rpo" };
-    Some(Written { value, at: at.key(field) })
+    chain.into_iter().flatten().filter_map(move |(value, at)| Some(Written { value: value?, at: at.key(field) }))
 }
 
 /// The target of a store in a scenario.
@@ -145,6 +166,13 @@ pub const fn name(scenario: Scenario) -> &'static str {
         Scenario::DataCorruption => "data-corruption",
         Scenario::DependencyLoss => "dependency-loss",
         Scenario::NetworkPartition => "network-partition",
+        Scenario::BadDeployment => "bad-deployment",
+        Scenario::BackupLoss => "backup-loss",
+        Scenario::EdgeLoss => "edge-loss",
+        Scenario::DiskFailure => "disk-failure",
+        Scenario::Overload => "overload",
+        Scenario::CertificateExpiry => "certificate-expiry",
+        Scenario::ControlPlaneLoss => "control-plane-loss",
     }
 }
 

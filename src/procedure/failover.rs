@@ -9,6 +9,7 @@ use super::{edge, gitops, takeover, traffic};
 use crate::assess::{Estimate, region as times};
 use crate::blueprint::raw::DnsFailover;
 use crate::blueprint::{PostgresRole, names};
+use crate::path;
 
 pub fn add(script: &mut Script<'_>) {
     let Some(lost) = script.site(Part::Lost) else { return };
@@ -106,7 +107,8 @@ fn decide(script: &mut Script<'_>, lost: &Site, witnesses: usize) {
     };
     let step = script.people("decide.lost", format!("Give up {}?", lost.region)).note(cost);
     let step = step.note("The coordinator of the incident decides. Until one has joined, that is you.");
-    let step = step.takes(Estimate::field(decision.region_failover, "operations.decision.regionFailover"));
+    let step =
+        step.takes(Estimate::field(decision.region_failover, &path!["operations", "decision", "regionFailover"]));
     let progress = standbys.iter().map(|here| here.last_commit()).collect();
     script.add(Step { progress, confirm: Some(lost.region.clone()), ..step });
 }

@@ -21,6 +21,7 @@ mod traffic;
 
 use serde::{Deserialize, Serialize};
 
+use crate::assess::working::Working;
 use crate::assess::{self, Estimate};
 use crate::blueprint::raw::GitOps;
 use crate::plan::Plan;
@@ -69,8 +70,8 @@ impl Procedure {
         traffic::add(&mut script);
         drill::end(&mut script);
         let targets = assess::region::targets(blueprint);
-        let notice = match intent.lost {
-            Some(_) => assess::region::notice(blueprint),
+        let notice = match &intent.lost {
+            Some(lost) => assess::region::notice(blueprint, lost),
             None => Estimate::of(0, "a planned move needs no alert"),
         };
         Self {
@@ -100,6 +101,18 @@ impl Procedure {
 
     /// The expected time from the start of the outage to the last step with one of these marks.
     pub fn expected(&self, marks: &[Mark], is_drill: bool) -> Option<Estimate> {
+        let (before, steps) = self.until(marks, is_drill)?;
+        Some(steps.iter().fold(before, |sum, step| sum.then(step.expected.clone())))
+    }
+
+    /// The same for an incident, step by step. Only a procedure that was just derived knows its working.
+    pub fn working(&self, marks: &[Mark]) -> Option<Working> {
+        let (before, steps) = self.until(marks, false)?;
+        Some(steps.iter().fold(before.working, |sum, step| sum.then(step.term())))
+    }
+
+    /// The time before the first step of the outage, and the steps up to the last one with one of these marks.
+    fn until(&self, marks: &[Mark], is_drill: bool) -> Option<(Estimate, Vec<&Step>)> {
         let is_needed =
             |step: &Step| step.people.is_some() && self.steps.iter().any(|later| later.needs.contains(&step.id));
         let steps: Vec<&Step> = self.steps_of(is_drill).filter(|step| step.blocks || is_needed(step)).collect();
@@ -109,7 +122,7 @@ impl Procedure {
             Some(first) => (first, Estimate::of(0, "the run itself stops the writes")),
             None => (0, self.notice.clone()),
         };
-        Some(steps.get(first..=last)?.iter().fold(before, |sum, step| sum.then(step.expected.clone())))
+        Some((before, steps.get(first..=last)?.to_vec()))
     }
 
     /// What it does, as a heading.

@@ -5,6 +5,8 @@ use super::database::Database;
 use super::intent::{Intent, Stage};
 use super::site::{Part, Site};
 use super::step::{Action, Phase, Step};
+use crate::assess::constants;
+use crate::assess::working::Term;
 use crate::assess::{Estimate, region as times};
 use crate::blueprint::raw::GitOpsTool;
 use crate::blueprint::{Blueprint, Postgres, PostgresRole, Region, dns};
@@ -135,9 +137,10 @@ impl<'a> Script<'a> {
         }
         step.approval |= step.people.is_some() && step.after.is_empty();
         let limit = |expected: &Estimate| expected.seconds.map_or(UNKNOWN_LIMIT, |seconds| 2 * seconds + 30);
-        step.limit = limit(&step.expected);
-        if let Some(time) = self.blueprint.spec.operations.recovery.measured.get(&step.id) {
-            step.expected = Estimate::field(Some(*time), "operations.recovery.measured");
+        step.limit = step.limit.max(limit(&step.expected));
+        if let Some((time, input)) = constants::own(self.blueprint, &step.constant()) {
+            let term = Term::new("", "", time, format!("{} from {}", input.value, input.field));
+            step.expected = Term { inputs: vec![input], ..term }.into();
             step.limit = step.limit.max(limit(&step.expected));
         }
         let mut credentials: Vec<String> = step.calls().filter_map(credential).collect();
@@ -150,7 +153,7 @@ impl<'a> Script<'a> {
     pub fn people(&self, id: impl Into<String>, title: impl Into<String>) -> Step {
         let first = self.blueprint.spec.operations.escalation.first();
         let step = Step::new(id, title);
-        let expected = Estimate::unknown(format!("operations.recovery.measured has no {}", step.id));
+        let expected = Estimate::field(None, &constants::field(&step.constant()));
         Step { people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)), expected, ..step }
     }
 

@@ -6,6 +6,9 @@ use super::call::{Call, Check};
 use super::intent::Stage;
 use super::site::Site;
 use crate::assess::Estimate;
+use crate::assess::constants;
+use crate::assess::working::Term;
+use crate::blueprint::raw::Basis;
 
 /// A part of a recovery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
@@ -159,6 +162,24 @@ pub struct Step {
 }
 
 impl Step {
+    /// The key in `assessment.constants` that replaces its time.
+    pub fn constant(&self) -> String {
+        format!("{}{}", constants::STEP, self.id)
+    }
+
+    /// Its time as a step of the assessment. The time of commands is a guess until somebody has measured the step.
+    pub(super) fn term(&self) -> Term {
+        let mut term = self.expected.term(&self.id, &self.title);
+        if self.people.is_some() {
+            return term.by_people();
+        }
+        let assumed = constants::built_in(&self.constant(), term.time, Basis::Guess, "");
+        if term.inputs.iter().all(|input| input.field != assumed.field) {
+            term.inputs.push(assumed);
+        }
+        term
+    }
+
     /// A step of the machine that waits for nothing but its commands.
     pub(super) fn new(id: impl Into<String>, title: impl Into<String>) -> Self {
         Self {

@@ -6,7 +6,7 @@ use super::edge;
 use super::script::Script;
 use super::site::{Part, Site};
 use super::step::{Action, Again, Mark, Step};
-use crate::assess::region as times;
+use crate::assess::{Estimate, region as times};
 use crate::blueprint::raw::DnsFailover;
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::Kind;
@@ -171,13 +171,21 @@ pub fn public_names(script: &mut Script<'_>, site: &Site) {
     let change = Script::dns("dns.out", "The records match the new roles", script.first_stage()).until(&["dns.name"]);
     let balancer = script.blueprint.region(&site.region).and_then(|region| region.spec.load_balancer.as_ref());
     let ways = || balancer.map(|balancer| Some(balancer.dns_name.as_str())).into_iter().chain([None]);
+    // Health checks work from the moment of the loss, beside the steps before this one.
+    let mut wait = times::dns_failover(script.blueprint);
+    let is_automatic = is_lost && records.iter().all(|record| record.failover == DnsFailover::Automatic);
+    if is_automatic && wait.seconds <= Some(script.blueprint.spec.operations.recovery.witness.secs()) {
+        wait = Estimate::of(0, "DNS has moved while the witnesses waited (X-DN-2)");
+    }
     let answers = Step::new("edge.answers", "The public names answer")
         .after(records.iter().flat_map(|record| ways().map(|way| edge::answers(record, way))))
-        .takes(times::dns_failover(script.blueprint))
+        .takes(wait)
         .look(
             "If the load balancer answers and the public name does not, DNS has not moved. Move it.",
             Script::dns_script(script.first_stage(), &[]),
         );
+    // A drill has no witnesses, so the limit leaves time for DNS in any case.
+    let answers = Step { limit: 2 * times::dns_failover(script.blueprint).seconds.unwrap_or_default(), ..answers };
     if !is_lost {
         script.add(change);
         script.add(answers);

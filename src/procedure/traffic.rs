@@ -8,6 +8,7 @@ use super::step::{Action, Mark, Phase, Step};
 use super::{edge, gitops, takeover};
 use crate::assess::{Estimate, region as times};
 use crate::blueprint::raw::Ingress;
+use crate::path;
 use crate::plan::edge::ingress;
 
 /// The burn rate that spends 2 % of a 30-day budget in one hour. The fastest alert pages at the same rate.
@@ -93,7 +94,7 @@ pub fn smoke_tests(script: &Script<'_>, site: &Site) -> Vec<Step> {
         )
         .note("Run it in the directory of the blueprint.")
         .after([Check { writes: true, ..passes }])
-        .takes(Estimate::field(Some(test.timeout), &format!("operations.checks.{name}.timeout")));
+        .takes(Estimate::field(Some(test.timeout), &path!["operations", "checks", name, "timeout"]));
         steps.push(Step { strict: true, ..step });
     }
     steps
@@ -144,7 +145,7 @@ fn shift(script: &mut Script<'_>, site: &Site) {
 fn watch(script: &Script<'_>, id: &str, site: &Site) -> Step {
     let blueprint = script.inputs.joining.unwrap_or(script.plan).blueprint;
     let recovery = &blueprint.spec.operations.recovery;
-    let time = Estimate::field(Some(recovery.watch), "operations.recovery.watch");
+    let time = Estimate::field(Some(recovery.watch), &path!["operations", "recovery", "watch"]);
     let regional = blueprint.spec.monitoring.as_ref().and_then(|m| m.prometheus.endpoints.get(&site.region));
     let address =
         recovery.prometheus.as_ref().map(ToString::to_string).or(regional.map(|host| format!("http://{host}")));

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::answers;
 use super::journal::{Entry, Event, Journal};
+use crate::assess::constants::STEP;
 use crate::blueprint::units::Duration;
 use crate::env::clock;
 use crate::procedure::Procedure;
@@ -286,16 +287,26 @@ impl Report {
             let cells = [&step.id, who, &step.state, &shown(step.expected), &measured, &step.said.join("; ")];
             let _ = writeln!(text, "| {} |", cells.map(cell).join(" | "));
         }
-        if self.steps.iter().any(|step| step.slow) {
-            text.push_str(
-                "\nThese steps took more than twice their expectation. If that is normal, tell the next plan:\n\n",
-            );
-            text.push_str("```yaml\noperations:\n  recovery:\n    measured:\n");
-            for step in self.steps.iter().filter(|step| step.slow) {
-                let _ = writeln!(text, "      {}: {}", step.id, shown(step.measured));
-            }
-            text.push_str("```\n");
+        let slow: Vec<&str> = self.steps.iter().filter(|step| step.slow).map(|step| step.id.as_str()).collect();
+        if !slow.is_empty() {
+            let _ = writeln!(text, "\nThese steps took more than twice their expectation: {}.", slow.join(", "));
         }
-        text
+        text + &self.overrides()
+    }
+
+    /// The measured steps as `assessment.constants`.
+    fn overrides(&self) -> String {
+        let date = clock::day(self.started.unwrap_or_default() / 86_400_000);
+        let line = |step: &Timed| {
+            let (id, kind, worst) = (&step.id, self.kind, step.measured?.div_ceil(1000));
+            Some(format!("    {STEP}{id}: {{worst: {worst}s, basis: measured, date: {date}, source: {kind}}}\n"))
+        };
+        let lines: String = self.steps.iter().filter_map(line).collect();
+        if lines.is_empty() {
+            return lines;
+        }
+        format!(
+            "\nCopy the times that you expect again into the blueprint. `hagen assess` and the next plan use them.\n\n```yaml\nassessment:\n  constants:\n{lines}```\n"
+        )
     }
 }

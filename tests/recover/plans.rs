@@ -102,7 +102,9 @@ fn the_steps_have_their_order_and_the_runbook_has_the_same() {
 #[test]
 fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
     let shell = shell();
-    shell.edit("b.yaml", "witness: 10s", "measured: {pg.promote: 7m, pg.promot: 1m}, witness: 10s");
+    let time = "{worst: 7m, basis: measured, date: 2026-11-30}";
+    let own = format!("assessment: {{constants: {{step/pg.promote: {time}, step/pg.promot: {time}}}}}\n");
+    shell.write("b.yaml", &(shell.read("b.yaml") + &own));
     shell
         .run("recover plan b.yaml --lost east -o dr")
         .ends(0)

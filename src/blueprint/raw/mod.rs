@@ -4,6 +4,7 @@
 //! in. Editors and `hagen explain` show the doc comments, and field lists show only the first line, so end that line with a
 //! complete sentence.
 
+mod assessment;
 mod backup;
 mod connections;
 mod dns;
@@ -24,6 +25,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use assessment::*;
 pub use backup::*;
 pub use connections::*;
 pub use dns::*;
@@ -97,6 +99,9 @@ pub struct Blueprint {
     /// Incident response: contacts, escalation, decision times and drills.
     #[serde(default)]
     pub operations: Operations,
+    /// Your own figures for `hagen assess`, each with its basis and date.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub assessment: Option<Assessment>,
     /// Rule levels and waivers for `hagen check`.
     #[serde(default)]
     pub policy: Policy,

@@ -31,7 +31,8 @@ pub struct Objectives {
     /// Tighter or looser targets for one scenario.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
-        "consensus-loss", "data-corruption", "dependency-loss", "network-partition"]}))]
+        "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
+        "edge-loss", "disk-failure", "overload", "certificate-expiry", "control-plane-loss"]}))]
     #[schemars(extend("examples" = [{"zone-loss": {"rto": "10m", "rpo": "0s"}}]))]
     pub scenarios: BTreeMap<Scenario, Target>,
 }
@@ -55,7 +56,8 @@ pub struct Tier {
     /// Targets of this tier for one scenario.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
-        "consensus-loss", "data-corruption", "dependency-loss", "network-partition"]}))]
+        "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
+        "edge-loss", "disk-failure", "overload", "certificate-expiry", "control-plane-loss"]}))]
     #[schemars(extend("examples" = [{"zone-loss": {"rto": "10m", "rpo": "0s"}}]))]
     pub scenarios: BTreeMap<Scenario, Target>,
     /// The value of the Kubernetes PriorityClass of this tier's pods; higher is scheduled first and evicted last.
@@ -102,6 +104,20 @@ pub enum Scenario {
     DependencyLoss,
     /// The network between components is partitioned.
     NetworkPartition,
+    /// A release passes its probes and fails its requests.
+    BadDeployment,
+    /// A backup destination fails.
+    BackupLoss,
+    /// A load balancer or DNS fails.
+    EdgeLoss,
+    /// A disk is full or slow.
+    DiskFailure,
+    /// The load doubles.
+    Overload,
+    /// A certificate expires.
+    CertificateExpiry,
+    /// The Kubernetes API fails.
+    ControlPlaneLoss,
 }
 
 /// How the regions share the work.

@@ -1,7 +1,5 @@
 //! What `hagen recover` needs to know: smoke tests, waiting times, and the GitOps tool.
 
-use std::collections::BTreeMap;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -27,10 +25,6 @@ pub struct Recovery {
     /// Whether `hagen recover run --drill` may stop a region here. Set it in the environment that you exercise in.
     #[serde(default)]
     pub allow_drills: bool,
-    /// Measured durations, by the id of a step. They replace the derived ones; `hagen recover report` proposes them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("propertyNames" = {"pattern": "^[a-z][-a-z0-9.]{0,127}$"}, "examples" = [{"new.infra": "45m"}]))]
-    pub measured: BTreeMap<String, Duration>,
 }
 
 fn two_minutes() -> Duration {
@@ -43,8 +37,7 @@ fn ten_minutes() -> Duration {
 
 impl Default for Recovery {
     fn default() -> Self {
-        let measured = BTreeMap::new();
-        Self { witness: two_minutes(), watch: ten_minutes(), prometheus: None, allow_drills: false, measured }
+        Self { witness: two_minutes(), watch: ten_minutes(), prometheus: None, allow_drills: false }
     }
 }
 

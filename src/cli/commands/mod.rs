@@ -1,5 +1,6 @@
 //! One file a command: arguments in, one function called, an exit status out.
 
+mod assess;
 mod check;
 mod checked;
 mod collect;
@@ -57,6 +58,7 @@ pub fn run(cli: &mut Cli, output: &mut Output) -> Result<ExitStatus, Failure> {
         Command::Init(args) => init::run(args, output),
         Command::Validate(args) => validate::run(args, output),
         Command::Check(args) => check::run(args, output),
+        Command::Assess(args) => assess::run(args, cli.global.verbose, output),
         Command::Rules(args) => rules::run(args, output),
         Command::Policy(args) => policy::run(args, output),
         Command::Render(args) => render::run(args, output),

@@ -5,10 +5,14 @@ use std::collections::BTreeMap;
 use super::templates;
 use crate::blueprint::Blueprint;
 use crate::blueprint::load::{self, Loaded};
+use crate::cli::ExitStatus;
+use crate::cli::args::FindingsFormat;
 use crate::cli::args::{self, Rendering};
+use crate::cli::output::Output;
 use crate::cli::{Failure, inputs};
 use crate::loading;
 use crate::render::{ArtifactSet, Object, Selection, render};
+use crate::report::Section;
 use crate::verify::verify;
 
 /// The one blueprint that was named, loaded.
@@ -54,4 +58,12 @@ pub(super) fn known_region(blueprint: &Blueprint, region: &str) -> Result<(), Fa
         return Ok(());
     }
     Err(Failure::new(format!("there is no region `{region}`")).hint(format!("the blueprint has: {}", names.join(", "))))
+}
+
+/// Prints the problems of an invalid blueprint.
+pub(super) fn refuse(loaded: &Loaded, output: &mut Output) -> ExitStatus {
+    let environment = loaded.environment.as_deref();
+    let section = Section { environment, document: &loaded.document, findings: &loaded.problems, fail_on: None };
+    output.findings(&[section], FindingsFormat::Human);
+    ExitStatus::DoesNotPass
 }

@@ -10,6 +10,8 @@ use crate::report;
 pub fn run(args: &Schema, output: &mut Output) -> Result<ExitStatus, Failure> {
     let text = if args.diff {
         serde_json::to_string_pretty(&report::diff::schema())
+    } else if args.assessment {
+        serde_json::to_string_pretty(&report::assess::schema())
     } else if args.config {
         serde_json::to_string_pretty(&config::schema())
     } else if args.report {

@@ -18,6 +18,7 @@ pub fn complete(cli: &mut Cli, output: &mut Output) -> Result<(), Failure> {
         Command::Validate(args) => (&args.blueprint.config, args.format == FindingsFormat::Github),
         Command::Render(args) => (&args.blueprint.config, args.format == FindingsFormat::Github && !args.stdout),
         Command::Check(args) => (&args.config, args.formats.contains(&(CheckFormat::Github, None))),
+        Command::Assess(args) if !args.constants => (&args.blueprint.config, false),
         Command::Diff(args) => (&args.blueprint.config, false),
         Command::Recover(Recover::Plan(args)) if !args.again => (&args.blueprint.config, false),
         _ => return Ok(()),
@@ -44,6 +45,7 @@ fn missing(command: &Command) -> Option<(&'static str, &'static str, &'static st
     const BLUEPRINT: (&str, &str, &str) = ("blueprint", "its <FILE>", "`blueprint: FILE`");
     Some(match command {
         Command::Validate(args) if args.blueprint.files.is_empty() => BLUEPRINT,
+        Command::Assess(args) if args.blueprint.files.is_empty() && !args.constants => BLUEPRINT,
         Command::Diff(args) if args.blueprint.files.is_empty() => BLUEPRINT,
         Command::Recover(Recover::Plan(args)) if args.blueprint.files.is_empty() && !args.again => BLUEPRINT,
         Command::Render(args) if args.blueprint.files.is_empty() => BLUEPRINT,
@@ -74,6 +76,7 @@ impl Config {
     fn fill(&self, command: &mut Command) {
         let settings = &self.settings;
         match command {
+            Command::Assess(args) => self.fill_blueprint(&mut args.blueprint.files),
             Command::Validate(args) => self.fill_blueprint(&mut args.blueprint.files),
             Command::Render(args) => {
                 self.fill_blueprint(&mut args.blueprint.files);

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::{directory, intent};
+use crate::assess::constants;
 use crate::blueprint::load::{Decoded, Loaded};
 use crate::blueprint::version::VERSION;
 use crate::blueprint::{Blueprint, Postgres};
-use crate::cli::args::{FindingsFormat, Rendering, recover::Plan as Args};
-use crate::cli::commands::rendering::{self, Rendered};
+use crate::cli::args::{Rendering, recover::Plan as Args};
+use crate::cli::commands::rendering::{self, Rendered, refuse};
 use crate::cli::commands::templates;
 use crate::cli::output::Output;
 use crate::cli::{ExitStatus, Failure, inputs, paths};
@@ -23,7 +24,6 @@ use crate::recover::report::span;
 use crate::recover::saved::{self, FORMAT, PLAN, Saved};
 use crate::recover::stages::{self, Overlays};
 use crate::render::{Family, recovery};
-use crate::report::Section;
 use crate::write::{self, Request};
 
 /// What a plan is made from.
@@ -69,13 +69,6 @@ impl Material {
 /// The names of the copies of some inputs.
 fn copies(stem: &str, texts: &[Decoded]) -> Vec<String> {
     (1..=texts.len()).map(|number| format!("blueprint/{stem}-{number}.yaml")).collect()
-}
-
-fn refuse(loaded: &Loaded, output: &mut Output) -> ExitStatus {
-    let environment = loaded.environment.as_deref();
-    let section = Section { environment, document: &loaded.document, findings: &loaded.problems, fail_on: None };
-    output.findings(&[section], FindingsFormat::Human);
-    ExitStatus::DoesNotPass
 }
 
 pub fn run(args: &Args, output: &mut Output) -> Result<ExitStatus, Failure> {
@@ -136,8 +129,9 @@ pub fn run(args: &Args, output: &mut Output) -> Result<ExitStatus, Failure> {
         ));
     }
     // Another plan may have the step, so this is no error.
-    for id in operations.recovery.measured.keys().filter(|id| saved.procedure.step(id).is_none()) {
-        output.note(&format!("operations.recovery.measured names `{id}`, which is not a step of this plan"));
+    let timed = constants::written(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP));
+    for id in timed.filter(|id| saved.procedure.step(id).is_none()) {
+        output.note(&format!("assessment.constants names `{id}`, which is not a step of this plan"));
     }
     summarise(&args.output, &saved.procedure, &overlays, output);
     Ok(ExitStatus::Ok)

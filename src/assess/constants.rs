@@ -1,0 +1,196 @@
+//! The times that no field of a blueprint sets. `assessment.constants` replaces them.
+
+use super::time::{Bound, Time};
+use super::working::{Actor, Input, Term, UNSET};
+use crate::blueprint::Blueprint;
+use crate::blueprint::raw::{Basis, OwnTime};
+use crate::diagnostics::{Diagnostic, Place, nearest};
+use crate::document::Path;
+use crate::path;
+
+/// A time with its origin.
+#[derive(Debug, Clone, Copy)]
+pub struct Constant {
+    pub name: &'static str,
+    pub time: Time,
+    pub basis: Basis,
+    pub by: Actor,
+    pub what: &'static str,
+    pub source: &'static str,
+    /// The programs and versions that it holds for. Empty if it depends on none.
+    pub versions: &'static str,
+}
+
+macro_rules! constants {
+    ($($id:ident = $name:literal, $time:expr, $basis:ident, $by:ident, $what:literal, $source:literal, $versions:literal;)*) => {
+        $(pub const $id: Constant = Constant {
+            name: $name, time: $time, basis: Basis::$basis, by: Actor::$by, what: $what, source: $source, versions: $versions,
+        };)*
+        pub const ALL: &[Constant] = &[$($id),*];
+    };
+}
+
+constants! {
+    ELECTION = "election", Time::new(0, 1_000, 2_000), Vendor, Machine,
+        "the standbys elect a leader", "F-PT-06", "Patroni 3.0 to 4.1";
+    PROMOTE = "promote", Time::new(100, 1_000, 2_000), Measured, Machine,
+        "PostgreSQL is promoted", "X-PT-1", "PostgreSQL 15 under Patroni 3.0 and 4.1, no replay backlog";
+    CRASH_RECOVERY = "crash-recovery", Time::open(Bound::Unknown), Guess, Machine,
+        "PostgreSQL recovers from its crash", "X-PT-3", "";
+    ENDPOINT_UPDATE = "endpoint-update", Time::new(0, 500, 1_000), Guess, Machine,
+        "Kubernetes updates the endpoints", "X-K8-1", "Kubernetes 1.28 to 1.36";
+    NODE_DETECTION = "node-detection", Time::new(0, 47_500, 55_000), Vendor, Machine,
+        "Kubernetes takes the lost pods out of their Services", "X-K8-4; at best, callers retry on another pod", "Kubernetes 1.32 to 1.36; 10 s less before";
+    BALANCER_CHECK = "balancer-check", Time::new(10_000, 17_500, 25_000), Vendor, Machine,
+        "the load balancer drops the lost targets", "X-LB-1 with 2 checks, 10 s apart, and a timeout of 5 s", "AWS ALB and NLB as hagen configures them";
+    AUTOSCALER = "autoscaler", Time::new(0, 37_500, 75_000), Vendor, Machine,
+        "the autoscaler sees the load", "F-K8-05, and up to 60 s for the metrics", "Kubernetes 1.28 to 1.36";
+    REDIS_REFRESH = "redis-refresh", Time::new(0, 100, 800), Guess, Machine,
+        "clients learn the new primary", "X-RD-2", "clients that ask again after an error";
+    REDIS_LAG = "redis-lag", Time::open(Bound::Unbounded), Guess, Machine,
+        "a replica may lag by any time", "X-RD-4", "";
+    REDIS_SNAPSHOT = "redis-snapshot", Time::new(1_000, 10_000, 60_000), Guess, Machine,
+        "a snapshot is written and uploaded", "X-PG-2", "";
+    REDIS_RESTORE = "redis-restore", Time::new(60_000, 180_000, 600_000), Guess, People,
+        "people load the snapshots, or empty the store", "X-HU-2", "";
+    WAL_UPLOAD = "wal-upload", Time::new(0, 1_000, 10_000), Guess, Machine,
+        "a WAL segment is uploaded", "X-PG-1", "segments of 16 MiB";
+    RESTORE = "restore", Time::open(Bound::Unknown), Guess, Machine,
+        "a backup is copied and its WAL is replayed", "replaces the formula X-PG-3", "";
+    RESTORE_FINISH = "restore-finish", Time::new(30_000, 120_000, 300_000), Guess, People,
+        "people start the restore, check the data and let clients in", "X-PG-4", "";
+    REGION_LAG = "region-lag", Time::open(Bound::Unknown), Guess, Machine,
+        "the other region lags behind", "F-PT-17", "";
+    BUCKET_REPLICATION = "bucket-replication", Time::open(Bound::Unknown), Guess, Machine,
+        "the provider copies the backup to the other region", "F-MS-11", "";
+    DNS_TTL = "dns-ttl", Time::new(0, 30_000, 60_000), Vendor, Machine,
+        "resolvers forget the old answer", "F-DN-08; clients that ignore the TTL are not counted", "Route 53 aliases to load balancers";
+    DNS_CHANGE = "dns-change", Time::new(60_000, 180_000, 360_000), Guess, People,
+        "people change the records, and Route 53 spreads them", "X-DN-3", "";
+    PAGE_DELIVERY = "page-delivery", Time::new(0, 5_000, 30_000), Guess, Machine,
+        "the page reaches a phone", "X-PR-1", "";
+    NOTICE = "notice", Time::open(Bound::Unknown), Guess, People,
+        "somebody notices, because no alert pages for this", "X-HU-1", "";
+    ROLLBACK = "rollback", Time::new(30_000, 120_000, 300_000), Guess, People,
+        "people find the cause and start a rollback", "X-HU-2", "";
+    INTERVENTION = "intervention", Time::new(30_000, 120_000, 300_000), Guess, People,
+        "people find the cause and run one command", "X-HU-2", "";
+    DISK_GROWTH = "disk-growth", Time::new(120_000, 300_000, 900_000), Guess, People,
+        "people enlarge the disks, and the store starts", "X-HU-2", "";
+    CERTIFICATE_RENEWAL = "certificate-renewal", Time::new(120_000, 600_000, 1_800_000), Guess, People,
+        "people get a new certificate and load it", "X-HU-2", "";
+    REPAIR = "repair", Time::open(Bound::Unbounded), Guess, People,
+        "people bring back what was lost", "X-HU-2", "";
+    PROVIDER_REPAIR = "provider-repair", Time::open(Bound::Unbounded), Guess, Machine,
+        "the provider ends its outage", "R-TG-11", "";
+    PROVIDER_FAILOVER = "provider-failover", Time::open(Bound::Unknown), Guess, Machine,
+        "the provider or operator fails over", "only they can state it", "";
+    PROVIDER_LOSS = "provider-loss", Time::open(Bound::Unknown), Guess, Machine,
+        "the failover of the provider or operator loses writes", "only they can state it", "";
+    PROVIDER_RESTORE = "provider-restore", Time::open(Bound::Unknown), Guess, Machine,
+        "the provider or operator restores the data", "X-PG-4", "";
+    PROVIDER_BACKUP_AGE = "provider-backup-age", Time::open(Bound::Unknown), Guess, Machine,
+        "the provider's newest backup lacks the latest writes", "X-PG-2", "";
+    RDS_FAILOVER = "rds-failover", Time::new(60_000, 90_000, 120_000), Vendor, Machine,
+        "RDS fails over", "F-MS-09", "RDS Multi-AZ instances";
+    SUPABASE_BACKUP_AGE = "supabase-backup-age", Time::new(0, 60_000, 120_000), Vendor, Machine,
+        "Supabase has not uploaded the latest WAL", "F-MS-01", "projects with point-in-time recovery";
+}
+
+/// What the key of a step of `hagen recover` begins with.
+pub const STEP: &str = "step/";
+
+/// The field that overrides a constant.
+pub fn field(key: &str) -> Path {
+    path!["assessment", "constants", key]
+}
+
+/// The overrides of a blueprint.
+pub fn written(blueprint: &Blueprint) -> impl Iterator<Item = (&String, &OwnTime)> {
+    blueprint.spec.assessment.iter().flat_map(|assessment| &assessment.constants)
+}
+
+fn time(own: &OwnTime) -> Time {
+    let best = own.best.or(own.typical).unwrap_or(own.worst).millis();
+    let worst = own.worst.millis();
+    own.typical.map_or(Time::between(best, worst), |typical| Time::new(best, typical.millis(), worst))
+}
+
+/// The override with exactly this key.
+pub fn own(blueprint: &Blueprint, key: &str) -> Option<(Time, Input)> {
+    let own = blueprint.spec.assessment.as_ref()?.constants.get(key)?;
+    let source = Some(format!("{}, {}", own.source.as_deref().unwrap_or("the blueprint"), own.date));
+    Some((
+        time(own),
+        Input { field: field(key).to_string(), value: own.worst.to_string(), basis: Some(own.basis), source },
+    ))
+}
+
+/// A time of hagen's own, as an input.
+pub fn built_in(key: &str, time: Time, basis: Basis, versions: &str) -> Input {
+    let field = field(key).to_string();
+    if time.bound != Bound::Known {
+        return Input { field, value: UNSET.to_owned(), basis: None, source: None };
+    }
+    let source = if versions.is_empty() { "built in".to_owned() } else { format!("built in, for {versions}") };
+    let value = crate::blueprint::units::Duration::from_millis(time.worst.0).to_string();
+    Input { field, value, basis: Some(basis), source: Some(source) }
+}
+
+impl Constant {
+    /// Its step for an item such as `postgres.main`: with the item's override, the general one, or the built-in time.
+    pub fn of(&self, blueprint: &Blueprint, item: &str) -> Term {
+        let own = own(blueprint, &format!("{}/{item}", self.name)).or_else(|| own(blueprint, self.name));
+        let (time, input) =
+            own.unwrap_or_else(|| (self.time, built_in(self.name, self.time, self.basis, self.versions)));
+        let term = Term { by: self.by, ..Term::new(self.name, self.what, time, self.source) };
+        match time.bound {
+            Bound::Unknown => Term { missing: vec![input.field], ..term },
+            _ => Term { inputs: vec![input], ..term },
+        }
+    }
+}
+
+/// Overrides that would have no effect or make no sense.
+pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let mut problems = Vec::new();
+    for (key, own) in written(blueprint) {
+        let (name, item) = key.split_once('/').map_or((key.as_str(), None), |(name, item)| (name, Some(item)));
+        let wrong = |title: String| {
+            Diagnostic::error("BP320", Place::Key(field(key)), title).because("hagen would ignore this time")
+        };
+        let time = time(own);
+        if ![time.best, time.typical, time.worst].is_sorted() {
+            let problem = Diagnostic::error("BP321", Place::Key(field(key)), "the times are not in rising order");
+            problems
+                .push(problem.because("targets are compared with `worst`").fix("write `best` ≤ `typical` ≤ `worst`"));
+        } else if key.starts_with(STEP) {
+            // The steps depend on the arguments of `recover plan`, which names those that it lacks.
+        } else if ALL.iter().all(|constant| constant.name != name) {
+            let meant = nearest(name, ALL.iter().map(|constant| constant.name));
+            let fix = meant.map_or_else(
+                || "use a name of `hagen assess --constants`".to_owned(),
+                |meant| format!("did you mean `{meant}`?"),
+            );
+            problems.push(wrong(format!("`{}` is not a constant", name.escape_debug())).fix(fix));
+        } else if let Some(item) = item.filter(|item| !exists(blueprint, item)) {
+            let problem = wrong(format!("`{}` is not in the blueprint", item.escape_debug()));
+            problems.push(
+                problem.fix("name a service, store, external service or backup destination, such as `postgres.main`"),
+            );
+        }
+    }
+    problems
+}
+
+fn exists(blueprint: &Blueprint, item: &str) -> bool {
+    let spec = &blueprint.spec;
+    match item.split_once('.') {
+        Some(("services", name)) => spec.services.contains_key(name),
+        Some(("postgres", name)) => spec.postgres.contains_key(name),
+        Some(("redis", name)) => spec.redis.contains_key(name),
+        Some(("external", name)) => spec.external.contains_key(name),
+        Some(("backup", name)) => spec.backup.contains_key(name),
+        _ => false,
+    }
+}

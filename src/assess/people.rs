@@ -1,0 +1,100 @@
+//! The start of every manual path: an alert fires, the pager rings, and somebody responds (X-HU-1).
+
+use super::constants::{NOTICE, PAGE_DELIVERY};
+use super::time::Time;
+use super::working::{Term, Working};
+use crate::blueprint::raw::Severity;
+use crate::blueprint::units::Duration;
+use crate::blueprint::{Blueprint, Service};
+use crate::path;
+use crate::plan::alerts::time::{DELIVERY, group_wait, page_latency};
+use crate::plan::{calls, paging};
+
+/// A critical alert. Deriving the plan's alerts costs more than the whole assessment, so a test compares the two instead.
+#[derive(Clone)]
+pub struct Alarm {
+    pub name: &'static str,
+    /// How long its condition must hold.
+    hold: Duration,
+    /// How long its condition takes to become true.
+    onset: Option<Term>,
+}
+
+impl Alarm {
+    pub const fn new(name: &'static str, minutes: u64) -> Self {
+        Self { name, hold: Duration::from_secs(60 * minutes), onset: None }
+    }
+
+    /// The fastest alert on a service's error budget, if its requests are counted.
+    pub fn errors(blueprint: &Blueprint, service: &Service) -> Option<Self> {
+        let objective = service.targets.availability.filter(|_| service.on_kubernetes())?;
+        if service.spec.metrics.requests.is_none() && !calls::counted_by_mesh(blueprint, service) {
+            return None;
+        }
+        // An hour in milliseconds × 14.4 × the error budget.
+        let time = Time::exactly(Duration::from_millis(objective.complement_micro() * 5184 / 10_000));
+        let source = format!("1 h × 14.4 × (100% − {objective}), if all requests fail (X-PR-2)");
+        let onset = Some(Term::new("burn", "the error rate reaches the threshold", time, source));
+        Some(Self { onset, ..Self::new("ErrorBudgetBurn14x", 1) })
+    }
+
+    /// The same when only one of so many pods fails.
+    pub fn diluted(mut self, pods: u32) -> Self {
+        if let Some(onset) = &mut self.onset {
+            onset.time = Time::exactly(Duration::from_millis(onset.time.worst.0 * u64::from(pods)));
+            onset.source = onset.source.replace(", if all requests fail", &format!(" × {pods} pods"));
+        }
+        self
+    }
+
+    /// The probe of the public names.
+    pub fn public(blueprint: &Blueprint) -> Option<Self> {
+        blueprint.spec.monitoring.as_ref()?.exporters.blackbox.as_ref()?;
+        blueprint.spec.dns.as_ref().map(|_| Self::new("PublicEndpointDown", 1))
+    }
+
+    /// A lost region cannot report itself. Only the Prometheus above the regions does.
+    pub fn region(blueprint: &Blueprint, lost: &str) -> Option<Self> {
+        let is_watched = blueprint.spec.monitoring.as_ref()?.prometheus.endpoints.contains_key(lost);
+        is_watched.then(|| Self::new("RegionMonitoringDown", 2))
+    }
+
+    /// From the fault until the pager rings, if it does.
+    pub fn page(self, blueprint: &Blueprint) -> Option<Working> {
+        let monitoring = blueprint.spec.monitoring.as_ref()?;
+        let own = monitoring.alerts.get(self.name);
+        let is_quiet =
+            own.is_some_and(|own| own.enabled == Some(false) || own.severity.is_some_and(|s| s != Severity::Critical));
+        if is_quiet || paging::reaches_nobody(&blueprint.spec.operations) {
+            return None;
+        }
+        let (hold, wait) = (own.and_then(|own| own.hold).unwrap_or(self.hold), group_wait(Severity::Critical));
+        let worst = page_latency(monitoring.interval, hold, Severity::Critical).millis() - DELIVERY.millis();
+        let source = format!("scrape + evaluation + for + {wait} group wait (X-PR-1)");
+        let fires = Term::new(
+            "alert",
+            format!("{} fires", self.name),
+            Time::between(hold.millis() + wait.millis(), worst),
+            source,
+        )
+        .field(&path!["monitoring", "interval"], monitoring.interval)
+        .field(&path!["monitoring", "alerts", self.name, "for"], hold);
+        Some(self.onset.map(Working::from).unwrap_or_default().then(fires).then(PAGE_DELIVERY.of(blueprint, "")))
+    }
+}
+
+/// From the fault until somebody works on it. Without a page, the constant `notice` stands for all of that.
+pub fn called(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Working {
+    let Some(page) = alarm.and_then(|alarm| alarm.page(blueprint)) else { return NOTICE.of(blueprint, item).into() };
+    let operations = &blueprint.spec.operations;
+    let reached =
+        paging::pager(operations).map(|pager| pager.0).or_else(|| paging::mailbox(operations).map(|mail| mail.0));
+    let (at, time) = match reached.or(operations.escalation.first()) {
+        Some(name) => (
+            path!["operations", "contacts", name, "respondWithin"],
+            operations.contacts.get(name).and_then(|contact| contact.respond_within),
+        ),
+        None => (path!["operations", "escalation"], None),
+    };
+    page.then(Term::written("respond", "the person on call responds", &at, time, "X-HU-1").by_people())
+}

@@ -1,0 +1,315 @@
+//! Failures of PostgreSQL inside its region.
+
+use super::case::{Case, Effect};
+use super::hit::{Copies, Hit};
+use super::system::{Part, System, each};
+use super::{backup, service};
+use crate::assess::constants as constant;
+use crate::assess::people::Alarm;
+use crate::assess::time::{Bound, Time};
+use crate::assess::working::{Term, Working};
+use crate::blueprint::Postgres;
+use crate::blueprint::raw::{ConsensusKind, Manager, Replication, Watchdog};
+use crate::blueprint::service::START;
+use crate::blueprint::units::Duration;
+use crate::plan::router;
+
+type Cluster<'a> = Part<'a, Postgres>;
+
+/// The alert that fires when no failover comes.
+pub fn leaderless(cluster: &Postgres) -> Alarm {
+    let failover = &cluster.spec.failover;
+    Alarm::new("PostgresLeaderMissing", (failover.ttl.secs() + failover.loop_wait.secs() + 2).div_ceil(60))
+}
+
+/// Until Patroni's next round.
+pub fn next_loop(cluster: &Cluster<'_>, what: &str, source: &str) -> Term {
+    let wait = cluster.spec.failover.loop_wait;
+    Term::new("loop", what, Time::up_to(wait), source).field(&cluster.field("failover.loopWait"), wait)
+}
+
+/// Until clients reach a member that has become the primary.
+fn routed(cluster: &Cluster<'_>) -> Term {
+    if !cluster.has_router() {
+        return cluster.constant(constant::ENDPOINT_UPDATE);
+    }
+    let interval = cluster.spec.router.interval;
+    let time = Time::of_checks(interval, router::RISE as u32, Duration::from_secs(1));
+    Term::new("router", "HAProxy finds the primary", time, "2 × interval + 1 s (X-PT-7)")
+        .field(&cluster.field("router.interval"), interval)
+}
+
+/// From the moment in which the leader key is free.
+pub fn takeover(cluster: &Cluster<'_>) -> Working {
+    cluster.constant(constant::ELECTION).then(cluster.constant(constant::PROMOTE)).then(routed(cluster))
+}
+
+fn failover(cluster: &Cluster<'_>) -> Working {
+    let (ttl, wait) = (cluster.spec.failover.ttl, cluster.spec.failover.loop_wait);
+    let (late, source) = match cluster.spec.consensus.kind {
+        ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),
+        ConsensusKind::Kubernetes => (wait.millis() + 500, "ttl − loopWait … ttl + loopWait + 0.5 s (X-PT-2)"),
+    };
+    Term::new(
+        "lease",
+        "the leader key expires",
+        Time::between(ttl.millis().saturating_sub(wait.millis()), ttl.millis() + late),
+        source,
+    )
+    .field(&cluster.field("failover.ttl"), ttl)
+    .field(&cluster.field("failover.loopWait"), wait)
+    .then(takeover(cluster))
+}
+
+/// What a failover to another member loses.
+fn failover_loss(cluster: &Cluster<'_>) -> Working {
+    let spec = &cluster.spec;
+    let commit = spec.parameters.iter().find(|(name, _)| name.as_str().eq_ignore_ascii_case("synchronous_commit"));
+    let commit = commit.map(|(_, value)| value.0.to_lowercase());
+    let is_local = commit.as_deref().is_some_and(|value| ["off", "local", "false", "no", "0"].contains(&value));
+    if spec.replication.is_synchronous() && !is_local {
+        return Term::nothing("a connected standby has every acknowledged commit", "X-PT-11").into();
+    }
+    let (ttl, lag) = (spec.failover.ttl, spec.failover.maximum_lag);
+    let rate = spec.data.as_ref().and_then(|data| data.wal_per_hour);
+    let behind = rate.map_or(0, |rate| lag.get().saturating_mul(3_600_000) / rate.get().max(1));
+    let recent = Term::new(
+        "unpublished",
+        "the standbys may lack the latest writes",
+        Time::new(0, spec.failover.loop_wait.millis() / 2, ttl.millis()),
+        "ttl (X-PT-10, X-PT-14)",
+    );
+    let recent = match commit.filter(|_| is_local) {
+        Some(value) => recent.field(&cluster.field("parameters.synchronous_commit"), value),
+        None => recent.field(&cluster.field("replication"), "asynchronous"),
+    };
+    recent.field(&cluster.field("failover.ttl"), ttl).then(
+        Term::new("lag", "a candidate may lag", Time::new(0, 0, behind), "maximumLag / WAL rate (X-PT-10)")
+            .field(&cluster.field("failover.maximumLag"), lag)
+            .needs(&cluster.field("data.walPerHour"), rate),
+    )
+}
+
+pub fn no_loss() -> Working {
+    Term::nothing("no standby is promoted, and the primary's disk keeps every commit", "X-PT-3").into()
+}
+
+fn provided(cluster: &Cluster<'_>) -> Option<Effect> {
+    let failover =
+        if cluster.spec.manager == Manager::Rds { constant::RDS_FAILOVER } else { constant::PROVIDER_FAILOVER };
+    (!cluster.is_rendered()).then(|| {
+        Effect::new(cluster.constant(failover)).losing(Working::from(cluster.constant(constant::PROVIDER_LOSS)))
+    })
+}
+
+/// Where the parts of a cluster run.
+struct Layout {
+    members: Copies,
+    etcd: Copies,
+    /// The routers on hosts. Kubernetes replaces those that are pods.
+    routers: Option<Copies>,
+}
+
+impl Layout {
+    fn new(cluster: &Cluster<'_>) -> Self {
+        let region = cluster.blueprint.primary();
+        if cluster.on_kubernetes() {
+            let [members, etcd] =
+                [cluster.member_count(region), cluster.etcd_count(region)].map(|count| Copies::spread(count, region));
+            return Self { members, etcd, routers: None };
+        }
+        let zone = |name: &str| match cluster.spec.router.hosts.get(name) {
+            Some(host) => host.zone.clone(),
+            None => cluster.spec.hosts.get(name).map(|host| host.zone.clone()),
+        };
+        Self {
+            members: Copies::placed(cluster.members(region).into_iter().map(|member| member.zone)),
+            etcd: Copies::Placed(cluster.etcd(region).into_iter().map(|member| member.zone).collect()),
+            routers: Some(Copies::Placed(cluster.routers(region).iter().map(|router| zone(&router.name)).collect())),
+        }
+    }
+
+    /// Why the cluster does not recover by itself.
+    fn obstacle(&self, cluster: &Cluster<'_>, hit: Hit<'_>) -> Option<Term> {
+        let (spec, members) = (&cluster.spec, &self.members);
+        let count = if cluster.on_kubernetes() { "members" } else { "hosts" };
+        let stuck = |why, source, field: &str, value: usize| {
+            Some(cluster.repair(why, source).field(&cluster.field(field), value))
+        };
+        // The machine of a primary takes other parts along only if they share it.
+        let hits =
+            |has_own_hosts: bool| !matches!(hit, Hit::Primaries(_)) || !(cluster.on_kubernetes() || has_own_hosts);
+        let needs_etcd = self.etcd.count() > 0 && (members.lost(hit) > 0 || !spec.failover.failsafe);
+        if members.left(hit) == 0 {
+            stuck("no member is left", "F-K8-12, X-PT-1", count, members.count())
+        } else if needs_etcd && hits(!spec.consensus.hosts.is_empty()) && !self.etcd.keep_majority(hit) {
+            Some(unplaced(
+                cluster,
+                "consensus",
+                &self.etcd,
+                hit,
+                stuck("etcd has no quorum", "X-PT-5", &format!("consensus.{count}"), self.etcd.count())?,
+            ))
+        } else if spec.replication == Replication::SynchronousStrict && members.left(hit) < 2 {
+            stuck("strict mode blocks writes without a standby", "X-PT-12", count, members.count())
+        } else if spec.replication.is_synchronous() && members.lost(hit.last()) > spec.synchronous_nodes as usize {
+            let why = "one zone may hold the primary and its synchronous standbys, and Patroni then promotes nobody";
+            stuck(why, "X-PT-11", "synchronousNodes", spec.synchronous_nodes as usize)
+        } else {
+            let routers = self
+                .routers
+                .as_ref()
+                .filter(|routers| hits(!spec.router.hosts.is_empty()) && routers.left(hit) == 0)?;
+            Some(unplaced(
+                cluster,
+                "router",
+                routers,
+                hit,
+                stuck("no router is left", "X-PT-9", "router.hosts", routers.count())?,
+            ))
+        }
+    }
+}
+
+/// If hosts have no zone, nobody knows whether the loss of a zone takes them.
+fn unplaced(cluster: &Cluster<'_>, part: &str, copies: &Copies, hit: Hit<'_>, stuck: Term) -> Term {
+    match (copies, hit) {
+        (Copies::Placed(zones), Hit::Zones(_)) if zones.len() > 1 && zones.contains(&None) => Term {
+            missing: vec![format!("{}.hosts.*.zone", cluster.field(part))],
+            ..Term::new(
+                "placement",
+                "hosts without a zone may be lost together",
+                Time::open(Bound::Unknown),
+                stuck.source,
+            )
+        },
+        _ => stuck,
+    }
+}
+
+/// The loss of machines. The primary is taken to run on one of them.
+pub fn lost(cluster: &Cluster<'_>, hit: Hit<'_>) -> Effect {
+    if let Some(effect) = provided(cluster) {
+        return effect;
+    }
+    let layout = Layout::new(cluster);
+    let loss = match (layout.members.left(hit), layout.members.lost(hit)) {
+        (0, _) => backup::archive_loss(cluster),
+        (_, 0) => no_loss(),
+        _ => failover_loss(cluster),
+    };
+    if let Some(obstacle) = layout.obstacle(cluster, hit) {
+        return Effect::new(cluster.called(leaderless(cluster)).then(obstacle)).losing(loss);
+    }
+    if layout.members.lost(hit) == 0 {
+        return Effect::new(Term::nothing("no member runs there", "X-PT-1")).losing(loss);
+    }
+    let mut outage = failover(cluster);
+    if cluster.on_kubernetes() && !matches!(hit, Hit::Primaries(_)) {
+        outage = outage.beside(front_lost(cluster, hit));
+    }
+    let effect = Effect::new(outage).losing(loss);
+    if layout.routers.is_some() { effect.note("Clients must try another router when theirs is lost.") } else { effect }
+}
+
+/// The pods of routers and pools are lost with their nodes.
+fn front_lost(cluster: &Cluster<'_>, hit: Hit<'_>) -> Working {
+    let (removed, pools) = (service::node_detection(cluster), cluster.spec.pool.replicas);
+    if !cluster.has_pool() || Copies::spread(pools as usize, cluster.blueprint.primary()).left(hit) > 0 {
+        return removed.into();
+    }
+    let source = "at most the default toleration of 300 s, and 30 s to start (X-K8-5)";
+    let replaced = Term::new("pool", "the last pool is replaced", Time::between(0, 300_000 + START.millis()), source);
+    removed.then(replaced.field(&cluster.field("pool.replicas"), pools))
+}
+
+/// A fault of each cluster's primary, and then the loss of the primary that follows it.
+fn then_the_next<'a>(
+    clusters: impl Iterator<Item = Cluster<'a>>,
+    fault: &str,
+    effect: impl Fn(&Cluster<'a>) -> Effect,
+) -> Vec<Case> {
+    let cases = |cluster: Cluster<'a>| {
+        let item = &cluster.item;
+        let next = [(item.clone(), lost(&cluster, Hit::Primaries(2)))];
+        [
+            Case::new(fault, [(item.clone(), effect(&cluster))]).of(item),
+            Case::second("the next primary is lost, too", next).of(item),
+        ]
+    };
+    clusters.flat_map(cases).collect()
+}
+
+pub fn host(system: &System<'_>) -> Vec<Case> {
+    then_the_next(system.postgres(), "the machine of the primary is lost", |cluster| lost(cluster, Hit::Primaries(1)))
+}
+
+fn crashed(cluster: &Cluster<'_>) -> Effect {
+    let noticed = next_loop(cluster, "Patroni sees the crash", "loopWait (X-PT-3)");
+    let (recovery, limit) = (cluster.constant(constant::CRASH_RECOVERY), cluster.spec.failover.primary_start_timeout);
+    let is_in_time = recovery.time.bound == Bound::Known && recovery.time.worst.0 <= limit.millis();
+    if is_in_time || cluster.member_count(cluster.blueprint.primary()) < 2 {
+        return Effect::new(noticed.then(recovery).then(Working::from(routed(cluster)).maybe())).losing(no_loss());
+    }
+    let time = Time::new(0, limit.millis().min(3000), limit.millis());
+    let source = "up to primaryStartTimeout; 3 s were measured with little WAL (X-PT-3)";
+    let waited = Term::new("start-timeout", "PostgreSQL recovers, or Patroni gives it up", time, source)
+        .field(&cluster.field("failover.primaryStartTimeout"), limit);
+    let given_up = next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover(cluster));
+    Effect::new(noticed.then(waited).then(given_up.maybe()))
+        .losing(failover_loss(cluster))
+        .note("If you have measured the crash recovery, write it as the constant `crash-recovery`.")
+}
+
+pub fn process(system: &System<'_>) -> Vec<Case> {
+    then_the_next(system.postgres(), "PostgreSQL crashes on the primary", |cluster| {
+        provided(cluster).unwrap_or_else(|| crashed(cluster))
+    })
+}
+
+pub fn patroni(system: &System<'_>) -> Vec<Case> {
+    then_the_next(system.postgres().filter(|cluster| cluster.is_rendered()), "Patroni dies on the primary", |cluster| {
+        if cluster.member_count(cluster.blueprint.primary()) < 2 {
+            return crashed(cluster);
+        }
+        let refused = next_loop(cluster, "the first election may be refused", "loopWait, measured (X-PT-4)");
+        let effect = Effect::new(failover(cluster).then(refused).maybe()).losing(failover_loss(cluster));
+        let effect = effect.note("Usually Patroni is restarted before its key expires.");
+        if cluster.on_kubernetes() || cluster.spec.failover.watchdog == Watchdog::Required {
+            return effect;
+        }
+        effect.note("Without a watchdog, the old primary accepts writes from clients that bypass the router.")
+    })
+}
+
+/// The consensus store is gone for some time. `and_member` says whether a member is lost meanwhile.
+pub fn without_consensus(cluster: &Cluster<'_>, and_member: bool) -> Effect {
+    let (failsafe, at) = (cluster.spec.failover.failsafe, cluster.field("failover.failsafe"));
+    if failsafe && !and_member {
+        let goes_on = Term::nothing("the primary goes on while it reaches all members", "F-PT-08").field(&at, true);
+        return Effect::new(goes_on).losing(no_loss()).note("No failover is possible meanwhile.");
+    }
+    let back = match cluster.spec.consensus.kind {
+        ConsensusKind::Etcd => cluster
+            .called(Alarm::new("EtcdQuorumLost", 1))
+            .then(cluster.repair("the primary demotes itself without etcd", "X-PT-5").field(&at, failsafe)),
+        ConsensusKind::Kubernetes => cluster
+            .constant(constant::PROVIDER_REPAIR)
+            .saying("the primary demotes itself until the Kubernetes API returns")
+            .field(&at, failsafe)
+            .into(),
+    };
+    Effect::new(back.then(failover(cluster).maybe())).losing(failover_loss(cluster))
+}
+
+pub fn consensus(system: &System<'_>) -> Vec<Case> {
+    let effects = |and_member| {
+        each(system.postgres().filter(|cluster| cluster.is_rendered()), move |cluster| {
+            without_consensus(cluster, and_member)
+        })
+    };
+    vec![
+        Case::new("the consensus store loses its quorum", effects(false)),
+        Case::second("a member is lost, too", effects(true)),
+    ]
+}

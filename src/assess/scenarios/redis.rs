@@ -1,0 +1,138 @@
+//! Failures of Redis inside its region.
+
+use super::backup;
+use super::case::{Case, Effect};
+use super::hit::{Copies, Hit};
+use super::system::{Part, System};
+use crate::assess::constants as constant;
+use crate::assess::people::Alarm;
+use crate::assess::time::{Bound, Time};
+use crate::assess::working::{Term, Working};
+use crate::blueprint::placement::zone_losses;
+use crate::blueprint::units::Duration;
+use crate::blueprint::{Redis, Region};
+
+type Store<'a> = Part<'a, Redis>;
+
+/// The rendered `min-replicas-max-lag`.
+const MAX_LAG: Duration = Duration::from_secs(10);
+
+/// The region in which a store is assessed: the first one that runs it.
+pub fn home<'a>(store: &Store<'a>) -> &'a Region {
+    store.blueprint.regions.iter().find(|region| store.in_region(region)).unwrap_or(store.blueprint.primary())
+}
+
+fn failover(store: &Store<'_>) -> Working {
+    let (timeout, at) = (store.spec.node_timeout, store.field("nodeTimeout"));
+    let marked = |best, worst, source| {
+        Term::new("node-timeout", "the primary is marked as failed", Time::between(best, worst), source)
+            .field(&at, timeout)
+    };
+    let elected = |time, source| Term::new("redis-election", "a replica takes over", time, source);
+    let (silence, refresh) = (timeout.millis(), store.constant(constant::REDIS_REFRESH));
+    if !store.spec.is_sentinel() {
+        // Replicas ask for votes in the order of their rank, a second apart.
+        let ranks = u64::from(store.spec.replicas_per_shard.max(1));
+        let election = elected(Time::new(500, 750, 1000 * ranks), "0.5 s … 1 s + rank × 1 s (X-RD-2)");
+        return marked(silence, 2 * silence + 200, "nodeTimeout … 2 × nodeTimeout + 0.2 s (X-RD-1)")
+            .then(election)
+            .then(refresh);
+    }
+    let retry = store.spec.sentinel.clone().unwrap_or_default().failover_timeout;
+    let split = Term::new(
+        "split-vote",
+        "a split vote is repeated",
+        Time::new(0, 0, 2 * retry.millis()),
+        "2 × failoverTimeout (X-RD-7)",
+    );
+    marked(silence.saturating_sub(1000), silence + 1000, "nodeTimeout ± one ping (X-RD-7)")
+        .then(split.field(&store.field("sentinel.failoverTimeout"), retry))
+        .then(elected(Time::new(0, 2000, 6000), "X-RD-7"))
+        .then(refresh)
+}
+
+/// What a failover loses: the lag of the replica. If nothing limits that, the last snapshot does.
+fn failover_loss(store: &Store<'_>) -> Option<Working> {
+    let (least, at) = (store.spec.min_replicas_to_write, store.field("minReplicasToWrite"));
+    let snapshot = backup::snapshot_loss(store)?;
+    let lag = store.constant(constant::REDIS_LAG).field(&at, least);
+    Some(if lag.time.bound == Bound::Known {
+        lag.saying("a replica lags").into()
+    } else if least > 0 {
+        Term::new("redis-lag", "a replica lags", Time::new(0, 0, MAX_LAG.millis()), "min-replicas-max-lag (X-RD-4)")
+            .field(&at, least)
+            .into()
+    } else if store.spec.backup.is_some() {
+        Term::nothing("nothing limits the lag of a replica, which is usually milliseconds", "X-RD-4")
+            .field(&at, least)
+            .then(snapshot.maybe())
+    } else {
+        lag.into()
+    })
+}
+
+/// Whether enough voters are left for an election.
+fn can_vote(store: &Store<'_>, hit: Hit<'_>) -> bool {
+    let region = home(store);
+    if store.spec.is_sentinel() {
+        let is_apart = store.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
+        let sentinels = Copies::placed(store.sentinels(region).into_iter().map(|sentinel| sentinel.zone));
+        return (is_apart && matches!(hit, Hit::Primaries(_))) || sentinels.keep_majority(hit);
+    }
+    let Hit::Zones([first, later @ ..]) = hit else { return true };
+    let losses = zone_losses(&store.nodes(region), &region.spec.zones);
+    let loss = losses.iter().find(|loss| loss.zone == *first);
+    loss.is_none_or(|loss| loss.survives() && !loss.next_stops.iter().any(|zone| later.contains(&zone.as_str())))
+}
+
+/// The loss of machines.
+pub fn lost(store: &Store<'_>, hit: Hit<'_>) -> Effect {
+    if !store.is_rendered() {
+        let loss = backup::keeps_data(store).then(|| store.constant(constant::PROVIDER_LOSS).into());
+        return Effect::new(store.constant(constant::PROVIDER_FAILOVER)).losing(loss);
+    }
+    let spec = &store.spec;
+    let mut shards = vec![Vec::new(); spec.shards() as usize];
+    store.nodes(home(store)).into_iter().for_each(|node| shards[node.shard as usize].push(node.zone));
+    let left = shards.into_iter().map(|zones| Copies::placed(zones).left(hit)).min().unwrap_or_default();
+    let loss = if left == 0 { backup::snapshot_loss(store) } else { failover_loss(store) };
+    let (why, source) = if left == 0 {
+        ("a shard has no copy left", "X-RD-5")
+    } else if !can_vote(store, hit) {
+        ("no majority is left to elect a primary", "X-RD-5, F-RD-18")
+    } else if left <= spec.min_replicas_to_write as usize {
+        ("a primary has fewer replicas than `minReplicasToWrite`", "F-RD-15")
+    } else {
+        return Effect::new(failover(store)).losing(loss);
+    };
+    let repair = store.repair(why, source).field(&store.field("replicasPerShard"), spec.replicas_per_shard);
+    Effect::new(store.called(Alarm::new("RedisPrimaryCount", store.failover_bound().minutes())).then(repair))
+        .losing(loss)
+}
+
+/// A primary is cut off and goes on taking writes, which are dropped later.
+pub fn cut_off(store: &Store<'_>) -> Effect {
+    let effect = lost(store, Hit::Primaries(1));
+    if !store.is_rendered()
+        || !backup::keeps_data(store)
+        || (store.spec.is_sentinel() && store.spec.min_replicas_to_write > 0)
+    {
+        return effect;
+    }
+    let (what, timeout) = ("the old primary takes writes that are dropped later", store.spec.node_timeout);
+    let dropped = match store.spec.is_sentinel() {
+        true => Term::unbounded("dropped-writes", what, "X-RD-4").field(&store.field("minReplicasToWrite"), 0),
+        false => Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
+            .field(&store.field("nodeTimeout"), timeout),
+    };
+    effect.losing(Working::from(dropped))
+}
+
+pub fn primary(system: &System<'_>) -> Vec<Case> {
+    let cases = |store: Store<'_>| {
+        let effect = |count| [(store.item.clone(), lost(&store, Hit::Primaries(count)))];
+        [Case::new("a primary is lost", effect(1)), Case::second("the promoted replica is lost, too", effect(2))]
+            .map(|case| case.of(&store.item))
+    };
+    system.redis().flat_map(cases).collect()
+}

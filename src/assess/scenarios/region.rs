@@ -1,0 +1,162 @@
+//! The loss of a region. Its steps are those that `hagen recover` runs.
+
+use super::backup;
+use super::case::{Case, Effect};
+use super::system::Recovery;
+use super::system::{Part, System, each};
+use crate::assess::constants as constant;
+use crate::assess::people::Alarm;
+use crate::assess::region::record_failover;
+use crate::assess::time::{Bound, Time};
+use crate::assess::working::{Term, Working};
+use crate::blueprint::dns::{self, Record};
+use crate::blueprint::raw::{DnsFailover, Scenario, Severity};
+use crate::blueprint::units::Duration;
+use crate::blueprint::{Postgres, Redis, Region, Service};
+use crate::path;
+use crate::plan::alerts::time::{lag_threshold, page_latency};
+
+const LAG: &str = "CrossRegionReplicationLag";
+
+/// How far another region may lag before somebody is paged.
+fn lag(cluster: &Part<'_, Postgres>) -> Working {
+    let (blueprint, own) = (cluster.blueprint, cluster.constant(constant::REGION_LAG));
+    let page = Alarm::new(LAG, 1).page(blueprint).filter(|_| cluster.is_rendered() && own.time.bound != Bound::Known);
+    let (Some(monitoring), Some(page)) = (&blueprint.spec.monitoring, page) else { return own.into() };
+    let written = monitoring.alerts.get(LAG).cloned().unwrap_or_default();
+    let rpo = blueprint.targets(&cluster.spec.objectives, cluster.spec.tier.as_ref(), Some(Scenario::RegionLoss)).rpo;
+    let latency =
+        page_latency(monitoring.interval, written.hold.unwrap_or(Duration::from_secs(60)), Severity::Critical);
+    let derived =
+        rpo.filter(|rpo| rpo.millis() > 0).map_or(Duration::from_secs(30), |rpo| lag_threshold(rpo, latency).0);
+    let threshold = written.above.unwrap_or(derived);
+    Term::new("lag", "the lag reaches the threshold of its alert", Time::up_to(threshold), "R-PG-33")
+        .field(&path!["monitoring", "alerts", LAG, "above"], threshold)
+        .then(page)
+        .maybe()
+}
+
+fn database_loss(cluster: &Part<'_, Postgres>, lost: &[&Region]) -> Working {
+    let mut living = cluster.blueprint.regions.iter().filter(|region| lost.iter().all(|gone| gone.name != region.name));
+    if living.any(|region| cluster.role(region).is_some()) {
+        return lag(cluster);
+    }
+    if !cluster.is_rendered() {
+        return cluster.constant(constant::REGION_LAG).into();
+    }
+    let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
+    backup::loss_off_site(cluster, to, lost, backup::archive_loss(cluster))
+}
+
+fn database(cluster: &Part<'_, Postgres>, lost: &Region, recovery: &Recovery) -> Effect {
+    if !lost.is_primary() {
+        let untouched = || Working::from(Term::nothing("the primary does not wait for another region", "F-PT-17"));
+        return Effect::new(untouched()).losing(untouched());
+    }
+    let loss = database_loss(cluster, &[lost]);
+    if loss.time.bound == Bound::Unbounded {
+        return Effect::new(Term::unbounded("no-backup", "no copy and no backup survives", "R-BK-04")).losing(loss);
+    }
+    let is_watched = loss.steps.iter().any(|step| step.id == "lag");
+    let effect =
+        Effect { of_callers: Some(recovery.serves.clone()), ..Effect::new(recovery.writes.clone()).losing(loss) };
+    if is_watched {
+        effect.note(format!("Nothing enforces this loss. It holds if {LAG} has not paged before the region fails."))
+    } else {
+        effect
+    }
+}
+
+fn redis_loss(store: &Part<'_, Redis>, lost: &[&Region]) -> Option<Working> {
+    let to = store.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
+    backup::snapshot_loss(store).map(|loss| backup::loss_off_site(store, to, lost, loss))
+}
+
+fn redis(store: &Part<'_, Redis>, lost: &Region, recovery: &Recovery) -> Effect {
+    let outage = match recovery.survivor.as_deref().and_then(|name| store.blueprint.region(name)) {
+        Some(survivor) if store.in_region(survivor) => {
+            Term::nothing("the other region has a Redis of its own", "X-RD-4").into()
+        }
+        Some(_) => recovery.serves.clone().then(store.repair("the surviving region does not run it", "X-HU-2")),
+        None => recovery.serves.clone(),
+    };
+    Effect::new(outage)
+        .losing(redis_loss(store, &[lost]))
+        .note("Redis is not replicated between regions. Its keys are gone until people load a snapshot.")
+}
+
+/// The regions that a record sends clients to after one region, for each group of clients that goes there first.
+pub fn next_regions<'a>(record: &Record<'a>, region: &Region) -> Vec<Option<&'a Region>> {
+    let own =
+        record.answers.iter().filter(|answer| answer.order.first().is_some_and(|first| first.name == region.name));
+    own.map(|answer| answer.order.get(1).copied()).collect()
+}
+
+fn service(pods: &Part<'_, Service>, records: &[Record<'_>], lost: &Region, recovery: &Recovery) -> Effect {
+    let runs = |region: Option<&Region>| region.is_some_and(|region| pods.replicas(region).0 > 0);
+    let elsewhere = |why| Effect::new(Term::nothing(why, "X-DN-4"));
+    let Some(record) = records.iter().find(|record| pods.host.as_ref() == Some(&record.host)) else {
+        let survivor = recovery.survivor.as_deref().and_then(|name| pods.blueprint.region(name));
+        return match (runs(survivor), pods.is_public() && lost.is_primary()) {
+            (true, false) => elsewhere("its pods in the other region go on"),
+            (_, true) => Effect::new(
+                recovery
+                    .serves
+                    .clone()
+                    .then(
+                        pods.constant(constant::DNS_CHANGE)
+                            .saying("people move its public name, which `dns` does not list"),
+                    )
+                    .then(pods.constant(constant::DNS_TTL)),
+            ),
+            (false, false) => Effect::new(recovery.serves.clone()),
+        };
+    };
+    let next = next_regions(record, lost);
+    let moves_alone =
+        record.failover == DnsFailover::Automatic || (record.failover == DnsFailover::Gated && !lost.is_primary());
+    if next.is_empty() {
+        elsewhere("DNS sends no client to that region")
+    } else if moves_alone && next.into_iter().all(runs) {
+        Effect::new(record_failover(pods.blueprint, record.label, &record.spec.health))
+    } else {
+        Effect::new(recovery.serves.clone())
+    }
+}
+
+pub fn effects(system: &System<'_>, lost: &Region) -> Vec<(String, Effect)> {
+    let (blueprint, recovery) = (system.blueprint, (system.recovery)(&lost.name));
+    let records = dns::records(&blueprint.spec, &blueprint.regions);
+    each(system.services(), |pods| service(pods, &records, lost, &recovery))
+        .chain(each(system.postgres(), |cluster| database(cluster, lost, &recovery)))
+        .chain(each(system.redis().filter(|store| store.in_region(lost)), |store| redis(store, lost, &recovery)))
+        .collect()
+}
+
+/// The region that has taken over is lost before the first one is rebuilt.
+fn survivor_lost(system: &System<'_>) -> Option<Case> {
+    let blueprint = system.blueprint;
+    let recovery = (system.recovery)(&blueprint.primary().name);
+    let lost = [blueprint.primary(), blueprint.region(recovery.survivor.as_deref()?)?];
+    let third = || blueprint.regions.iter().filter(|region| lost.iter().all(|gone| gone.name != region.name));
+    let outage = |is_left: bool| match is_left {
+        true => Effect::new(recovery.serves.clone()),
+        false => Effect::new(
+            Term::unbounded("rebuild", "people build it anew from backups, for which hagen has no plan", "X-HU-2")
+                .by_people(),
+        ),
+    };
+    let effects = each(system.services(), |_| outage(third().next().is_some()))
+        .chain(each(system.postgres(), |cluster| {
+            outage(third().any(|region| cluster.role(region).is_some())).losing(database_loss(cluster, &lost))
+        }))
+        .chain(each(system.redis(), |store| {
+            outage(third().any(|region| store.in_region(region))).losing(redis_loss(store, &lost))
+        }));
+    Some(Case::second(format!("{} is lost, too", lost[1].name), effects).of(&lost[0].name))
+}
+
+pub fn lost(system: &System<'_>) -> Vec<Case> {
+    let case = |region: &Region| Case::new("the region is lost", effects(system, region)).of(&region.name);
+    system.blueprint.regions.iter().map(case).chain(survivor_lost(system)).collect()
+}

@@ -1,0 +1,236 @@
+//! Failures of the pods of services.
+
+use super::case::{Case, Effect};
+use super::hit::{Copies, Hit};
+use super::system::{Part, System, each};
+use crate::assess::constants as constant;
+use crate::assess::people::Alarm;
+use crate::assess::time::{Bound, Time};
+use crate::assess::working::{Term, Working};
+use crate::blueprint::Service;
+use crate::blueprint::raw::{Ingress, Probe, Provider, SpreadMode};
+use crate::blueprint::service::{LIVENESS, ProbeDefault, READINESS, START, seen};
+use crate::plan::edge;
+
+type Pods<'a> = Part<'a, Service>;
+
+const DOWN: Alarm = Alarm::new("ServiceDown", 1);
+
+/// Until Kubernetes stops sending to the pods of a lost node.
+pub fn node_detection<T>(part: &Part<'_, T>) -> Term {
+    let worst = seen(part.blueprint.spec.platform.kubernetes.minor()).millis();
+    // The last heartbeat is up to 10 s old, and the monitor looks every 5 s.
+    part.constant(constant::Constant { time: Time::new(0, worst - 7500, worst), ..constant::NODE_DETECTION })
+}
+
+fn start(pods: &Pods<'_>, what: &str, rounds: u32) -> Term {
+    let each = pods.spec.start.unwrap_or(START);
+    let time = Time::between(0, each.millis().saturating_mul(rounds.into()));
+    let source = format!("{rounds} × start, on nodes that exist (X-RC-3)");
+    let mut term = Term::new("start", what, time, source).field(&pods.field("start"), each);
+    if pods.spec.start.is_none() {
+        term.inputs[0].basis = Some(crate::blueprint::raw::Basis::Guess);
+        term.inputs[0].source = Some("the default".to_owned());
+    }
+    term
+}
+
+/// How many pods carry the declared load.
+fn needed(pods: &Pods<'_>) -> usize {
+    let load = pods.spec.load.as_ref();
+    load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1) as usize)
+}
+
+/// How many pods run: the minimum, or what the autoscaler starts for the declared load.
+fn running(pods: &Pods<'_>) -> usize {
+    let least = pods.spec.replicas.min as usize;
+    if pods.spec.autoscale.is_some() { needed(pods).clamp(least, pods.max() as usize) } else { least }
+}
+
+/// The return of lost pods counts as outage only if the others cannot carry the load.
+fn with_return(pods: &Pods<'_>, left: usize, removed: Working, mut back: Working) -> Effect {
+    if left >= needed(pods) {
+        return Effect::new(removed.afterwards(back)).note("Only the requests to the lost pods fail.");
+    }
+    if let Some(last) = back.steps.pop() {
+        back.steps.push(last.field(&pods.field("replicas.min"), pods.spec.replicas.min));
+    }
+    let note = format!(
+        "{} keeps {left} of {} pods and needs {}, so it waits for new ones.",
+        pods.item,
+        running(pods),
+        needed(pods)
+    );
+    Effect::new(removed.then(back)).note(note)
+}
+
+fn provided(pods: &Pods<'_>) -> Option<Effect> {
+    (!pods.on_kubernetes()).then(|| Effect::new(pods.constant(constant::PROVIDER_FAILOVER)))
+}
+
+pub fn crash(system: &System<'_>) -> Vec<Case> {
+    let lost = |count: usize| {
+        each(system.services(), move |pods| {
+            provided(pods).unwrap_or_else(|| {
+                let (removed, back) =
+                    (pods.constant(constant::ENDPOINT_UPDATE), start(pods, "the container starts again", 1));
+                with_return(pods, running(pods).saturating_sub(count), removed.into(), back.into())
+            })
+        })
+    };
+    vec![Case::new("one pod of a service crashes", lost(1)), Case::second("a second pod crashes", lost(2))]
+}
+
+/// Until a probe gives a hung pod up. The kernel answers a TCP probe for a process that hangs.
+fn probe(pods: &Pods<'_>, name: &str, probe: Option<&Probe>, default: ProbeDefault) -> Option<Term> {
+    let probe = probe.filter(|probe| probe.http.is_some())?;
+    let (failures, at) = (probe.failures.unwrap_or(default.failures), pods.field("probes").key(name));
+    // A probe that takes longer than its period delays the next one.
+    let time = Time::of_checks(probe.period.max(probe.timeout), failures, probe.timeout);
+    let term = Term::new(name, format!("the {name} probe fails"), time, "failures × period + timeout (X-K8-2, X-K8-3)");
+    Some(
+        term.field(&at.key("period"), probe.period)
+            .field(&at.key("failures"), failures)
+            .field(&at.key("timeout"), probe.timeout),
+    )
+}
+
+fn hung(pods: &Pods<'_>, count: usize) -> Effect {
+    let probes = &pods.spec.probes;
+    let killed = probe(pods, "liveness", probes.liveness.as_ref(), LIVENESS).map(Working::from);
+    let unready = probe(pods, "readiness", probes.readiness.as_ref(), READINESS);
+    let grace = Term::new("grace", "the container is killed", Time::up_to(pods.grace), "X-K8-3");
+    let restart =
+        grace.field(&pods.field("shutdown.grace"), pods.grace).then(start(pods, "the container starts again", 1));
+    let by_hand = |alarm| {
+        pods.called(alarm).then(pods.constant(constant::INTERVENTION).saying("people find the pod and delete it"))
+    };
+    let left = running(pods).saturating_sub(count);
+    match (unready, killed) {
+        (Some(unready), killed) if left >= needed(pods) => {
+            let back = Working::default().afterwards(killed.map(|killed| killed.then(restart)).unwrap_or_default());
+            Effect::new(Working::from(unready).beside(back)).note("Only the requests to the hung pod fail.")
+        }
+        (Some(_), Some(killed)) => with_return(pods, left, killed, restart),
+        (None, Some(killed)) => Effect::new(killed.then(restart)),
+        (Some(unready), None) => {
+            let alarm = if left == 0 { Some(DOWN) } else { Alarm::errors(pods.blueprint, pods) };
+            with_return(pods, left, unready.then(by_hand(alarm)), restart)
+        }
+        (None, None) => {
+            let alarm = Alarm::errors(pods.blueprint, pods).map(|alarm| alarm.diluted(pods.spec.replicas.min));
+            // A hung process does not count its own failures.
+            let alarm = alarm.filter(|_| pods.spec.metrics.requests.is_none());
+            let mut found = by_hand(alarm);
+            if found.time.bound == Bound::Unknown {
+                found.steps[0].missing.insert(0, pods.field("probes.readiness.http").to_string());
+            }
+            with_return(pods, left, found, restart)
+                .note("A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would take it out.")
+        }
+    }
+}
+
+pub fn hang(system: &System<'_>) -> Vec<Case> {
+    let lost = |count| each(system.services(), move |pods| provided(pods).unwrap_or_else(|| hung(pods, count)));
+    vec![Case::new("one pod of a service hangs", lost(1)), Case::second("a second pod hangs", lost(2))]
+}
+
+/// The loss of nodes or zones.
+pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
+    if let Some(effect) = provided(pods) {
+        return effect;
+    }
+    let (region, spread) = (pods.blueprint.primary(), &pods.spec.spread);
+    let zones = &region.spec.zones;
+    let copies = if spread.zone == SpreadMode::None {
+        Copies::Spread(running(pods), 1)
+    } else {
+        Copies::spread(running(pods), region)
+    };
+    let left = match hit {
+        Hit::Zones(lost) if lost.len() >= zones.len() => {
+            return Effect::new(pods.called(DOWN).then(pods.repair("no zone is left for its pods", "X-K8-5")));
+        }
+        // Without a spread over nodes, one node may hold all pods of its zone.
+        Hit::Nodes(count) if spread.node == SpreadMode::None => copies.left(Hit::Zones(&vec![""; count])),
+        _ => copies.left(hit),
+    };
+    let toleration = Term::written(
+        "toleration",
+        "the lost pods are evicted",
+        &pods.field("toleration"),
+        Some(pods.toleration),
+        "X-K8-5",
+    );
+    let back = toleration.then(start(pods, "new pods start", 1));
+    let mut effect = with_return(pods, left, node_detection(pods).into(), back);
+    let ingress = edge::ingress(pods.blueprint);
+    let is_checked =
+        ingress == Ingress::Alb || (ingress == Ingress::GatewayApi && region.spec.provider == Provider::Aws);
+    if pods.is_public() && is_checked {
+        effect.outage = effect.outage.beside(pods.constant(constant::BALANCER_CHECK));
+    }
+    effect
+}
+
+pub fn bad_deployment(system: &System<'_>) -> Vec<Case> {
+    let noticed =
+        |pods: &Pods<'_>| pods.called(Alarm::errors(pods.blueprint, pods)).then(pods.constant(constant::ROLLBACK));
+    let rolled_back = |pods: &Pods<'_>| {
+        if !pods.on_kubernetes() {
+            return Effect::new(noticed(pods));
+        }
+        let rollout = &pods.spec.rollout;
+        let most = if pods.spec.autoscale.is_some() { pods.max() } else { pods.spec.replicas.min };
+        let rounds = most.div_ceil(rollout.max_surge.saturating_add(rollout.max_unavailable).max(1));
+        let replaced = start(pods, &format!("up to {most} pods are replaced"), rounds)
+            .field(&pods.field("rollout.maxSurge"), rollout.max_surge)
+            .field(&pods.field("rollout.maxUnavailable"), rollout.max_unavailable);
+        Effect::new(noticed(pods).then(replaced)).note("A rollback does not undo a migration; see data-corruption.")
+    };
+    let stuck =
+        |pods: &Pods<'_>| Effect::new(noticed(pods).then(pods.repair("the former release does not start", "X-HU-2")));
+    vec![
+        Case::new("a release passes its probes and fails all requests", each(system.services(), rolled_back)),
+        Case::second("the rollback fails", each(system.services(), stuck)),
+    ]
+}
+
+fn overloaded(pods: &Pods<'_>) -> Effect {
+    let wanted = 2 * if pods.spec.load.is_some() { needed(pods) } else { running(pods) };
+    if wanted <= running(pods) {
+        return Effect::new(Term::nothing("its pods carry twice `load.base`", "R-K8-13"));
+    }
+    let more = start(pods, "more pods start", 1).field(&pods.field("replicas.max"), pods.max());
+    let asked = match pods.spec.autoscale.as_ref().filter(|_| wanted <= pods.max() as usize) {
+        Some(autoscale) => {
+            let (at, wait) = (pods.field("autoscale.scaleUpStabilization"), autoscale.scale_up_stabilization);
+            pods.constant(constant::AUTOSCALER).then(Term::written(
+                "stabilization",
+                "the load stays high",
+                &at,
+                Some(wait),
+                "F-K8-05",
+            ))
+        }
+        None => pods
+            .called(Alarm::errors(pods.blueprint, pods))
+            .then(pods.constant(constant::INTERVENTION).saying("people raise the replicas")),
+    };
+    Effect::new(asked.then(more)).note("This counts pods only. `--load 2x` shows the limits of nodes and stores.")
+}
+
+pub fn overload(system: &System<'_>) -> Vec<Case> {
+    let effect = |pods: &Pods<'_>| provided(pods).unwrap_or_else(|| overloaded(pods));
+    let short = |pods: &Pods<'_>| {
+        // At the limit, the other pods cannot stand in, so the steps afterwards count too.
+        let steps =
+            lost(pods, Hit::Nodes(1)).outage.steps.into_iter().filter(|step| step.id != constant::BALANCER_CHECK.name);
+        Effect::new(steps.fold(Working::default(), |all, step| all.then(step.alone())))
+    };
+    vec![
+        Case::new("the load doubles at once", each(system.services(), effect)),
+        Case::second("a node fails while all pods are busy", each(system.services(), short)),
+    ]
+}

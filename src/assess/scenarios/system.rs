@@ -1,0 +1,130 @@
+//! The system that the scenarios break.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+
+use super::case::Effect;
+use crate::assess::constants::{Constant, REPAIR};
+use crate::assess::people::{self, Alarm};
+use crate::assess::working::{Term, Working};
+use crate::blueprint::{Blueprint, Need, Postgres, Redis, Service};
+use crate::document::Path;
+use crate::path;
+
+/// The steps of `hagen recover` after the loss of one region.
+#[derive(Debug, Clone)]
+pub struct Recovery {
+    /// The region that takes over. Without one, a new region is built.
+    pub survivor: Option<String>,
+    /// Until the databases take writes.
+    pub writes: Working,
+    /// Until clients are served.
+    pub serves: Working,
+}
+
+/// A blueprint with what all scenarios ask of it.
+pub struct System<'a> {
+    pub blueprint: &'a Blueprint,
+    /// The recovery from the loss of a region. The procedure is built on this module, so the caller brings it.
+    pub recovery: &'a (dyn Fn(&str) -> Recovery + Sync),
+    callers: BTreeMap<&'a str, Vec<(&'a Service, &'a Need)>>,
+}
+
+/// A service or store in its system.
+pub struct Part<'a, T> {
+    pub system: &'a System<'a>,
+    pub blueprint: &'a Blueprint,
+    /// Its reference, such as `postgres.main`.
+    pub item: String,
+    pub at: Path,
+    inner: &'a T,
+}
+
+impl<T> Deref for Part<'_, T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        self.inner
+    }
+}
+
+impl<'a> System<'a> {
+    pub fn new(blueprint: &'a Blueprint, recovery: &'a (dyn Fn(&str) -> Recovery + Sync)) -> Self {
+        let mut callers: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        for service in &blueprint.services {
+            service.needs.iter().for_each(|need| callers.entry(&need.reference).or_default().push((service, need)));
+        }
+        Self { blueprint, recovery, callers }
+    }
+
+    /// The services on any platform that need an item.
+    pub fn callers(&self, item: &str) -> &[(&'a Service, &'a Need)] {
+        self.callers.get(item).map_or(&[], Vec::as_slice)
+    }
+
+    fn part<T>(&'a self, section: &str, name: &str, inner: &'a T) -> Part<'a, T> {
+        Part {
+            system: self,
+            blueprint: self.blueprint,
+            item: format!("{section}.{name}"),
+            at: path![section, name],
+            inner,
+        }
+    }
+
+    pub fn service(&'a self, service: &'a Service) -> Part<'a, Service> {
+        self.part("services", &service.name, service)
+    }
+
+    pub fn services(&'a self) -> impl Iterator<Item = Part<'a, Service>> {
+        self.blueprint.services.iter().map(|service| self.service(service))
+    }
+
+    pub fn postgres(&'a self) -> impl Iterator<Item = Part<'a, Postgres>> {
+        self.blueprint.postgres.iter().map(|cluster| self.part("postgres", &cluster.name, cluster))
+    }
+
+    pub fn redis(&'a self) -> impl Iterator<Item = Part<'a, Redis>> {
+        self.blueprint.redis.iter().map(|store| self.part("redis", &store.name, store))
+    }
+}
+
+/// The effect of a fault on each of some parts.
+pub fn each<'a, T: 'a>(
+    parts: impl Iterator<Item = Part<'a, T>>,
+    effect: impl Fn(&Part<'a, T>) -> Effect,
+) -> impl Iterator<Item = (String, Effect)> {
+    parts.map(move |part| {
+        let effect = effect(&part);
+        (part.item, effect)
+    })
+}
+
+impl<T> Part<'_, T> {
+    pub fn constant(&self, constant: Constant) -> Term {
+        constant.of(self.blueprint, &self.item)
+    }
+
+    /// One of its fields, by dotted keys.
+    pub fn field(&self, keys: &str) -> Path {
+        keys.split('.').fold(self.at.clone(), |path, key| path.key(key))
+    }
+
+    /// Until somebody works on it.
+    pub fn called(&self, alarm: impl Into<Option<Alarm>>) -> Working {
+        people::called(self.blueprint, &self.item, alarm.into())
+    }
+
+    /// The alert on the errors of its caller with the highest objective, which fires first.
+    pub fn symptom(&self) -> Option<Alarm> {
+        let callers = self.system.callers(&self.item).iter();
+        let counted = callers
+            .filter_map(|(service, _)| Some((service.targets.availability, Alarm::errors(self.blueprint, service)?)));
+        counted.max_by_key(|(objective, _)| *objective).map(|(_, alarm)| alarm)
+    }
+
+    /// The step that people must do when nothing recovers by itself.
+    pub fn repair(&self, why: &str, source: &str) -> Term {
+        Term { source: source.to_owned(), ..self.constant(REPAIR).saying(format!("{why}, until people repair it")) }
+    }
+}

@@ -1,0 +1,128 @@
+//! A time as an interval, which may lack its upper end.
+
+use std::fmt;
+
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
+
+use crate::blueprint::units::Duration;
+
+/// A time in seconds.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(rename = "Seconds")]
+pub struct Millis(#[schemars(with = "f64")] pub u64);
+
+impl Serialize for Millis {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 % 1000 {
+            0 => serializer.serialize_u64(self.0 / 1000),
+            _ => serializer.serialize_f64(self.0 as f64 / 1000.0),
+        }
+    }
+}
+
+impl fmt::Display for Millis {
+    /// Exact to a tenth of a second below two minutes, and to a second above.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0 < 120_000 {
+            return write!(f, "{} s", self.0.div_ceil(100) as f64 / 10.0);
+        }
+        let all = self.0.div_ceil(1000);
+        let parts = [(all / 3600, "h"), (all / 60 % 60, "min"), (all % 60, "s")];
+        let parts: Vec<_> = parts.iter().filter(|part| part.0 > 0).map(|(n, unit)| format!("{n} {unit}")).collect();
+        f.write_str(&parts.join(" "))
+    }
+}
+
+impl Millis {
+    /// Rounded to the unit that a table shows.
+    fn rough(self, divide: fn(u64, u64) -> u64) -> Self {
+        let unit = if self.0 < 600_000 { 1000 } else { 60_000 };
+        Self(divide(self.0, unit).saturating_mul(unit))
+    }
+}
+
+/// Whether a time has an upper end. If it has none, its numbers count only the known steps.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Bound {
+    /// Every step has a time.
+    #[default]
+    Known,
+    /// A field is missing.
+    Unknown,
+    /// Nothing limits one of the steps.
+    Unbounded,
+}
+
+/// An interval. Of two times, the one with the later upper end is the greater.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct Time {
+    pub bound: Bound,
+    pub worst: Millis,
+    pub typical: Millis,
+    pub best: Millis,
+}
+
+impl Time {
+    /// From milliseconds.
+    pub const fn new(best: u64, typical: u64, worst: u64) -> Self {
+        Self { bound: Bound::Known, best: Millis(best), typical: Millis(typical), worst: Millis(worst) }
+    }
+
+    /// Anywhere between two times in milliseconds, and typically halfway.
+    pub const fn between(best: u64, worst: u64) -> Self {
+        Self::new(best, best.midpoint(worst), worst)
+    }
+
+    pub const fn exactly(time: Duration) -> Self {
+        Self::between(time.millis(), time.millis())
+    }
+
+    pub const fn up_to(time: Duration) -> Self {
+        Self::between(0, time.millis())
+    }
+
+    pub const fn open(bound: Bound) -> Self {
+        Self { bound, ..Self::between(0, 0) }
+    }
+
+    /// A checker needs so many failures in a row. The fault may begin just before or just after a check.
+    pub fn of_checks(period: Duration, failures: u32, timeout: Duration) -> Self {
+        let times = |count: u32| period.millis().saturating_mul(count.into());
+        Self::between(times(failures.saturating_sub(1)), times(failures).saturating_add(timeout.millis()))
+    }
+
+    fn joined(self, other: Self, join: fn(u64, u64) -> u64) -> Self {
+        let (best, typical) = (join(self.best.0, other.best.0), join(self.typical.0, other.typical.0));
+        Self { bound: self.bound.max(other.bound), ..Self::new(best, typical, join(self.worst.0, other.worst.0)) }
+    }
+
+    pub fn then(self, next: Self) -> Self {
+        self.joined(next, u64::saturating_add)
+    }
+
+    /// Until both are over.
+    pub fn beside(self, other: Self) -> Self {
+        self.joined(other, u64::max)
+    }
+
+    pub fn is_none(self) -> bool {
+        self == Self::default()
+    }
+}
+
+impl fmt::Display for Time {
+    /// Rounded outwards, so that the printed interval contains the exact one.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (best, worst) = (self.best.rough(|all, unit| all / unit), self.worst.rough(u64::div_ceil));
+        match self.bound {
+            Bound::Unknown => f.write_str("unknown"),
+            Bound::Unbounded => f.write_str("unbounded"),
+            Bound::Known if worst.0 == 0 => f.write_str("none"),
+            Bound::Known if best.0 == 0 => write!(f, "≤ {worst}"),
+            Bound::Known if best == worst => worst.fmt(f),
+            Bound::Known => write!(f, "{best} … {worst}"),
+        }
+    }
+}

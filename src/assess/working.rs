@@ -1,0 +1,191 @@
+//! The working behind a figure: steps that follow each other or run side by side, each with its formula and inputs.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::time::{Bound, Millis, Time};
+use crate::blueprint::raw::Basis;
+use crate::blueprint::units::Duration;
+use crate::document::Path;
+
+/// A field or a constant that a step is computed from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Input {
+    /// The field of the blueprint that sets it.
+    pub field: String,
+    pub value: String,
+    /// How a constant is known. A setting has no basis.
+    pub basis: Option<Basis>,
+    /// Where a constant comes from, with its versions or its date.
+    pub source: Option<String>,
+}
+
+/// The value of a field that is not written and has no default.
+pub const UNSET: &str = "not set";
+
+/// Who does a step.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Actor {
+    Machine,
+    People,
+}
+
+/// What a step means for the total.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// It lies on the longest path.
+    Decides,
+    /// It runs beside a longer path.
+    Beside,
+    /// It restores redundancy, and does not count as outage.
+    Afterwards,
+}
+
+/// One step.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Term {
+    /// A stable name for programs.
+    pub id: String,
+    pub what: String,
+    /// The service or store that it happens to.
+    pub item: String,
+    pub by: Actor,
+    pub role: Role,
+    /// When it starts in the worst case.
+    pub start: Millis,
+    #[serde(flatten)]
+    pub time: Time,
+    /// Its formula or fact. `hagen explain` prints the ids in it.
+    pub source: String,
+    pub inputs: Vec<Input>,
+    /// The fields that would make an unknown time known.
+    pub missing: Vec<String>,
+}
+
+impl Term {
+    pub fn new(id: impl Into<String>, what: impl Into<String>, time: Time, source: impl Into<String>) -> Self {
+        Self {
+            id: id.into(),
+            what: what.into(),
+            item: String::new(),
+            by: Actor::Machine,
+            role: Role::Decides,
+            start: Millis(0),
+            time,
+            source: source.into(),
+            inputs: Vec::new(),
+            missing: Vec::new(),
+        }
+    }
+
+    /// A step that takes no time, with the reason.
+    pub fn nothing(why: impl Into<String>, source: &str) -> Self {
+        Self::new("nothing", why, Time::default(), source)
+    }
+
+    pub fn unbounded(id: &str, what: impl Into<String>, source: &str) -> Self {
+        Self::new(id, what, Time::open(Bound::Unbounded), source)
+    }
+
+    /// A step whose time is a field.
+    pub fn written(id: &str, what: &str, at: &Path, value: Option<Duration>, source: &str) -> Self {
+        Self::new(id, what, value.map(Time::exactly).unwrap_or_default(), source).needs(at, value)
+    }
+
+    /// Names a field that the step depends on.
+    pub fn field(mut self, at: &Path, value: impl ToString) -> Self {
+        self.inputs.push(Input { field: at.to_string(), value: value.to_string(), basis: None, source: None });
+        self
+    }
+
+    /// Names a field without which the time is unknown.
+    pub fn needs(mut self, at: &Path, value: Option<impl ToString>) -> Self {
+        if let Some(value) = value {
+            return self.field(at, value);
+        }
+        self.missing.push(at.to_string());
+        Self { time: Time::open(Bound::Unknown), ..self }
+    }
+
+    /// Taken out of its working.
+    pub fn alone(self) -> Self {
+        Self { role: Role::Decides, start: Millis(0), ..self }
+    }
+
+    pub fn by_people(self) -> Self {
+        Self { by: Actor::People, ..self }
+    }
+
+    pub fn saying(self, what: impl Into<String>) -> Self {
+        Self { what: what.into(), ..self }
+    }
+
+    pub fn then(self, next: impl Into<Working>) -> Working {
+        Working::from(self).then(next)
+    }
+}
+
+/// Steps with their total.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Working {
+    #[serde(flatten)]
+    pub time: Time,
+    pub steps: Vec<Term>,
+}
+
+impl From<Term> for Working {
+    fn from(term: Term) -> Self {
+        Self { time: term.time, steps: vec![term] }
+    }
+}
+
+impl Working {
+    pub fn then(mut self, next: impl Into<Self>) -> Self {
+        let (next, end) = (next.into(), self.time.worst.0);
+        let later = |step: Term| Term { start: Millis(step.start.0.saturating_add(end)), ..step };
+        self.steps.extend(next.steps.into_iter().map(later));
+        Self { time: self.time.then(next.time), ..self }
+    }
+
+    /// Both start with the fault. The longer path is listed first, and a step that both have is listed once.
+    pub fn beside(self, other: impl Into<Self>) -> Self {
+        let other = other.into();
+        let (mut long, short) =
+            if other.time > self.time || self.steps.is_empty() { (other, self) } else { (self, other) };
+        for step in short.steps {
+            let same = |known: &Term| (&known.id, known.start, known.time) == (&step.id, step.start, step.time);
+            if !long.steps.iter().any(|known| same(known) && known.inputs == step.inputs) {
+                long.steps
+                    .push(Term { role: if step.role == Role::Decides { Role::Beside } else { step.role }, ..step });
+            }
+        }
+        Self { time: long.time.beside(short.time), ..long }
+    }
+
+    /// Adds steps that follow the outage.
+    pub fn afterwards(self, mut next: Self) -> Self {
+        next.steps.iter_mut().for_each(|step| step.role = Role::Afterwards);
+        Self { time: self.time, ..self.then(next) }
+    }
+
+    /// Steps that only the worst case has.
+    pub fn maybe(mut self) -> Self {
+        for time in self.steps.iter_mut().map(|step| &mut step.time).chain([&mut self.time]) {
+            (time.best, time.typical) = (Millis(0), Millis(0));
+        }
+        self
+    }
+
+    /// Says whose steps these are.
+    pub fn of(mut self, item: &str) -> Self {
+        self.steps.iter_mut().filter(|step| step.item.is_empty()).for_each(|step| item.clone_into(&mut step.item));
+        self
+    }
+
+    /// The steps that count.
+    pub fn counted(&self) -> impl Iterator<Item = &Term> {
+        self.steps.iter().filter(|step| step.role != Role::Afterwards)
+    }
+}

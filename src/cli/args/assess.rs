@@ -1,0 +1,35 @@
+//! The arguments of `hagen assess`.
+
+use clap::{Args, ValueEnum};
+
+use super::Blueprint;
+
+/// What to assess, and how to show it.
+#[derive(Debug, Args)]
+pub struct Assess {
+    #[command(flatten)]
+    pub blueprint: Blueprint,
+    /// Show the steps of a scenario, such as `region-loss`, with their fields and sources. `all` shows every scenario.
+    #[arg(long, value_name = "SCENARIO")]
+    pub explain: Option<String>,
+    /// Show the range of each field in which the targets of a scenario hold.
+    #[arg(long, value_name = "SCENARIO", conflicts_with = "explain")]
+    pub solve: Option<String>,
+    /// List the built-in constants, which `assessment.constants` can replace.
+    #[arg(long, conflicts_with_all = ["explain", "solve"])]
+    pub constants: bool,
+    /// The output format.
+    #[arg(long, value_enum, default_value_t)]
+    pub format: Format,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// For a terminal.
+    #[default]
+    Human,
+    /// For a pull request or a document.
+    Markdown,
+    /// Every figure with its working; `hagen schema --assessment` prints the schema.
+    Json,
+}

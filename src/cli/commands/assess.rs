@@ -1,0 +1,65 @@
+//! `hagen assess`: the outage and the loss of data in each scenario, beside the targets.
+
+use super::rendering;
+use crate::assess::scenarios;
+use crate::cli::args::assess::{Assess, Format};
+use crate::cli::output::Output;
+use crate::cli::{ExitStatus, Failure, inputs};
+use crate::diagnostics::nearest;
+use crate::plan::promised;
+use crate::report::assess::blocks::{self, Block};
+use crate::report::assess::{summary, working};
+use crate::verdict::model::Verdict;
+use crate::verdict::{self, mend};
+
+/// The scenarios that a name means: an id, a title of the table, or a key of `objectives.scenarios`.
+fn chosen(name: &str) -> Result<Vec<scenarios::Failure>, Failure> {
+    let plain = |text: &str| text.trim().to_lowercase().replace([' ', '_'], "-");
+    let wanted = plain(name);
+    let is_meant = |failure: &scenarios::Failure| {
+        let place = failure.id.trim_end_matches("-loss");
+        ["all", failure.id, place, &plain(failure.title), promised::name(failure.targets)].contains(&wanted.as_str())
+    };
+    let found: Vec<_> = scenarios::ALL.iter().copied().filter(is_meant).collect();
+    if !found.is_empty() {
+        return Ok(found);
+    }
+    let ids: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
+    let hint = nearest(&wanted, ids.iter().copied())
+        .map_or_else(|| format!("use one of: {}", ids.join(", ")), |id| format!("did you mean `{id}`?"));
+    Err(Failure::new(format!("there is no scenario `{}`", name.escape_debug())).hint(hint))
+}
+
+fn print(blocks: &[Block], format: Format, output: &mut Output) {
+    output.result(&if format == Format::Markdown { blocks::markdown(blocks) } else { blocks::text(blocks) });
+}
+
+pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitStatus, Failure> {
+    if args.constants {
+        if args.format == Format::Json {
+            return Err(Failure::new("`--constants` has no JSON")
+                .hint("the JSON of an assessment lists the constants of each step"));
+        }
+        print(&working::constants(), args.format, output);
+        return Ok(ExitStatus::Ok);
+    }
+    let asked = args.explain.as_deref().or(args.solve.as_deref());
+    let failures = chosen(asked.unwrap_or("all"))?;
+    let loaded = rendering::loaded(inputs::read(&args.blueprint.files)?, args.blueprint.environment.as_deref())?;
+    let Some(blueprint) = &loaded.blueprint else { return Ok(rendering::refuse(&loaded, output)) };
+    let mut assessment = verdict::assess(blueprint, &failures);
+    mend::search(blueprint, &mut assessment, args.solve.is_some());
+    if args.format == Format::Json {
+        output.result(&format!("{}\n", serde_json::to_string_pretty(&assessment).unwrap_or_default()));
+    } else if assessment.scenarios.is_empty() {
+        output.note(&format!("{} has nothing that can fail in this way", blueprint.name));
+    } else if args.explain.is_some() {
+        print(&working::explained(&assessment), args.format, output);
+    } else if args.solve.is_some() {
+        print(&working::solved(&assessment), args.format, output);
+    } else {
+        print(&summary::blocks(&assessment, is_verbose), args.format, output);
+        output.note("\nTargets are compared with the worst case. `--explain SCENARIO` shows the steps and guesses, and `--verbose` the second failures.");
+    }
+    Ok(if assessment.verdict() > Verdict::Holds { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+}

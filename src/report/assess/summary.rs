@@ -1,0 +1,141 @@
+//! The table of all scenarios, and the reasons for what does not hold.
+
+use super::blocks::Block;
+use super::words;
+use crate::assess::time::{Bound, Millis, Time};
+use crate::verdict::model::{Assessment, Figure, Row, Scenario, Verdict};
+
+/// A time with its target.
+type Pair = (Time, Option<Millis>);
+
+/// One line of the table, which may stand for several rows.
+struct Line<'a> {
+    row: &'a Row,
+    items: Vec<String>,
+    outage: Pair,
+    loss: Option<Pair>,
+    is_guessed: bool,
+}
+
+/// The longer time beside the tighter target, if the verdict stays true for both.
+fn joined(one: Pair, other: Pair) -> Option<Pair> {
+    let both = (one.0.beside(other.0), one.1.min(other.1));
+    let [first, second, verdict] = [one, other, both].map(|(time, target)| Verdict::of(time, target));
+    let is_alike = one.0.bound == other.0.bound && one.0.is_none() == other.0.is_none();
+    (is_alike && first == second && first == verdict).then_some(both)
+}
+
+impl<'a> Line<'a> {
+    fn new(row: &'a Row) -> Self {
+        let pair = |figure: &Figure| (figure.working.time, figure.target.as_ref().map(|target| target.seconds));
+        let is_guessed = row.figures().any(|(_, figure)| figure.verdict == row.verdict() && words::is_guessed(figure));
+        Self { row, items: row.items.clone(), outage: pair(&row.outage), loss: row.loss.as_ref().map(pair), is_guessed }
+    }
+
+    /// Takes another line in, if one line can tell the truth about both.
+    fn absorb(&mut self, other: &Self) -> Option<()> {
+        let kind = |row: &'a Row| (&row.of, row.degraded, row.verdict());
+        (kind(self.row) == kind(other.row)).then_some(())?;
+        let loss = match (self.loss, other.loss) {
+            (Some(one), Some(other)) => Some(joined(one, other)?),
+            (one, other) => one.or(other),
+        };
+        (self.outage, self.loss) = (joined(self.outage, other.outage)?, loss);
+        self.items.extend(other.items.iter().cloned());
+        self.is_guessed |= other.is_guessed;
+        Some(())
+    }
+}
+
+fn lines(rows: &[Row], joins: bool) -> Vec<Line<'_>> {
+    let mut lines: Vec<Line<'_>> = Vec::new();
+    for line in rows.iter().map(Line::new) {
+        let mut same_case = lines.iter_mut().filter(|known| joins && known.row.of == line.row.of);
+        if same_case.find_map(|known| known.absorb(&line)).is_none() {
+            lines.push(line);
+        }
+    }
+    lines
+}
+
+fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
+}
+
+/// The figures that do not hold or have no upper end. A reason that several share is given once.
+fn reasons(assessment: &Assessment, verdict: Verdict) -> Vec<String> {
+    let mut all: Vec<(String, Vec<String>)> = Vec::new();
+    for scenario in &assessment.scenarios {
+        for (name, figure) in
+            scenario.rows.iter().flat_map(Row::figures).filter(|(_, figure)| figure.verdict == verdict)
+        {
+            let (Some(reason), place) = (words::reason(figure), format!("{} {name}", scenario.id)) else { continue };
+            match all.iter_mut().find(|(known, _)| *known == reason) {
+                Some((_, places)) if places.contains(&place) => {}
+                Some((_, places)) => places.push(place),
+                None => all.push((reason, vec![place])),
+            }
+        }
+    }
+    all.into_iter().map(|(reason, places)| format!("{}: {reason}", places.join(", "))).collect()
+}
+
+/// The second failures of some scenarios.
+pub fn second_failures(scenarios: &[Scenario], all: &[String]) -> Block {
+    let rows = scenarios.iter().flat_map(|scenario| {
+        lines(&scenario.second, true).into_iter().map(move |line| {
+            let open = line
+                .row
+                .figures()
+                .filter_map(|(_, figure)| figure.cause())
+                .find(|step| step.time.bound == Bound::Unbounded);
+            let (outage, loss) = (line.outage.0.to_string(), or_dash(line.loss.map(|loss| loss.0)));
+            let why = open.map(|step| step.what.clone()).unwrap_or_default();
+            vec![
+                words::scenario(scenario, line.row),
+                line.row.fault.clone(),
+                words::items(&line.items, all),
+                outage,
+                loss,
+                why,
+            ]
+        })
+    });
+    Block::table(&["after", "second failure", "hits", "outage", "loss", "why"], rows)
+}
+
+/// The table. `is_whole` gives every row a line of its own, and adds the second failures.
+pub fn blocks(assessment: &Assessment, is_whole: bool) -> Vec<Block> {
+    let rows = assessment.scenarios.iter().flat_map(|scenario| {
+        lines(&scenario.rows, !is_whole).into_iter().map(move |line| {
+            let verdict = words::verdict(line.row.verdict(), line.is_guessed);
+            vec![
+                words::scenario(scenario, line.row),
+                words::items(&line.items, &assessment.items),
+                line.outage.0.to_string(),
+                or_dash(line.outage.1),
+                or_dash(line.loss.map(|loss| loss.0)),
+                or_dash(line.loss.and_then(|loss| loss.1)),
+                if line.row.degraded { format!("{verdict}, degraded") } else { verdict.to_owned() },
+            ]
+        })
+    });
+    let mut blocks = vec![Block::table(&["scenario", "hits", "outage", "target", "loss", "target", "verdict"], rows)];
+    for (verdict, title) in [
+        (Verdict::Fails, "Targets that fail"),
+        (Verdict::Unknown, "Targets that hagen cannot judge"),
+        (Verdict::NoTarget, "Open figures without a target"),
+    ] {
+        let reasons = reasons(assessment, verdict);
+        if !reasons.is_empty() {
+            blocks.extend([Block::Heading(title.to_owned()), Block::List(reasons)]);
+        }
+    }
+    if is_whole {
+        blocks.extend([
+            Block::Heading("Second failures".to_owned()),
+            second_failures(&assessment.scenarios, &assessment.items),
+        ]);
+    }
+    blocks
+}

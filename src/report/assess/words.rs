@@ -1,0 +1,95 @@
+//! The phrases that all forms of an assessment share.
+
+use crate::assess::time::Bound;
+use crate::assess::working::Input;
+use crate::blueprint::raw::Basis;
+use crate::verdict::model::{Change, Figure, Row, Scenario, Verdict};
+
+/// Some services and stores, in a few words.
+pub fn items(some: &[String], all: &[String]) -> String {
+    let services = |list: &[String]| list.iter().filter(|item| item.starts_with("services.")).count();
+    let (count, mut names) = (services(some), Vec::new());
+    if some.len() > 1 && some.len() == all.len() {
+        return "all".to_owned();
+    }
+    match some.len() - count {
+        0 | 1 => names.extend(some.iter().find(|item| !item.starts_with("services.")).cloned()),
+        stores => names.push(format!("{stores} stores")),
+    }
+    match count {
+        0 | 1 => names.extend(some.iter().find_map(|item| item.strip_prefix("services.")).map(str::to_owned)),
+        _ if count == services(all) => names.push("all services".to_owned()),
+        _ => names.push(format!("{count} services")),
+    }
+    names.join(", ")
+}
+
+/// The scenario, with what fails if its rows differ in that.
+pub fn scenario(scenario: &Scenario, row: &Row) -> String {
+    match row
+        .of
+        .as_deref()
+        .filter(|_| scenario.id == "dependency-loss" || scenario.rows.iter().any(|other| other.of != row.of))
+    {
+        Some(of) => format!("{}: {}", scenario.title, of.trim_start_matches("external.").trim_start_matches("backup.")),
+        None => scenario.title.to_owned(),
+    }
+}
+
+pub const fn verdict(verdict: Verdict, is_guessed: bool) -> &'static str {
+    match (verdict, is_guessed) {
+        (Verdict::NoTarget, _) => "no target",
+        (Verdict::Holds, false) => "holds",
+        (Verdict::Holds, true) => "holds (guess)",
+        (Verdict::Unknown, _) => "UNKNOWN",
+        (Verdict::Fails, false) => "FAILS",
+        (Verdict::Fails, true) => "FAILS (guess)",
+    }
+}
+
+/// Whether the verdict of a figure rests on a guess.
+pub fn is_guessed(figure: &Figure) -> bool {
+    !figure.guesses.is_empty() && figure.working.time.bound != Bound::Unbounded
+}
+
+pub const fn basis(basis: Basis) -> &'static str {
+    match basis {
+        Basis::Measured => "measured",
+        Basis::Vendor => "vendor",
+        Basis::Guess => "guess",
+    }
+}
+
+pub fn input(input: &Input) -> String {
+    let origin = input.basis.zip(input.source.as_ref()).map(|(how, source)| format!(" ({}: {source})", basis(how)));
+    format!("`{}`: {}{}", input.field, input.value, origin.unwrap_or_default())
+}
+
+/// Why a figure fails its target or has no upper end, and what would mend it.
+pub fn reason(figure: &Figure) -> Option<String> {
+    let (cause, bound) = (figure.cause()?, figure.working.time.bound);
+    let missing = || format!("hagen needs `{}`.", figure.missing().join("`, `"));
+    let why = match (bound, figure.verdict) {
+        (Bound::Unbounded, _) => format!("No bound for {}: {}.", cause.item, cause.what),
+        (Bound::Unknown, Verdict::Fails) => {
+            format!("The known steps alone take up to {}. For the rest, {}", figure.working.time.worst, missing())
+        }
+        (Bound::Unknown, _) => missing(),
+        (Bound::Known, Verdict::Fails) => format!("The longest step takes up to {}: {}.", cause.time.worst, cause.what),
+        (Bound::Known, _) => return None,
+    };
+    Some(if figure.verdict == Verdict::Fails { format!("{why} {}", mends(figure)) } else { why })
+}
+
+fn mends(figure: &Figure) -> String {
+    let Some(mends) = &figure.mends else { return "`--solve` searches for a mend.".to_owned() };
+    let said = |change: &Change, does: &str| format!("`{}: {}` {does} ({}).", change.field, change.value, change.time);
+    let smallest = mends
+        .smallest
+        .as_ref()
+        .map_or_else(|| "No other value of one field is enough.".to_owned(), |change| said(change, "mends it"));
+    match mends.gains_most.as_ref().filter(|change| mends.smallest.as_ref() != Some(*change)) {
+        Some(change) => format!("{smallest} {}", said(change, "gains most")),
+        None => smallest,
+    }
+}

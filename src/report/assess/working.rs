@@ -1,0 +1,123 @@
+//! The working of figures, the ranges of their fields, and the constants.
+
+use std::slice::from_ref;
+
+use super::blocks::Block;
+use super::{summary, words};
+use crate::assess::constants;
+use crate::assess::time::{Bound, Time};
+use crate::assess::working::{Actor, Role, Term};
+use crate::verdict::model::{Assessment, Figure, Row, Scenario};
+
+/// The cells best, typical and worst.
+fn cells(time: Time) -> Vec<String> {
+    match time.bound {
+        Bound::Known => [time.best, time.typical, time.worst].map(|time| time.to_string()).to_vec(),
+        _ => vec![String::new(), String::new(), time.to_string()],
+    }
+}
+
+fn heading(scenario: &Scenario, row: &Row) -> [Block; 2] {
+    let of = row.of.as_ref().map(|of| format!(", {of}")).unwrap_or_default();
+    let more = row
+        .items
+        .len()
+        .checked_sub(6)
+        .filter(|more| *more > 0)
+        .map(|more| format!(" and {more} more"))
+        .unwrap_or_default();
+    let items = row.items[..row.items.len().min(6)].join(", ");
+    [Block::Heading(format!("{}{of}: {}", scenario.id, row.fault)), Block::Text(format!("For {items}{more}."))]
+}
+
+fn verdict(name: &str, figure: &Figure) -> Block {
+    let target =
+        figure.target.as_ref().map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
+    let verdict = words::verdict(figure.verdict, words::is_guessed(figure));
+    let reason = words::reason(figure).map(|reason| format!(" {reason}")).unwrap_or_default();
+    Block::Text(format!("The {name} is {}{}: {verdict}.{reason}", figure.working.time, target.unwrap_or_default()))
+}
+
+fn steps(figure: &Figure, item: &str) -> [Block; 2] {
+    let numbered = || (1..).zip(&figure.working.steps);
+    let row = |(number, step): (usize, &Term)| {
+        let role = match step.role {
+            Role::Decides => "",
+            Role::Beside => "meanwhile: ",
+            Role::Afterwards => "not counted: ",
+        };
+        let whose = if step.item == item { String::new() } else { format!(" ({})", step.item) };
+        let who = if step.by == Actor::People { "people" } else { "" };
+        [
+            vec![number.to_string(), step.start.to_string()],
+            cells(step.time),
+            vec![who.to_owned(), format!("{role}{}{whose}", step.what)],
+        ]
+        .concat()
+    };
+    let total = [vec![String::new(); 2], cells(figure.working.time), vec![String::new(), "total".to_owned()]].concat();
+    let source = |(number, step): (usize, &Term)| {
+        let inputs = step
+            .inputs
+            .iter()
+            .map(words::input)
+            .chain(step.missing.iter().map(|field| format!("`{field}` is missing")));
+        format!("{number}: {}", [step.source.clone()].into_iter().chain(inputs).collect::<Vec<_>>().join(" · "))
+    };
+    [
+        Block::table(&["#", "starts by", "best", "typical", "worst", "by", "step"], numbered().map(row).chain([total])),
+        Block::List(numbered().map(source).collect()),
+    ]
+}
+
+/// Every figure with its steps. Steps that were just shown are not repeated.
+pub fn explained(assessment: &Assessment) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    for scenario in &assessment.scenarios {
+        let mut shown = None;
+        for row in &scenario.rows {
+            blocks.extend(heading(scenario, row));
+            let is_repeated = shown.replace(&row.outage.working) == Some(&row.outage.working);
+            for (name, figure) in row.figures() {
+                blocks.push(verdict(name, figure));
+                match is_repeated && name == "outage" {
+                    true => blocks.push(Block::Text("The steps are those of the outage above.".to_owned())),
+                    false => blocks.extend(steps(figure, &row.items[0])),
+                }
+            }
+            blocks.extend(row.notes.iter().filter(|_| !is_repeated).cloned().map(Block::Text));
+        }
+        blocks.push(summary::second_failures(from_ref(scenario), &assessment.items));
+    }
+    blocks
+}
+
+/// The range of each field in which a target holds.
+pub fn solved(assessment: &Assessment) -> Vec<Block> {
+    let mut blocks = vec![Block::Text("Each range holds while all other fields keep their values.".to_owned())];
+    for scenario in &assessment.scenarios {
+        for row in &scenario.rows {
+            blocks.extend(heading(scenario, row));
+            for (name, figure) in row.figures() {
+                let rows = figure.ranges.iter().map(|range| {
+                    let holds = range.holds.clone().unwrap_or_else(|| "not enough alone".to_owned());
+                    vec![format!("`{}`", range.field), range.now.clone(), holds]
+                });
+                blocks.extend([verdict(name, figure), Block::table(&["field", "now", "the target holds with"], rows)]);
+            }
+        }
+    }
+    blocks
+}
+
+/// The built-in constants.
+pub fn constants() -> Vec<Block> {
+    let row = |constant: &constants::Constant| {
+        let basis = if constant.time.bound == Bound::Known { words::basis(constant.basis) } else { "" };
+        let versions =
+            if constant.versions.is_empty() { String::new() } else { format!("; for {}", constant.versions) };
+        let about = format!("{} ({}{versions})", constant.what, constant.source);
+        [vec![constant.name.to_owned()], cells(constant.time), vec![basis.to_owned(), about]].concat()
+    };
+    vec![Block::table(&["constant", "best", "typical", "worst", "basis", "step"], constants::ALL.iter().map(row))]
+}

@@ -1,0 +1,121 @@
+//! Runs the scenarios and puts each figure beside the target that covers it.
+
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+
+use super::model::{self, Assessment, Figure, Row, SCHEMA, Target};
+use crate::assess::scenarios::{Case, Failure, Impact, Recovery, System, impacts};
+use crate::assess::time::Millis;
+use crate::assess::working::Term;
+use crate::blueprint::Blueprint;
+use crate::blueprint::raw::Scenario;
+use crate::plan::Plan;
+use crate::plan::promised::{self, Item, Objective};
+use crate::procedure::intent::{Intent, NewRegion};
+use crate::procedure::step::Mark;
+use crate::procedure::{Inputs, Procedure};
+
+/// The steps that `hagen recover plan --lost REGION` would write.
+fn recovery(plan: &Plan<'_>, lost: &str) -> Recovery {
+    let survivor = Intent::survivor(plan.blueprint, lost);
+    let new = survivor.is_none().then(|| NewRegion { name: "NEW".to_owned(), zones: Vec::new(), balancer: None });
+    let intent = Intent { lost: Some(lost.to_owned()), to: survivor.clone(), new };
+    let procedure = Procedure::new(plan, &intent, &Inputs { arguments: &|_| Vec::new(), joining: None, guessed: &[] });
+    let unplanned =
+        || Term::unbounded("rebuild", "people bring it back, for which hagen has no plan", "X-HU-2").by_people().into();
+    let serves = procedure.working(&[Mark::Writes, Mark::Serves]).unwrap_or_else(unplanned);
+    Recovery { survivor, writes: procedure.working(&[Mark::Writes]).unwrap_or_else(|| serves.clone()), serves }
+}
+
+/// Lends the system of a blueprint. Its plan is derived only if a region is lost.
+pub fn with_system<T>(blueprint: &Blueprint, work: impl FnOnce(&System<'_>) -> T) -> T {
+    let plan = OnceLock::new();
+    let recovery = |lost: &str| recovery(plan.get_or_init(|| Plan::new(blueprint)), lost);
+    work(&System::new(blueprint, &recovery))
+}
+
+/// Whether the general RTO and RPO cover a scenario. They do not cover what the system has no second copy for, or what alerts
+/// are there to prevent, unless a target names the scenario.
+fn is_covered(blueprint: &Blueprint, scenario: Scenario) -> bool {
+    use Scenario as S;
+    match scenario {
+        S::RegionLoss => blueprint.regions.len() > 1,
+        S::EdgeLoss | S::DiskFailure | S::Overload | S::CertificateExpiry => false,
+        _ => true,
+    }
+}
+
+fn target(blueprint: &Blueprint, item: &str, objective: Objective, scenario: Scenario) -> Option<Target> {
+    let item: Item<'_> = match item.split_once('.')? {
+        ("services", name) => blueprint.service(name)?.into(),
+        ("postgres", name) => blueprint.postgres(name)?.into(),
+        (_, name) => blueprint.redis(name)?.into(),
+    };
+    if !is_covered(blueprint, scenario) {
+        promised::named(blueprint, &item, objective, scenario)?;
+    }
+    let written = promised::target(blueprint, &item, objective, Some(scenario))?;
+    Some(Target { seconds: Millis(written.value.millis()), source: written.at.to_string(), at: written.at })
+}
+
+fn row(case: &Case, item: String, impact: &Impact<'_>, [rto, rpo]: [Option<Target>; 2]) -> Row {
+    let effects = || impact.causes.iter().map(|(cause, _)| &case.effects[*cause]);
+    // The notes of a shorter outage, such as that only some requests fail, would mislead.
+    let longest =
+        impact.causes.iter().rev().max_by_key(|(_, outage)| outage.time).map(|(cause, _)| &case.effects[*cause]);
+    Row {
+        of: case.of.clone(),
+        fault: case.fault.clone(),
+        outage: Figure::new(impact.working(), rto),
+        loss: impact.own.and_then(|own| own.loss.clone()).map(|loss| Figure::new(loss.of(&item), rpo)),
+        degraded: effects().all(|effect| effect.is_degraded),
+        notes: longest.map(|effect| effect.notes.clone()).unwrap_or_default(),
+        items: vec![item],
+    }
+}
+
+fn rows(system: &System<'_>, scenario: Scenario, case: &Case) -> Vec<Row> {
+    let (mut rows, mut alike) = (Vec::<Row>::new(), BTreeMap::<_, usize>::new());
+    for (item, impact) in impacts(system, case) {
+        let loss = impact.own.and_then(|own| own.loss.as_ref()).map(|loss| loss.time);
+        let target =
+            |objective| if case.is_second { None } else { target(system.blueprint, &item, objective, scenario) };
+        let targets = [target(Objective::Rto), loss.and_then(|_| target(Objective::Rpo))];
+        // Each store has fields of its own to show, so only services share a row.
+        let store = (!item.starts_with("services.")).then(|| item.clone());
+        let at = *alike.entry((store, impact.outage, targets.clone())).or_insert(rows.len());
+        match rows.get_mut(at) {
+            Some(known) => known.items.push(item),
+            None => rows.push(row(case, item, &impact, targets)),
+        }
+    }
+    rows
+}
+
+/// Assesses a blueprint in some scenarios. Those that cannot happen to it are left out.
+pub fn assess(blueprint: &Blueprint, failures: &[Failure]) -> Assessment {
+    with_system(blueprint, |system| {
+        let scenario = |failure: &Failure| {
+            let cases = (failure.cases)(system);
+            let [first, second] = [false, true].map(|is_second| {
+                let cases = cases.iter().filter(|case| case.is_second == is_second);
+                cases.flat_map(|case| rows(system, failure.targets, case)).collect()
+            });
+            model::Scenario {
+                id: failure.id,
+                title: failure.title,
+                targets: promised::name(failure.targets),
+                rows: first,
+                second,
+            }
+        };
+        let stores = system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item));
+        Assessment {
+            schema: SCHEMA,
+            system: blueprint.name.clone(),
+            environment: blueprint.environment.clone(),
+            items: stores.chain(system.services().map(|part| part.item)).collect(),
+            scenarios: failures.iter().map(scenario).filter(|scenario| !scenario.rows.is_empty()).collect(),
+        }
+    })
+}

@@ -1,0 +1,178 @@
+//! Finds the changes of one field that meet a target. Each trial resolves and assesses the changed blueprint, so no formula is
+//! written a second time, and no invalid value is proposed.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::judge::with_system;
+use super::levers::{Effort, Lever};
+use super::model::{Assessment, Change, Figure, Mends, Range, Verdict};
+use crate::assess::scenarios::{self, Failure, impacts};
+use crate::assess::time::{Bound, Millis, Time};
+use crate::assess::working::Input;
+use crate::blueprint::{Blueprint, raw, resolve};
+
+/// The search for mends starts on no further figure after so many services were resolved. A blueprint counts as 20 more.
+const BUDGET: usize = 40_000;
+
+/// The outage and the loss, by case and item.
+type Times = BTreeMap<(Option<String>, String), [Time; 2]>;
+
+/// Assesses variants of one blueprint.
+struct Trials<'a> {
+    blueprint: &'a Blueprint,
+    written: OnceCell<Value>,
+    /// By scenario, field and value. Rows that share a cause share their trials.
+    known: RefCell<BTreeMap<[String; 3], Option<Times>>>,
+    spent: Cell<usize>,
+}
+
+impl Trials<'_> {
+    fn run(&self, failure: &Failure, lever: &Lever, position: u64) -> Option<Times> {
+        let spec = &self.blueprint.spec;
+        self.spent.set(self.spent.get() + spec.services.len() + 20);
+        let mut written = self.written.get_or_init(|| serde_json::to_value(spec).unwrap_or_default()).clone();
+        lever.set(position, &mut written);
+        let spec =
+            raw::Blueprint { lost_regions: spec.lost_regions.clone(), ..raw::Blueprint::deserialize(written).ok()? };
+        let changed = resolve::resolve(spec, self.blueprint.environment.clone()).0?;
+        with_system(&changed, |system| {
+            let mut times = Times::new();
+            for case in (failure.cases)(system).iter().filter(|case| !case.is_second) {
+                for (item, impact) in impacts(system, case) {
+                    let loss = impact.own.and_then(|own| own.loss.as_ref()).map(|loss| loss.time).unwrap_or_default();
+                    times.insert((case.of.clone(), item), [impact.outage, loss]);
+                }
+            }
+            Some(times)
+        })
+    }
+}
+
+/// The search for one figure.
+struct Search<'a> {
+    trials: &'a Trials<'a>,
+    failure: &'a Failure,
+    row: (Option<String>, String),
+    /// 0 for the outage, 1 for the loss.
+    figure: usize,
+    now: [Time; 2],
+    target: Millis,
+}
+
+/// The first position from `from` up to `to` that passes a test which all later ones pass too, or `to`.
+fn first(mut from: u64, mut to: u64, passes: impl Fn(u64) -> bool) -> u64 {
+    while from < to {
+        let middle = from.midpoint(to);
+        if passes(middle) { to = middle } else { from = middle + 1 }
+    }
+    to
+}
+
+impl Search<'_> {
+    /// The figure with a lever at a position. There is none if that is invalid, or leaves the other figure without a bound.
+    fn time(&self, lever: &Lever, position: u64) -> Option<Time> {
+        if position == lever.now {
+            return Some(self.now[self.figure]);
+        }
+        let mut known = self.trials.known.borrow_mut();
+        let key = [self.failure.id.to_owned(), lever.at.to_string(), lever.text(position)];
+        let times = known.entry(key).or_insert_with(|| self.trials.run(self.failure, lever, position)).as_ref()?;
+        let (times, other) = (times.get(&self.row).copied().unwrap_or_default(), 1 - self.figure);
+        (times[other].bound <= self.now[other].bound).then_some(times[self.figure])
+    }
+
+    /// The strongest valid position, and the mildest one up to `last` with which the target holds.
+    fn positions(&self, lever: &Lever, last: u64) -> (u64, Option<u64>) {
+        let is_valid = |position| self.time(lever, position).is_some();
+        let misses = |position| {
+            self.time(lever, position).is_none_or(|time| Verdict::of(time, Some(self.target)) != Verdict::Holds)
+        };
+        let strongest = if is_valid(0) { 0 } else { first(1, lever.now, is_valid) };
+        let holding = [lever.now, strongest].into_iter().find(|position| !misses(*position));
+        (strongest, holding.map(|from| first(from + 1, last + 1, misses) - 1))
+    }
+
+    fn levers<'f>(&self, figure: &'f Figure) -> Vec<(&'f Input, Lever)> {
+        let mut seen = BTreeSet::new();
+        let inputs = figure.working.counted().flat_map(|step| &step.inputs).filter(|input| seen.insert(&input.field));
+        inputs.filter_map(|input| Some((input, Lever::new(input, self.target)?))).collect()
+    }
+
+    fn mends(&self, figure: &Figure) -> Mends {
+        let (mut gains, mut holds, now) = (Vec::new(), Vec::new(), figure.working.time);
+        for (_, lever) in self.levers(figure).iter().filter(|(_, lever)| lever.effort != Effort::Constant) {
+            let change = |position| {
+                let (field, value) = (lever.at.to_string(), lever.text(position));
+                Some(Change {
+                    field,
+                    value,
+                    time: self.time(lever, position)?,
+                    source: "the assessment of the changed blueprint",
+                })
+            };
+            let (strongest, mildest) = self.positions(lever, lever.now);
+            let helps =
+                |time: Time| time.bound != Bound::Unbounded && (time.bound, time.worst) < (now.bound, now.worst);
+            let mildest =
+                mildest.and_then(|position| Some(((lever.effort, lever.distance(position)), change(position)?)));
+            gains.extend(
+                mildest
+                    .iter()
+                    .map(|(_, change)| change.clone())
+                    .chain(change(strongest))
+                    .filter(|change| helps(change.time)),
+            );
+            holds.extend(mildest);
+        }
+        Mends {
+            gains_most: gains.into_iter().min_by_key(|change| (change.time.bound, change.time.worst)),
+            smallest: holds.into_iter().min_by_key(|(size, _)| *size).map(|(_, change)| change),
+        }
+    }
+
+    fn ranges(&self, figure: &Figure) -> Vec<Range> {
+        let range = |(input, lever): (&Input, Lever)| {
+            let holds = self.positions(&lever, lever.last).1.map(|position| lever.range(position));
+            Range { field: input.field.clone(), now: input.value.clone(), holds }
+        };
+        // The steps of a recovery all have the same room, which the total shows.
+        self.levers(figure)
+            .into_iter()
+            .filter(|(input, _)| !input.field.contains(crate::assess::constants::STEP))
+            .map(range)
+            .collect()
+    }
+}
+
+/// Adds the mends of each target that fails. `solves` also adds the ranges of every target, and lifts the limit on the search.
+pub fn search(blueprint: &Blueprint, assessment: &mut Assessment, solves: bool) {
+    let trials = Trials { blueprint, written: OnceCell::new(), known: RefCell::default(), spent: Cell::new(0) };
+    for scenario in &mut assessment.scenarios {
+        let Some(failure) = scenarios::ALL.iter().find(|failure| failure.id == scenario.id) else { continue };
+        for row in &mut scenario.rows {
+            let now = [row.outage.working.time, row.loss.as_ref().map(|loss| loss.working.time).unwrap_or_default()];
+            for (at, figure) in [&mut row.outage].into_iter().chain(&mut row.loss).enumerate() {
+                let Some(target) = figure.target.as_ref().map(|target| target.seconds) else { continue };
+                let search = Search {
+                    trials: &trials,
+                    failure,
+                    row: (row.of.clone(), row.items[0].clone()),
+                    figure: at,
+                    now,
+                    target,
+                };
+                if figure.verdict == Verdict::Fails && (solves || trials.spent.get() < BUDGET) {
+                    figure.mends = Some(search.mends(figure));
+                }
+                if solves && figure.verdict != Verdict::Unknown {
+                    figure.ranges = search.ranges(figure);
+                }
+            }
+        }
+        trials.known.borrow_mut().clear();
+    }
+}

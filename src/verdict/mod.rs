@@ -1,0 +1,9 @@
+//! Compares the derived times with the targets, and finds the changes that would meet them.
+
+pub mod mend;
+pub mod model;
+
+mod judge;
+mod levers;
+
+pub use judge::assess;

@@ -1,0 +1,183 @@
+//! An assessment as a value. This is also its JSON, so fields may be added but not changed.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::assess::time::{Bound, Millis, Time};
+use crate::assess::working::{Role, Term, Working};
+use crate::blueprint::raw::Basis;
+use crate::document::Path;
+
+/// The version of the JSON.
+pub const SCHEMA: &str = "hagen.dev/assessment/v1";
+
+/// The outage and the loss of data in each scenario, beside the targets.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Assessment {
+    /// The version of this format.
+    #[schemars(extend("const" = SCHEMA))]
+    pub schema: &'static str,
+    pub system: String,
+    pub environment: Option<String>,
+    /// All services and stores.
+    pub items: Vec<String>,
+    pub scenarios: Vec<Scenario>,
+}
+
+/// One kind of failure.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Scenario {
+    pub id: &'static str,
+    pub title: &'static str,
+    /// The key of `objectives.scenarios` that holds its targets.
+    pub targets: &'static str,
+    pub rows: Vec<Row>,
+    /// What a second failure does before the first is repaired. These rows have no targets.
+    pub second: Vec<Row>,
+}
+
+/// The services and stores that have the same figures and targets after one fault.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Row {
+    /// What fails, where the scenario has several cases.
+    pub of: Option<String>,
+    pub fault: String,
+    /// The working is that of the first one.
+    pub items: Vec<String>,
+    /// For how long some requests fail.
+    pub outage: Figure,
+    /// The period of writes that is lost. Only stores that keep data have one.
+    pub loss: Option<Figure>,
+    /// Whether they go on with less than their full function.
+    pub degraded: bool,
+    pub notes: Vec<String>,
+}
+
+/// A derived time beside its target.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Figure {
+    #[serde(flatten)]
+    pub working: Working,
+    /// How the total follows from the steps.
+    pub source: &'static str,
+    pub target: Option<Target>,
+    pub verdict: Verdict,
+    /// The guessed inputs on the longest path.
+    pub guesses: Vec<String>,
+    /// What would mend a target that fails. Null if hagen did not search.
+    pub mends: Option<Mends>,
+    /// With `--solve`: the range of each field in which the target holds.
+    pub ranges: Vec<Range>,
+}
+
+/// An RTO or an RPO.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct Target {
+    pub seconds: Millis,
+    /// The field that sets it.
+    pub source: String,
+    #[serde(skip)]
+    pub at: Path,
+}
+
+/// How the worst case compares with the target.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    NoTarget,
+    Holds,
+    /// The known steps fit, and a field is missing for the rest.
+    Unknown,
+    Fails,
+}
+
+/// The best changes of one field. Both are null if no single field helps.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Mends {
+    pub gains_most: Option<Change>,
+    /// The smallest change with which the target holds.
+    pub smallest: Option<Change>,
+}
+
+/// Another value for one field.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Change {
+    pub field: String,
+    /// As YAML.
+    pub value: String,
+    /// The figure of the row's first item after the change.
+    #[serde(flatten)]
+    pub time: Time,
+    pub source: &'static str,
+}
+
+/// The values of one field with which a target holds while all other fields stay.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Range {
+    pub field: String,
+    pub now: String,
+    /// Such as `≤ 45s`. Null if no valid value is enough.
+    pub holds: Option<String>,
+}
+
+impl Verdict {
+    pub fn of(time: Time, target: Option<Millis>) -> Self {
+        match target {
+            None => Self::NoTarget,
+            Some(target) if time.bound == Bound::Unbounded || time.worst > target => Self::Fails,
+            Some(_) if time.bound == Bound::Unknown => Self::Unknown,
+            Some(_) => Self::Holds,
+        }
+    }
+}
+
+fn distinct<'a>(all: impl Iterator<Item = &'a String>) -> Vec<String> {
+    let mut seen = std::collections::BTreeSet::new();
+    all.filter(|text| seen.insert(*text)).cloned().collect()
+}
+
+impl Figure {
+    pub fn new(working: Working, target: Option<Target>) -> Self {
+        let inputs = working.steps.iter().filter(|step| step.role == Role::Decides).flat_map(|step| &step.inputs);
+        let guesses = distinct(inputs.filter(|input| input.basis == Some(Basis::Guess)).map(|input| &input.field));
+        let verdict = Verdict::of(working.time, target.as_ref().map(|target| target.seconds));
+        Self {
+            working,
+            source: "the longest path through the steps",
+            target,
+            verdict,
+            guesses,
+            mends: None,
+            ranges: Vec::new(),
+        }
+    }
+
+    /// The step without a bound, or else the longest known step that counts.
+    pub fn cause(&self) -> Option<&Term> {
+        self.working.counted().max_by_key(|step| (step.time.bound == Bound::Unbounded, step.time.worst))
+    }
+
+    /// The fields that would make it known.
+    pub fn missing(&self) -> Vec<String> {
+        distinct(self.working.counted().flat_map(|step| &step.missing))
+    }
+}
+
+impl Row {
+    /// The outage and the loss, by name.
+    pub fn figures(&self) -> impl Iterator<Item = (&'static str, &Figure)> {
+        [("outage", &self.outage)].into_iter().chain(self.loss.iter().map(|loss| ("loss", loss)))
+    }
+
+    pub fn verdict(&self) -> Verdict {
+        self.figures().map(|(_, figure)| figure.verdict).max().unwrap_or(Verdict::NoTarget)
+    }
+}
+
+impl Assessment {
+    /// The worst verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.scenarios.iter().flat_map(|scenario| &scenario.rows).map(Row::verdict).max().unwrap_or(Verdict::NoTarget)
+    }
+}

@@ -1,0 +1,35 @@
+//! `hagen assess`.
+
+use serde_json::Value;
+
+use crate::cli::Shell;
+
+mod command;
+
+const LARGE: &str = include_str!("../../blueprints/agentic-platform.yaml");
+
+/// A directory with a blueprint `b.yaml` and an overlay `o.yaml`.
+fn shell(base: &str, overlay: &str) -> Shell {
+    let shell = Shell::new();
+    shell.write("b.yaml", base);
+    shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{overlay}\n"));
+    shell
+}
+
+/// The JSON of their assessment.
+fn assessed(shell: &Shell, flags: &str) -> Value {
+    let ran = shell.run(&format!("assess b.yaml o.yaml --format json {flags}"));
+    serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err))
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The first row of an item among the `rows` or `second` of a scenario.
+fn row<'a>(all: &'a Value, scenario: &str, which: &str, item: &str) -> &'a Value {
+    let found = list(&all["scenarios"]).iter().filter(|known| known["id"] == scenario);
+    let mut rows = found.flat_map(|known| list(&known[which]));
+    rows.find(|row| list(&row["items"]).iter().any(|known| known == item))
+        .unwrap_or_else(|| panic!("no {item} in {scenario}"))
+}
