@@ -25,7 +25,7 @@
 //! | `verdict` | compares the derived times with the targets, and finds what would mend them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
 //! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure` |
 //! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
-//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
+//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
 //! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `estate`, `rules` |
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |

@@ -4,7 +4,6 @@ use super::time::{Bound, Time};
 use super::working::{Actor, Input, Term, UNSET};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Basis, OwnTime};
-use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
 use crate::path;
 
@@ -53,6 +52,8 @@ constants! {
         "a snapshot is written and uploaded", "X-PG-2", "";
     REDIS_RESTORE = "redis-restore", Time::new(60_000, 180_000, 600_000), Guess, People,
         "people load the snapshots, or empty the store", "X-HU-2", "";
+    REDIS_REBUILD = "redis-rebuild", Time::open(Bound::Unknown), Guess, People,
+        "people start Redis in the surviving region, which has none", "X-HU-2", "";
     WAL_UPLOAD = "wal-upload", Time::new(0, 1_000, 10_000), Guess, Machine,
         "a WAL segment is uploaded", "X-PG-1", "segments of 16 MiB";
     RESTORE = "restore", Time::open(Bound::Unknown), Guess, Machine,
@@ -70,7 +71,7 @@ constants! {
     PAGE_DELIVERY = "page-delivery", Time::new(0, 5_000, 30_000), Guess, Machine,
         "the page reaches a phone", "X-PR-1", "";
     NOTICE = "notice", Time::open(Bound::Unknown), Guess, People,
-        "somebody notices, because no alert pages for this", "X-HU-1", "";
+        "the fault is noticed without an alert of this blueprint", "X-HU-1", "";
     ROLLBACK = "rollback", Time::new(30_000, 120_000, 300_000), Guess, People,
         "people find the cause and start a rollback", "X-HU-2", "";
     INTERVENTION = "intervention", Time::new(30_000, 120_000, 300_000), Guess, People,
@@ -110,7 +111,7 @@ pub fn written(blueprint: &Blueprint) -> impl Iterator<Item = (&String, &OwnTime
     blueprint.spec.assessment.iter().flat_map(|assessment| &assessment.constants)
 }
 
-fn time(own: &OwnTime) -> Time {
+pub fn time(own: &OwnTime) -> Time {
     let best = own.best.or(own.typical).unwrap_or(own.worst).millis();
     let worst = own.worst.millis();
     own.typical.map_or(Time::between(best, worst), |typical| Time::new(best, typical.millis(), worst))
@@ -148,49 +149,5 @@ impl Constant {
             Bound::Unknown => Term { missing: vec![input.field], ..term },
             _ => Term { inputs: vec![input], ..term },
         }
-    }
-}
-
-/// Overrides that would have no effect or make no sense.
-pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let mut problems = Vec::new();
-    for (key, own) in written(blueprint) {
-        let (name, item) = key.split_once('/').map_or((key.as_str(), None), |(name, item)| (name, Some(item)));
-        let wrong = |title: String| {
-            Diagnostic::error("BP320", Place::Key(field(key)), title).because("hagen would ignore this time")
-        };
-        let time = time(own);
-        if ![time.best, time.typical, time.worst].is_sorted() {
-            let problem = Diagnostic::error("BP321", Place::Key(field(key)), "the times are not in rising order");
-            problems
-                .push(problem.because("targets are compared with `worst`").fix("write `best` ≤ `typical` ≤ `worst`"));
-        } else if key.starts_with(STEP) {
-            // The steps depend on the arguments of `recover plan`, which names those that it lacks.
-        } else if ALL.iter().all(|constant| constant.name != name) {
-            let meant = nearest(name, ALL.iter().map(|constant| constant.name));
-            let fix = meant.map_or_else(
-                || "use a name of `hagen assess --constants`".to_owned(),
-                |meant| format!("did you mean `{meant}`?"),
-            );
-            problems.push(wrong(format!("`{}` is not a constant", name.escape_debug())).fix(fix));
-        } else if let Some(item) = item.filter(|item| !exists(blueprint, item)) {
-            let problem = wrong(format!("`{}` is not in the blueprint", item.escape_debug()));
-            problems.push(
-                problem.fix("name a service, store, external service or backup destination, such as `postgres.main`"),
-            );
-        }
-    }
-    problems
-}
-
-fn exists(blueprint: &Blueprint, item: &str) -> bool {
-    let spec = &blueprint.spec;
-    match item.split_once('.') {
-        Some(("services", name)) => spec.services.contains_key(name),
-        Some(("postgres", name)) => spec.postgres.contains_key(name),
-        Some(("redis", name)) => spec.redis.contains_key(name),
-        Some(("external", name)) => spec.external.contains_key(name),
-        Some(("backup", name)) => spec.backup.contains_key(name),
-        _ => false,
     }
 }

@@ -3,6 +3,7 @@
 //! This module computes. `verdict` compares the results with the targets.
 
 pub mod constants;
+pub mod levels;
 pub mod people;
 pub mod region;
 pub mod scenarios;
@@ -10,5 +11,7 @@ pub mod time;
 pub mod working;
 
 mod estimate;
+mod problems;
 
 pub use estimate::Estimate;
+pub use problems::problems;

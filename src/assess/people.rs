@@ -83,9 +83,10 @@ impl Alarm {
     }
 }
 
-/// From the fault until somebody works on it. Without a page, the constant `notice` stands for all of that.
+/// From the fault until somebody works on it. Without a page, the constant `notice` stands for it.
 pub fn called(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Working {
-    let Some(page) = alarm.and_then(|alarm| alarm.page(blueprint)) else { return NOTICE.of(blueprint, item).into() };
+    let page = alarm.and_then(|alarm| alarm.page(blueprint));
+    let noticed = || Working::from(NOTICE.of(blueprint, item));
     let operations = &blueprint.spec.operations;
     let reached =
         paging::pager(operations).map(|pager| pager.0).or_else(|| paging::mailbox(operations).map(|mail| mail.0));
@@ -94,7 +95,10 @@ pub fn called(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Workin
             path!["operations", "contacts", name, "respondWithin"],
             operations.contacts.get(name).and_then(|contact| contact.respond_within),
         ),
+        // Without contacts, whoever notices it also works on it.
+        None if page.is_none() => return noticed(),
         None => (path!["operations", "escalation"], None),
     };
-    page.then(Term::written("respond", "the person on call responds", &at, time, "X-HU-1").by_people())
+    page.unwrap_or_else(noticed)
+        .then(Term::written("respond", "the person on call responds", &at, time, "X-HU-1").by_people())
 }

@@ -23,7 +23,10 @@ fn recovery(plan: &Plan<'_>, lost: &str) -> Recovery {
     let procedure = Procedure::new(plan, &intent, &Inputs { arguments: &|_| Vec::new(), joining: None, guessed: &[] });
     let unplanned =
         || Term::unbounded("rebuild", "people bring it back, for which hagen has no plan", "X-HU-2").by_people().into();
-    let serves = procedure.working(&[Mark::Writes, Mark::Serves]).unwrap_or_else(unplanned);
+    let serves = procedure
+        .working(&[Mark::Writes, Mark::Serves])
+        .or_else(|| procedure.working(&[Mark::Redundant]))
+        .unwrap_or_else(unplanned);
     Recovery { survivor, writes: procedure.working(&[Mark::Writes]).unwrap_or_else(|| serves.clone()), serves }
 }
 
@@ -83,7 +86,9 @@ fn rows(system: &System<'_>, scenario: Scenario, case: &Case) -> Vec<Row> {
         let targets = [target(Objective::Rto), loss.and_then(|_| target(Objective::Rpo))];
         // Each store has fields of its own to show, so only services share a row.
         let store = (!item.starts_with("services.")).then(|| item.clone());
-        let at = *alike.entry((store, impact.outage, targets.clone())).or_insert(rows.len());
+        let at = *alike
+            .entry((store, impact.outage, impact.own.map(|own| own.outage.time), targets.clone()))
+            .or_insert(rows.len());
         match rows.get_mut(at) {
             Some(known) => known.items.push(item),
             None => rows.push(row(case, item, &impact, targets)),
@@ -112,6 +117,7 @@ pub fn assess(blueprint: &Blueprint, failures: &[Failure]) -> Assessment {
         let stores = system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item));
         Assessment {
             schema: SCHEMA,
+            availability: Vec::new(),
             system: blueprint.name.clone(),
             environment: blueprint.environment.clone(),
             items: stores.chain(system.services().map(|part| part.item)).collect(),

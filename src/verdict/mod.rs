@@ -1,5 +1,6 @@
 //! Compares the derived times with the targets, and finds the changes that would meet them.
 
+pub mod availability;
 pub mod mend;
 pub mod model;
 

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::assess::levels::Level;
 use crate::assess::time::{Bound, Millis, Time};
 use crate::assess::working::{Role, Term, Working};
 use crate::blueprint::raw::Basis;
@@ -22,6 +23,8 @@ pub struct Assessment {
     /// All services and stores.
     pub items: Vec<String>,
     pub scenarios: Vec<Scenario>,
+    /// Empty if only some scenarios were asked for.
+    pub availability: Vec<Availability>,
 }
 
 /// One kind of failure.
@@ -121,6 +124,50 @@ pub struct Range {
     pub holds: Option<String>,
 }
 
+/// The services and stores that have the same availability figures.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Availability {
+    pub items: Vec<String>,
+    /// The objective in percent.
+    pub target: f64,
+    /// The downtime that it allows in its window.
+    pub budget: Millis,
+    pub source: String,
+    /// What the service levels on the path add up to. They promise credits, so a lower figure fails no target.
+    pub levels: Level,
+    /// Null without `assessment.frequency`.
+    pub expected: Option<Expected>,
+    /// The longest outage among the scenarios that have a target or a frequency.
+    pub worst_event: Option<Event>,
+}
+
+/// The downtime in one window, from how often each scenario happens.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Expected {
+    #[serde(flatten)]
+    pub downtime: Time,
+    /// The availability with the typical downtime.
+    pub percent: Option<f64>,
+    pub source: &'static str,
+    /// The typical downtime against the budget.
+    pub verdict: Verdict,
+    pub guessed: bool,
+    pub events: Vec<Event>,
+    /// The scenarios that cause an outage and have no frequency.
+    pub uncounted: Vec<&'static str>,
+}
+
+/// The downtime that one scenario causes.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Event {
+    pub scenario: &'static str,
+    pub of: Option<String>,
+    #[serde(flatten)]
+    pub time: Time,
+    pub source: String,
+}
+
 impl Verdict {
     pub fn of(time: Time, target: Option<Millis>) -> Self {
         match target {
@@ -178,6 +225,13 @@ impl Row {
 impl Assessment {
     /// The worst verdict.
     pub fn verdict(&self) -> Verdict {
-        self.scenarios.iter().flat_map(|scenario| &scenario.rows).map(Row::verdict).max().unwrap_or(Verdict::NoTarget)
+        let budgets = self.availability.iter().filter_map(|some| Some(some.expected.as_ref()?.verdict));
+        self.scenarios
+            .iter()
+            .flat_map(|scenario| &scenario.rows)
+            .map(Row::verdict)
+            .chain(budgets)
+            .max()
+            .unwrap_or(Verdict::NoTarget)
     }
 }

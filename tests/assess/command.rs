@@ -8,3 +8,53 @@ fn the_large_blueprint_meets_its_targets() {
     shell.run("assess b.yaml").ends(0).says("17 s … 55 s").lacks("FAILS").lacks("UNKNOWN");
     assert_eq!(row(&assessed(&shell, ""), "zone-loss", "rows", "postgres.main")["loss"]["worst"], 0);
 }
+
+#[test]
+fn a_guess_shows_until_it_is_measured() {
+    let run = |own: &str| {
+        shell(LARGE, &format!("assessment: {{constants: {{{own}}}}}"))
+            .run("assess b.yaml o.yaml --explain postgres-host")
+    };
+    run("promote: {worst: 9s, basis: guess, date: 2026-11-30}").says("holds (guess)").says("26 s … 36 s");
+    let both = format!(
+        "promote: {{worst: 9s, {MEASURED}}}, promote/postgres.main: {{worst: 3s, {MEASURED}, source: a drill}}"
+    );
+    run(&both).lacks("(guess)").says("20 s … 30 s").says("measured: a drill, 2026-11-30");
+}
+
+#[test]
+fn an_unknown_target_does_not_pass_and_names_its_field() {
+    let shell = shell(LARGE, "operations: {decision: {restore: null}}");
+    shell.run("assess b.yaml o.yaml").ends(1).says("UNKNOWN").says("hagen needs `operations.decision.restore`");
+}
+
+#[test]
+fn a_general_target_covers_a_full_disk_only_if_one_names_it() {
+    let shell = shell(LARGE, "objectives: {scenarios: {disk-failure: {rto: 1h}}}");
+    shell.run("assess b.yaml --explain full-disk").ends(0).says("no target");
+    shell.run("assess b.yaml o.yaml --explain Disk_Failure").ends(0).lacks("no target").says("slow-disk");
+    shell.run("assess b.yaml --explain region-los").ends(2).says("did you mean `region-loss`");
+}
+
+#[test]
+fn a_figure_that_would_be_ignored_is_named() {
+    for (own, status, says) in [
+        ("constants: {promot: {worst: 1s, ORIGIN}}", 1, "did you mean `promote`"),
+        ("constants: {promote/postgres.gone: {worst: 1s, ORIGIN}}", 0, "`postgres.gone` is not an item"),
+        ("constants: {promote: {best: 2s, worst: 1s, ORIGIN}}", 1, "BP321"),
+        ("constants: {promote: {worst: 1s}}", 1, "basis"),
+        ("frequency: {zone-loss: {every: 0s}}", 1, "every 0s"),
+        ("frequency: {zone-loss/us-east-1: {every: 1d, ORIGIN}}", 1, "write `zone-loss` alone"),
+        ("serviceLevels: {balancers: {share: 99%, ORIGIN}}", 1, "did you mean `balancer`"),
+    ] {
+        let shell = shell(LARGE, &format!("assessment: {{{}}}", own.replace("ORIGIN", MEASURED)));
+        shell.run("validate b.yaml o.yaml").ends(status).says(says);
+    }
+}
+
+#[test]
+fn a_source_stays_text_in_markdown() {
+    let own = format!("assessment: {{frequency: {{zone-loss: {{source: '` <b>a|b</b> [x](y)', {MEASURED}}}}}}}");
+    let ran = shell(LARGE, &own).run("assess b.yaml o.yaml --explain availability --format markdown");
+    ran.ends(0).says("|---|").lacks("<b>").lacks("a|b").lacks("[x](y)");
+}

@@ -4,7 +4,11 @@ use serde_json::Value;
 
 use crate::cli::Shell;
 
+mod availability;
 mod command;
+mod derivations;
+mod mends;
+mod sources;
 
 const LARGE: &str = include_str!("../../blueprints/agentic-platform.yaml");
 
@@ -32,4 +36,17 @@ fn row<'a>(all: &'a Value, scenario: &str, which: &str, item: &str) -> &'a Value
     let mut rows = found.flat_map(|known| list(&known[which]));
     rows.find(|row| list(&row["items"]).iter().any(|known| known == item))
         .unwrap_or_else(|| panic!("no {item} in {scenario}"))
+}
+
+/// The basis and date of a figure in an overlay.
+const MEASURED: &str = "basis: measured, date: 2026-11-30";
+
+/// The best and the worst case of a figure or a step, in seconds.
+fn ends(time: &Value) -> (f64, f64) {
+    assert_eq!(time["bound"], "known", "{time:#}");
+    (time["best"].as_f64().unwrap(), time["worst"].as_f64().unwrap())
+}
+
+fn step<'a>(figure: &'a Value, id: &str) -> &'a Value {
+    list(&figure["steps"]).iter().find(|step| step["id"] == id).unwrap_or_else(|| panic!("no {id} in {figure:#}"))
 }

@@ -16,7 +16,7 @@ mod system;
 mod upkeep;
 
 pub use case::Case;
-pub use spread::{Impact, impacts};
+pub use spread::{Impact, impacts, reached};
 pub use system::{Recovery, System};
 
 use crate::blueprint::raw::Scenario;

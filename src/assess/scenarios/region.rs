@@ -77,7 +77,7 @@ fn redis(store: &Part<'_, Redis>, lost: &Region, recovery: &Recovery) -> Effect 
         Some(survivor) if store.in_region(survivor) => {
             Term::nothing("the other region has a Redis of its own", "X-RD-4").into()
         }
-        Some(_) => recovery.serves.clone().then(store.repair("the surviving region does not run it", "X-HU-2")),
+        Some(_) => recovery.serves.clone().then(store.constant(constant::REDIS_REBUILD)),
         None => recovery.serves.clone(),
     };
     Effect::new(outage)

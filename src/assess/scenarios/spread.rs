@@ -37,7 +37,7 @@ impl<'a> Impact<'a> {
 }
 
 /// The callers of some items and their callers in turn, each with the item that it waits for.
-fn reached<'a>(system: &System<'_>, from: &[&'a str], passes: impl Fn(&Need) -> bool) -> BTreeMap<String, &'a str> {
+pub fn reached<'a>(system: &System<'_>, from: &[&'a str], passes: impl Fn(&Need) -> bool) -> BTreeMap<String, &'a str> {
     let mut found = BTreeMap::new();
     let mut open: Vec<(String, &str)> = from.iter().map(|item| ((*item).to_owned(), *item)).collect();
     while let Some((item, cause)) = open.pop() {

@@ -6,7 +6,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::text;
-use crate::blueprint::units::Duration;
+use crate::blueprint::units::{Duration, Percent};
+
+const DATE: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}$";
 
 /// Your own figures for `hagen assess`, each with its basis and date.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -18,6 +20,59 @@ pub struct Assessment {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"rollback": {"worst": "4m", "basis": "measured", "date": "2026-11-30"}}]))]
     pub constants: BTreeMap<String, OwnTime>,
+    /// How often each scenario happens, by its name in `hagen assess`. Without it, hagen prints no expected downtime.
+    /// It applies to each region, store or external service of the scenario. `region-loss/us-east-1` names one of them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"node-loss": {"every": "30d", "basis": "guess", "date": "2026-11-30"}}]))]
+    pub frequency: BTreeMap<String, Frequency>,
+    /// The availability of what requests pass through, in place of the published one.
+    /// The keys are `dns`, `balancer`, `compute` (the machines of one region), or an item such as `postgres.main`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"compute": {"share": "99.99%", "basis": "guess", "date": "2026-11-30"}}]))]
+    pub service_levels: BTreeMap<String, OwnShare>,
+    /// The share of failures that hit redundant regions or fallbacks together. Without it, they count as independent (X-AV-3).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub common_cause: Option<OwnShare>,
+}
+
+/// How often a scenario happens.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("examples" = [{"every": "30d", "basis": "guess", "date": "2026-11-30"}]))]
+pub struct Frequency {
+    /// The mean time between two such failures.
+    #[schemars(extend("examples" = ["30d"]))]
+    pub every: Duration,
+    /// The share of requests that fail during the outage. Default: 100%.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub share: Option<Percent>,
+    /// How you know it.
+    pub basis: Basis,
+    /// The day on which you measured, read or guessed it.
+    #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
+    pub date: String,
+    /// Where a reader can check it.
+    #[schemars(regex(pattern = text::LINE), extend("examples" = ["the incidents of 2026"]))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+}
+
+/// A percentage with its origin.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(extend("examples" = [{"share": "10%", "basis": "guess", "date": "2026-11-30"}]))]
+pub struct OwnShare {
+    /// The percentage.
+    pub share: Percent,
+    /// How you know it.
+    pub basis: Basis,
+    /// The day on which you measured, read or guessed it.
+    #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
+    pub date: String,
+    /// Where a reader can check it.
+    #[schemars(regex(pattern = text::LINE), extend("examples" = ["the incidents of 2026"]))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
 }
 
 /// A time that replaces a constant.
@@ -39,7 +94,7 @@ pub struct OwnTime {
     /// How you know it. A verdict says when it rests on a guess.
     pub basis: Basis,
     /// The day on which you measured, read or guessed it.
-    #[schemars(regex(pattern = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}$"))]
+    #[schemars(regex(pattern = DATE))]
     #[schemars(extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// Where a reader can check it, such as the report of a drill.
@@ -59,4 +114,15 @@ pub enum Basis {
     Vendor,
     /// Somebody assumes it.
     Guess,
+}
+
+impl Basis {
+    /// As it is written.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Measured => "measured",
+            Self::Vendor => "vendor",
+            Self::Guess => "guess",
+        }
+    }
 }

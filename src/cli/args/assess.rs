@@ -9,7 +9,7 @@ use super::Blueprint;
 pub struct Assess {
     #[command(flatten)]
     pub blueprint: Blueprint,
-    /// Show the steps of a scenario, such as `region-loss`, with their fields and sources. `all` shows every scenario.
+    /// Show the steps of a scenario, such as `region-loss`, with their fields and sources. `availability` and `all` work too.
     #[arg(long, value_name = "SCENARIO")]
     pub explain: Option<String>,
     /// Show the range of each field in which the targets of a scenario hold.

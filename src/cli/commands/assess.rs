@@ -8,7 +8,7 @@ use crate::cli::{ExitStatus, Failure, inputs};
 use crate::diagnostics::nearest;
 use crate::plan::promised;
 use crate::report::assess::blocks::{self, Block};
-use crate::report::assess::{summary, working};
+use crate::report::assess::{availability, summary, working};
 use crate::verdict::model::Verdict;
 use crate::verdict::{self, mend};
 
@@ -43,18 +43,24 @@ pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitS
         print(&working::constants(), args.format, output);
         return Ok(ExitStatus::Ok);
     }
-    let asked = args.explain.as_deref().or(args.solve.as_deref());
+    let of_availability = args.explain.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("availability"));
+    let asked = args.explain.as_deref().filter(|_| !of_availability).or(args.solve.as_deref());
     let failures = chosen(asked.unwrap_or("all"))?;
     let loaded = rendering::loaded(inputs::read(&args.blueprint.files)?, args.blueprint.environment.as_deref())?;
     let Some(blueprint) = &loaded.blueprint else { return Ok(rendering::refuse(&loaded, output)) };
     let mut assessment = verdict::assess(blueprint, &failures);
+    if failures.len() == scenarios::ALL.len() {
+        assessment.availability = verdict::availability::assess(blueprint, &assessment);
+    }
     mend::search(blueprint, &mut assessment, args.solve.is_some());
     if args.format == Format::Json {
         output.result(&format!("{}\n", serde_json::to_string_pretty(&assessment).unwrap_or_default()));
     } else if assessment.scenarios.is_empty() {
         output.note(&format!("{} has nothing that can fail in this way", blueprint.name));
     } else if args.explain.is_some() {
-        print(&working::explained(&assessment), args.format, output);
+        let mut blocks = if of_availability { Vec::new() } else { working::explained(&assessment) };
+        blocks.extend(availability::blocks(&assessment));
+        print(&blocks, args.format, output);
     } else if args.solve.is_some() {
         print(&working::solved(&assessment), args.format, output);
     } else {

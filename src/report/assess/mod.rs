@@ -1,5 +1,6 @@
 //! An assessment for people and programs.
 
+pub mod availability;
 pub mod blocks;
 pub mod summary;
 pub mod words;

@@ -1,7 +1,7 @@
 //! The table of all scenarios, and the reasons for what does not hold.
 
 use super::blocks::Block;
-use super::words;
+use super::{availability, words};
 use crate::assess::time::{Bound, Millis, Time};
 use crate::verdict::model::{Assessment, Figure, Row, Scenario, Verdict};
 
@@ -101,7 +101,7 @@ pub fn second_failures(scenarios: &[Scenario], all: &[String]) -> Block {
             ]
         })
     });
-    Block::table(&["after", "second failure", "hits", "outage", "loss", "why"], rows)
+    Block::table(&["after", "second failure", "service", "outage", "loss", "why"], rows)
 }
 
 /// The table. `is_whole` gives every row a line of its own, and adds the second failures.
@@ -120,7 +120,8 @@ pub fn blocks(assessment: &Assessment, is_whole: bool) -> Vec<Block> {
             ]
         })
     });
-    let mut blocks = vec![Block::table(&["scenario", "hits", "outage", "target", "loss", "target", "verdict"], rows)];
+    let mut blocks =
+        vec![Block::table(&["scenario", "service", "outage", "target", "loss", "target", "verdict"], rows)];
     for (verdict, title) in [
         (Verdict::Fails, "Targets that fail"),
         (Verdict::Unknown, "Targets that hagen cannot judge"),
@@ -131,6 +132,7 @@ pub fn blocks(assessment: &Assessment, is_whole: bool) -> Vec<Block> {
             blocks.extend([Block::Heading(title.to_owned()), Block::List(reasons)]);
         }
     }
+    blocks.extend(availability::table(assessment));
     if is_whole {
         blocks.extend([
             Block::Heading("Second failures".to_owned()),

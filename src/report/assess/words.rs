@@ -2,7 +2,6 @@
 
 use crate::assess::time::Bound;
 use crate::assess::working::Input;
-use crate::blueprint::raw::Basis;
 use crate::verdict::model::{Change, Figure, Row, Scenario, Verdict};
 
 /// Some services and stores, in a few words.
@@ -52,16 +51,8 @@ pub fn is_guessed(figure: &Figure) -> bool {
     !figure.guesses.is_empty() && figure.working.time.bound != Bound::Unbounded
 }
 
-pub const fn basis(basis: Basis) -> &'static str {
-    match basis {
-        Basis::Measured => "measured",
-        Basis::Vendor => "vendor",
-        Basis::Guess => "guess",
-    }
-}
-
 pub fn input(input: &Input) -> String {
-    let origin = input.basis.zip(input.source.as_ref()).map(|(how, source)| format!(" ({}: {source})", basis(how)));
+    let origin = input.basis.zip(input.source.as_ref()).map(|(how, source)| format!(" ({}: {source})", how.word()));
     format!("`{}`: {}{}", input.field, input.value, origin.unwrap_or_default())
 }
 
@@ -91,5 +82,13 @@ fn mends(figure: &Figure) -> String {
     match mends.gains_most.as_ref().filter(|change| mends.smallest.as_ref() != Some(*change)) {
         Some(change) => format!("{smallest} {}", said(change, "gains most")),
         None => smallest,
+    }
+}
+
+/// The first few items by name.
+pub fn listed(items: &[String]) -> String {
+    match items.split_at(items.len().min(6)) {
+        (named, []) => named.join(", "),
+        (named, more) => format!("{} and {} more", named.join(", "), more.len()),
     }
 }

@@ -19,15 +19,8 @@ fn cells(time: Time) -> Vec<String> {
 
 fn heading(scenario: &Scenario, row: &Row) -> [Block; 2] {
     let of = row.of.as_ref().map(|of| format!(", {of}")).unwrap_or_default();
-    let more = row
-        .items
-        .len()
-        .checked_sub(6)
-        .filter(|more| *more > 0)
-        .map(|more| format!(" and {more} more"))
-        .unwrap_or_default();
-    let items = row.items[..row.items.len().min(6)].join(", ");
-    [Block::Heading(format!("{}{of}: {}", scenario.id, row.fault)), Block::Text(format!("For {items}{more}."))]
+    let items = words::listed(&row.items);
+    [Block::Heading(format!("{}{of}: {}", scenario.id, row.fault)), Block::Text(format!("For {items}."))]
 }
 
 fn verdict(name: &str, figure: &Figure) -> Block {
@@ -113,7 +106,7 @@ pub fn solved(assessment: &Assessment) -> Vec<Block> {
 /// The built-in constants.
 pub fn constants() -> Vec<Block> {
     let row = |constant: &constants::Constant| {
-        let basis = if constant.time.bound == Bound::Known { words::basis(constant.basis) } else { "" };
+        let basis = if constant.time.bound == Bound::Known { constant.basis.word() } else { "" };
         let versions =
             if constant.versions.is_empty() { String::new() } else { format!("; for {}", constant.versions) };
         let about = format!("{} ({}{versions})", constant.what, constant.source);

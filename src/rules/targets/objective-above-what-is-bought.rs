@@ -22,8 +22,10 @@
 //! # Source
 //! X-AV-2, X-AV-5: The Calculus of Service Availability.
 
+use crate::assess::levels;
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::blueprint::{NeedTarget, Service};
+use crate::document::Path;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -48,13 +50,13 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
     for service in &blueprint.services {
         let Some(objective) = service.targets.availability else { continue };
         let bought = bought(blueprint, service);
-        let product = bought.iter().fold(WHOLE, |product, (_, share)| product * u128::from(share.micro()) / WHOLE);
-        let Some((weakest, share)) = bought.iter().min_by_key(|(_, share)| *share) else { continue };
+        let product = bought.iter().fold(WHOLE, |product, (_, share, _)| product * u128::from(share.micro()) / WHOLE);
+        let Some((weakest, share, promised)) = bought.iter().min_by_key(|(_, share, _)| *share) else { continue };
         if product >= u128::from(objective.micro()) {
             continue;
         }
         let shown = exact_decimal(u64::try_from(product / 10_000).unwrap_or_default(), 100);
-        let factors: Vec<String> = bought.iter().map(|(_, share)| share.to_string()).collect();
+        let factors: Vec<String> = bought.iter().map(|(_, share, _)| share.to_string()).collect();
         let product = if factors.len() > 1 { format!("{} = {shown}%", factors.join(" × ")) } else { factors.concat() };
         let reference = format!("external.{weakest}");
         findings.push(
@@ -63,7 +65,7 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 format!("`{}` cannot meet {objective}: its dependencies together promise {shown}%", service.name),
             )
             .label("the service is down without it")
-            .also(Place::Value(path!["external", weakest, "availability"]), format!("promises {share}"))
+            .also(Place::Value(promised.clone()), format!("promises {share}"))
             .because(format!("critical dependencies limit the availability: {product} < {objective} (X-AV-2)"))
             .fix("add a `fallback`, queue the work (`critical: false`), or lower the objective"),
         );
@@ -71,11 +73,12 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
 }
 
 /// What a service needs of others and is down without, with what they promise.
-fn bought<'a>(blueprint: &'a Blueprint, service: &'a Service) -> Vec<(&'a str, Percent)> {
+fn bought<'a>(blueprint: &'a Blueprint, service: &'a Service) -> Vec<(&'a str, Percent, Path)> {
     let alone = |need: &&'a crate::blueprint::Need| need.target == NeedTarget::External && need.spec.fallback.is_none();
     let promise = |need: &'a crate::blueprint::Need| {
-        let external = blueprint.spec.external.get(need.name.as_str()).filter(|external| external.critical)?;
-        Some((need.name.as_str(), external.availability?))
+        blueprint.spec.external.get(need.name.as_str()).filter(|external| external.critical)?;
+        let (share, at) = levels::declared(blueprint, &need.reference)?;
+        Some((need.name.as_str(), share, at))
     };
     service.needs.iter().filter(alone).filter_map(promise).collect()
 }

@@ -27,6 +27,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::assess::levels;
 use crate::blueprint::raw::{Scenario, Target, Tier};
 use crate::blueprint::units::{Duration, Percent};
 use crate::document::Path;
@@ -54,8 +55,7 @@ type Availability = Option<(Percent, Path)>;
 
 fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let objectives = &blueprint.spec.objectives;
-    let monitoring = blueprint.spec.monitoring.as_ref();
-    let window = monitoring.map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window);
+    let window = levels::window(blueprint);
     let at = path!["objectives"];
     let of = |availability: Option<Percent>, at: &Path| availability.map(|share| (share, at.key("availability")));
     let system = of(objectives.availability, &at);
@@ -86,8 +86,7 @@ fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagno
 }
 
 fn exceeds(rto: Duration, place: Path, availability: Percent, whose: &Path, window: Duration) -> Option<Diagnostic> {
-    let parts = u128::from(window.millis()) * u128::from(availability.complement_micro());
-    let budget = Duration::from_millis(u64::try_from(parts / 100_000_000).ok()?);
+    let budget = levels::budget(availability, window);
     if rto <= budget {
         return None;
     }

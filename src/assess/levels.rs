@@ -1,0 +1,243 @@
+//! The availability that service levels add up to along the path of a request (X-AV-2, X-AV-3).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::scenarios::{System, reached};
+use crate::blueprint::raw::{Basis, DnsFailover, Manager, Provider, ServicePlatform, StorePlatform};
+use crate::blueprint::units::{Duration, Percent};
+use crate::blueprint::{Blueprint, Need, NeedTarget, dns};
+use crate::document::Path;
+use crate::path;
+
+const DNS: &str = "dns";
+const BALANCER: &str = "balancer";
+const COMPUTE: &str = "compute";
+/// The keys of `assessment.serviceLevels` that are no items.
+pub const PLATFORM: [&str; 3] = [DNS, BALANCER, COMPUTE];
+
+/// An availability, of one part or of several together.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, JsonSchema)]
+pub struct Level {
+    pub name: String,
+    /// Null if a field is missing.
+    pub percent: Option<f64>,
+    pub source: String,
+    /// Whether it rests on a guess.
+    pub guessed: bool,
+    pub missing: BTreeSet<String>,
+    /// What it is computed from.
+    pub parts: Vec<Level>,
+}
+
+pub fn percent(share: Percent) -> f64 {
+    share.micro() as f64 / 1e6
+}
+
+/// Drops the noise of floating point, so that equal figures compare as equal.
+pub fn rounded(percent: f64) -> f64 {
+    (percent * 1e8).round() / 1e8
+}
+
+/// The window of the availability objectives.
+pub fn window(blueprint: &Blueprint) -> Duration {
+    blueprint.spec.monitoring.as_ref().map_or(Duration::from_secs(30 * 86_400), |monitoring| monitoring.slo.window)
+}
+
+/// The downtime that an objective allows in a window.
+pub fn budget(objective: Percent, window: Duration) -> Duration {
+    let parts = u128::from(window.millis()) * u128::from(objective.complement_micro());
+    Duration::from_millis(u64::try_from(parts / 100_000_000).unwrap_or(u64::MAX))
+}
+
+/// Where a figure of the blueprint comes from, in words.
+pub fn origin(at: &Path, basis: Basis, date: &str, source: Option<&String>) -> String {
+    format!("`{at}` ({}, {date}{})", basis.word(), source.map(|source| format!(", {source}")).unwrap_or_default())
+}
+
+/// The availability that the blueprint declares for a part, with its field.
+pub fn declared(blueprint: &Blueprint, key: &str) -> Option<(Percent, Path)> {
+    let own = blueprint.spec.assessment.as_ref().and_then(|own| own.service_levels.get(key));
+    own.map(|own| (own.share, path!["assessment", "serviceLevels", key, "share"])).or_else(|| {
+        let name = key.strip_prefix("external.")?;
+        Some((blueprint.spec.external.get(name)?.availability?, path!["external", name, "availability"]))
+    })
+}
+
+/// What the provider of a part publishes (F-MS-14).
+fn published(blueprint: &Blueprint, key: &str) -> Option<(f64, &'static str)> {
+    let home = &blueprint.primary().spec;
+    Some(match key.split_once('.').unwrap_or((key, "")) {
+        (DNS, _) if blueprint.spec.dns.is_some() => (100.0, "Route 53"),
+        (BALANCER, _) if home.provider != Provider::Other => (99.99, "the provider's load balancers"),
+        (COMPUTE, _) if home.provider == Provider::Aws && home.zones.len() > 1 => (99.99, "EC2 in two zones"),
+        (COMPUTE, _) if home.provider == Provider::Aws => (99.5, "one EC2 instance"),
+        ("services", name) if blueprint.service(name)?.spec.platform == ServicePlatform::CloudRun => {
+            (99.95, "Cloud Run")
+        }
+        ("postgres", name) if blueprint.postgres(name)?.spec.manager == Manager::Rds => (99.95, "RDS Multi-AZ"),
+        ("postgres", name) if blueprint.postgres(name)?.spec.manager == Manager::Supabase => {
+            (99.9, "Supabase Enterprise")
+        }
+        ("redis", name) if blueprint.redis(name)?.spec.platform == StorePlatform::Elasticache => {
+            (99.9, "ElastiCache Multi-AZ")
+        }
+        ("redis", name) if blueprint.redis(name)?.spec.platform == StorePlatform::Memorystore => {
+            (99.9, "Memorystore Standard")
+        }
+        _ => return None,
+    })
+}
+
+impl Level {
+    fn of(blueprint: &Blueprint, key: &str) -> Self {
+        let (at, level) = (path!["assessment", "serviceLevels", key], Self { name: key.to_owned(), ..Self::default() });
+        if let Some(own) = blueprint.spec.assessment.as_ref().and_then(|own| own.service_levels.get(key)) {
+            let source = origin(&at, own.basis, &own.date, own.source.as_ref());
+            Self { percent: Some(percent(own.share)), source, guessed: own.basis == Basis::Guess, ..level }
+        } else if let Some((share, at)) = declared(blueprint, key) {
+            Self { percent: Some(percent(share)), source: format!("`{at}`"), ..level }
+        } else if let Some((percent, of)) = published(blueprint, key) {
+            Self { percent: Some(percent), source: format!("published for {of} (vendor, 2023-01, F-MS-14)"), ..level }
+        } else {
+            Self { source: format!("`{at}` is not set"), missing: [at.to_string()].into(), ..level }
+        }
+    }
+
+    /// `join` takes and gives fractions.
+    fn joined(name: &str, source: String, parts: Vec<Self>, join: impl Fn(&[f64]) -> f64) -> Self {
+        let known: Option<Vec<f64>> = parts.iter().map(|part| Some(part.percent? / 100.0)).collect();
+        Self {
+            name: name.to_owned(),
+            percent: known.map(|known| rounded(100.0 * join(&known))),
+            source,
+            guessed: parts.iter().any(|part| part.guessed),
+            missing: parts.iter().flat_map(|part| part.missing.iter().cloned()).collect(),
+            parts,
+        }
+    }
+
+    fn series(name: &str, parts: Vec<Self>) -> Self {
+        Self::joined(name, "in series (X-AV-2)".to_owned(), parts, |all| all.iter().product())
+    }
+
+    fn parallel(blueprint: &Blueprint, name: &str, parts: Vec<Self>) -> Self {
+        let own = blueprint.spec.assessment.as_ref().and_then(|own| own.common_cause.as_ref());
+        let common = own.map_or(0.0, |own| percent(own.share) / 100.0);
+        let at = path!["assessment", "commonCause"];
+        let how = own.map_or_else(
+            || format!("assumed independent, because `{at}` is not set"),
+            |own| {
+                format!(
+                    "{} of failures are common by {}",
+                    own.share,
+                    origin(&at, own.basis, &own.date, own.source.as_ref())
+                )
+            },
+        );
+        let level = Self::joined(name, format!("in parallel (X-AV-3); {how}"), parts, |all| {
+            // Both cannot be down for longer than the better one is.
+            let together = common * all.iter().fold(1.0, |least: f64, up| least.min(1.0 - up));
+            1.0 - together - all.iter().map(|up| 1.0 - up - together).product::<f64>()
+        });
+        Self { guessed: level.guessed || own.is_none_or(|own| own.basis == Basis::Guess), ..level }
+    }
+}
+
+/// Something that a request passes.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Stop {
+    /// All regions share it.
+    Shared(String),
+    /// A need with its fallback.
+    Either(String, String),
+    /// Each region has its own.
+    Regional(String),
+}
+
+/// What an item's requests pass, and how many regions stand in for each other without a person.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Route {
+    stops: BTreeSet<Stop>,
+    regions: usize,
+}
+
+impl Route {
+    pub fn level(&self, blueprint: &Blueprint) -> Level {
+        let (mut all, mut regional, level) = (Vec::new(), Vec::new(), |key| Level::of(blueprint, key));
+        for stop in &self.stops {
+            match stop {
+                Stop::Shared(key) => all.push(level(key)),
+                Stop::Either(key, other) => {
+                    all.push(Level::parallel(blueprint, "with a fallback", vec![level(key), level(other)]))
+                }
+                Stop::Regional(key) if self.stops.contains(&Stop::Shared(key.clone())) => {}
+                Stop::Regional(key) => regional.push(level(key)),
+            }
+        }
+        if self.regions > 1 {
+            regional = vec![Level::parallel(
+                blueprint,
+                "the regions",
+                vec![Level::series("one region", regional); self.regions],
+            )];
+        }
+        Level::series("the path", [all, regional].concat())
+    }
+}
+
+/// What an item itself runs on: its own service level if it has one, or else the machines of its region.
+fn ground(blueprint: &Blueprint, item: &str) -> String {
+    let is_own = match item.split_once('.') {
+        Some(("services", name)) => blueprint.service(name).is_some_and(|service| service.on_kubernetes()),
+        Some(("postgres" | "redis", _)) => published(blueprint, item).is_none(),
+        _ => false,
+    };
+    if is_own && declared(blueprint, item).is_none() { COMPUTE } else { item }.to_owned()
+}
+
+fn stop(blueprint: &Blueprint, need: &Need) -> Option<Stop> {
+    if need.target == NeedTarget::External && !blueprint.spec.external.get(need.name.as_str())?.critical {
+        return None;
+    }
+    let own = ground(blueprint, &need.reference);
+    match need.spec.fallback.as_ref().map(|other| ground(blueprint, other.as_str())) {
+        Some(other) if other != own => Some(Stop::Either(own, other)),
+        _ if matches!(need.target, NeedTarget::External | NeedTarget::Postgres) => Some(Stop::Shared(own)),
+        _ => Some(Stop::Regional(own)),
+    }
+}
+
+/// The route of each service and store.
+pub fn routes(system: &System<'_>) -> BTreeMap<String, Route> {
+    let blueprint = system.blueprint;
+    let (mut routes, mut users) = (BTreeMap::<String, Route>::new(), BTreeMap::<Stop, Vec<String>>::new());
+    for item in system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item)) {
+        routes.insert(item.clone(), Route { stops: [Stop::Shared(ground(blueprint, &item))].into(), regions: 1 });
+    }
+    let records = dns::records(&blueprint.spec, &blueprint.regions);
+    for pods in system.services() {
+        let needs = pods.needs.iter().filter_map(|need| stop(blueprint, need));
+        for stop in needs.chain([Stop::Regional(ground(blueprint, &pods.item))]) {
+            users.entry(stop).or_default().push(pods.item.clone());
+        }
+        let record = records.iter().find(|record| pods.host.as_ref() == Some(&record.host));
+        let serving = record
+            .filter(|record| record.failover == DnsFailover::Automatic)
+            .map(|record| record.regions(&blueprint.regions));
+        let regions = serving.map_or(1, |all| all.iter().filter(|region| pods.replicas(region).0 > 0).count());
+        let edge = [Stop::Shared(DNS.to_owned()), Stop::Regional(BALANCER.to_owned())];
+        let stops = edge.into_iter().filter(|_| pods.is_public()).collect();
+        routes.insert(pods.item, Route { stops, regions });
+    }
+    for (stop, items) in &users {
+        let from: Vec<&str> = items.iter().map(String::as_str).collect();
+        for item in reached(system, &from, |need| need.spec.fallback.is_none()).into_keys().chain(items.iter().cloned())
+        {
+            routes.entry(item).or_default().stops.insert(stop.clone());
+        }
+    }
+    routes
+}

@@ -1,0 +1,113 @@
+//! The entries of `assessment` that would have no effect or make no sense.
+
+use super::{constants, levels, scenarios};
+use crate::blueprint::Blueprint;
+use crate::blueprint::units::Percent;
+use crate::diagnostics::{Diagnostic, Level, Place, nearest};
+use crate::document::Path;
+use crate::path;
+
+/// The scenarios that have a case for each region, store or external service.
+const WITH_CASES: [&str; 8] = [
+    "region-loss",
+    "postgres-host",
+    "postgres-process",
+    "patroni-process",
+    "redis-primary",
+    "data-corruption",
+    "backup-loss",
+    "dependency-loss",
+];
+
+fn exists(blueprint: &Blueprint, item: &str) -> bool {
+    let spec = &blueprint.spec;
+    match item.split_once('.') {
+        Some(("services", name)) => spec.services.contains_key(name),
+        Some(("postgres", name)) => spec.postgres.contains_key(name),
+        Some(("redis", name)) => spec.redis.contains_key(name),
+        Some(("external", name)) => spec.external.contains_key(name),
+        Some(("backup", name)) => spec.backup.contains_key(name),
+        _ => false,
+    }
+}
+
+/// Checks a key of the form `NAME` or `NAME/ITEM`.
+fn wrong_key(at: &Path, key: &str, kind: &str, names: &[&str], is_item: impl Fn(&str) -> bool) -> Option<Diagnostic> {
+    let (name, item) = key.split_once('/').map_or((key, None), |(name, item)| (name, Some(item)));
+    let (title, fix) = if names.contains(&name) {
+        let item = item.filter(|item| !is_item(item))?.escape_debug();
+        (
+            format!("`{item}` is not an item of the blueprint"),
+            format!("write `{name}` alone, or name an item such as `postgres.main`"),
+        )
+    } else {
+        let meant = nearest(name, names.iter().copied()).map(|meant| format!("did you mean `{meant}`?"));
+        (
+            format!("`{}` is not {kind}", name.escape_debug()),
+            meant.unwrap_or_else(|| format!("use one of: {}", names.join(", "))),
+        )
+    };
+    // An environment or a stage of a recovery may have dropped the item, and must stay valid.
+    let level = if names.contains(&name) || name.contains('.') { Level::Warning } else { Level::Error };
+    Some(
+        Diagnostic::new("BP320", level, Place::Key(at.clone()), title)
+            .because("hagen would ignore this figure")
+            .fix(fix),
+    )
+}
+
+fn impossible(at: Path, title: &str, fix: &str) -> Diagnostic {
+    Diagnostic::error("BP321", Place::Key(at), title).because("the assessment would be wrong").fix(fix)
+}
+
+pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let Some(own) = &blueprint.spec.assessment else { return Vec::new() };
+    let (mut problems, mut shares) = (Vec::new(), Vec::new());
+    let names: Vec<&str> = constants::ALL.iter().map(|constant| constant.name).collect();
+    for (key, time) in &own.constants {
+        let (at, time) = (constants::field(key), constants::time(time));
+        // The steps depend on the arguments of `recover plan`, which names those that it lacks.
+        if !key.starts_with(constants::STEP) {
+            problems.extend(wrong_key(&at, key, "a constant", &names, |item| exists(blueprint, item)));
+        }
+        if ![time.best, time.typical, time.worst].is_sorted() {
+            problems.push(impossible(at, "the times are not in rising order", "write `best` ≤ `typical` ≤ `worst`"));
+        }
+    }
+    let names: Vec<&str> = scenarios::ALL.iter().map(|failure| failure.id).collect();
+    let is_case = |item: &str| {
+        exists(blueprint, item) || blueprint.region(item).is_some() || blueprint.spec.lost_regions.contains_key(item)
+    };
+    for (key, frequency) in &own.frequency {
+        let at = path!["assessment", "frequency", key];
+        problems.extend(wrong_key(&at, key, "a scenario of `hagen assess`", &names, is_case));
+        if let Some((name, _)) =
+            key.split_once('/').filter(|(name, _)| names.contains(name) && !WITH_CASES.contains(name))
+        {
+            let problem =
+                Diagnostic::error("BP320", Place::Key(at.clone()), format!("`{name}` has one frequency for all items"));
+            problems.push(problem.because("hagen would ignore this figure").fix(format!("write `{name}` alone")));
+        }
+        if frequency.every.millis() == 0 {
+            problems.push(impossible(
+                at.key("every"),
+                "a failure cannot happen every 0s",
+                "write a time such as `30d`",
+            ));
+        }
+        shares.extend(frequency.share.map(|share| (at, share)));
+    }
+    for (key, level) in &own.service_levels {
+        let at = path!["assessment", "serviceLevels", key];
+        if !exists(blueprint, key) {
+            problems.extend(wrong_key(&at, key, "an item or a part of the platform", &levels::PLATFORM, |_| false));
+        }
+        shares.push((at, level.share));
+    }
+    shares.extend(own.common_cause.as_ref().map(|cause| (path!["assessment", "commonCause"], cause.share)));
+    let too_large = shares.into_iter().filter(|(_, share)| *share > Percent::whole(100));
+    problems.extend(
+        too_large.map(|(at, _)| impossible(at.key("share"), "the share is above 100%", "write at most `100%`")),
+    );
+    problems
+}

@@ -1,0 +1,116 @@
+//! Each availability objective against the service levels, a window of failures, and the single worst failure.
+
+use std::collections::BTreeMap;
+
+use super::judge::with_system;
+use super::model::{Assessment, Availability, Event, Expected, Row, Verdict};
+use crate::assess::levels;
+use crate::assess::time::{Bound, Millis, Time};
+use crate::blueprint::Blueprint;
+use crate::blueprint::raw::{Basis, Frequency};
+use crate::blueprint::units::Percent;
+use crate::path;
+
+/// A row with the id of its scenario.
+type Outage<'a> = (&'static str, &'a Row);
+
+fn frequency<'a>(blueprint: &'a Blueprint, (id, row): Outage<'_>) -> Option<(&'a String, &'a Frequency)> {
+    let all = &blueprint.spec.assessment.as_ref()?.frequency;
+    row.of.as_ref().and_then(|of| all.get_key_value(&format!("{id}/{of}"))).or_else(|| all.get_key_value(id))
+}
+
+fn expected(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Millis) -> Option<Expected> {
+    let window = levels::window(blueprint).millis() as f64;
+    let (mut events, mut uncounted, mut guessed) = (Vec::new(), Vec::new(), false);
+    for &(scenario, row) in outages {
+        let Some((key, own)) = frequency(blueprint, (scenario, row)) else {
+            uncounted.push(scenario);
+            continue;
+        };
+        let (once, share) = (row.outage.working.time, own.share.unwrap_or(Percent::whole(100)));
+        let weight = window / own.every.millis().max(1) as f64 * levels::percent(share) / 100.0;
+        let [best, typical, worst] =
+            [once.best, once.typical, once.worst].map(|time| (time.0 as f64 * weight).round() as u64);
+        let origin = levels::origin(&path!["assessment", "frequency", key], own.basis, &own.date, own.source.as_ref());
+        let source = format!("{once} for {share} of the requests, every {} by {origin}", own.every);
+        events.push(Event {
+            scenario,
+            of: row.of.clone(),
+            time: Time { bound: once.bound, ..Time::new(best, typical, worst) },
+            source,
+        });
+        guessed |= own.basis == Basis::Guess || !row.outage.guesses.is_empty();
+    }
+    uncounted.dedup();
+    let downtime = events.iter().map(|event| event.time).reduce(Time::then)?;
+    Some(Expected {
+        downtime,
+        percent: (downtime.bound == Bound::Known)
+            .then(|| levels::rounded(100.0 * (1.0 - downtime.typical.0 as f64 / window).max(0.0))),
+        source: "the sum of outage × share × window / every (X-AV-4)",
+        verdict: Verdict::of(Time { worst: downtime.typical, ..downtime }, Some(budget)),
+        guessed,
+        events,
+        uncounted,
+    })
+}
+
+fn worst_event(blueprint: &Blueprint, outages: &[Outage<'_>]) -> Option<Event> {
+    let counted =
+        outages.iter().filter(|outage| outage.1.outage.target.is_some() || frequency(blueprint, **outage).is_some());
+    let (scenario, row) = counted.max_by_key(|(_, row)| row.outage.working.time)?;
+    Some(Event {
+        scenario,
+        of: row.of.clone(),
+        time: row.outage.working.time,
+        source: "its outage (X-AV-6)".to_owned(),
+    })
+}
+
+/// The availability of each service that has an objective, and of each such store that no service needs.
+pub fn assess(blueprint: &Blueprint, assessment: &Assessment) -> Vec<Availability> {
+    let mut outages: BTreeMap<&str, Vec<Outage<'_>>> = BTreeMap::new();
+    for scenario in &assessment.scenarios {
+        for row in scenario.rows.iter().filter(|row| !row.outage.working.time.is_none()) {
+            row.items.iter().for_each(|item| outages.entry(item).or_default().push((scenario.id, row)));
+        }
+    }
+    with_system(blueprint, |system| {
+        let (routes, window) = (levels::routes(system), levels::window(blueprint));
+        let stores = system
+            .postgres()
+            .map(|part| (part.targets, part.item))
+            .chain(system.redis().map(|part| (part.targets, part.item)));
+        let items = stores
+            .filter(|(_, item)| system.callers(item).is_empty())
+            .chain(system.services().map(|part| (part.targets, part.item)));
+        let (mut all, mut alike) = (Vec::<Availability>::new(), BTreeMap::new());
+        for (targets, item) in items {
+            let (Some(target), Some(route)) = (targets.availability, routes.get(&item)) else { continue };
+            let outages = outages.get(item.as_str()).map_or(&[][..], Vec::as_slice);
+            let budget = Millis(levels::budget(target, window).millis());
+            let (expected, worst_event) = (expected(blueprint, outages, budget), worst_event(blueprint, outages));
+            let key = (
+                target,
+                route,
+                expected.as_ref().map(|sum| sum.downtime),
+                worst_event.as_ref().map(|event| (event.scenario, event.time)),
+            );
+            let at = *alike.entry(key).or_insert(all.len());
+            if at == all.len() {
+                let (source, levels) = (format!("(100% − {target}) × {window} (X-AV-6)"), route.level(blueprint));
+                all.push(Availability {
+                    items: Vec::new(),
+                    target: levels::percent(target),
+                    budget,
+                    source,
+                    levels,
+                    expected,
+                    worst_event,
+                });
+            }
+            all[at].items.push(item);
+        }
+        all
+    })
+}
