@@ -40,6 +40,8 @@ constants! {
         "Kubernetes updates the endpoints", "X-K8-1", "Kubernetes 1.28 to 1.36";
     NODE_DETECTION = "node-detection", Time::new(0, 47_500, 55_000), Vendor, Machine,
         "Kubernetes takes the lost pods out of their Services", "X-K8-4; at best, callers retry on another pod", "Kubernetes 1.32 to 1.36; 10 s less before";
+    NODE_START = "node-start", Time::new(0, 120_000, 300_000), Guess, Machine,
+        "a cold region has started its nodes", "X-RC-3", "";
     BALANCER_CHECK = "balancer-check", Time::new(10_000, 17_500, 25_000), Vendor, Machine,
         "the load balancer drops the lost targets", "X-LB-1 with 2 checks, 10 s apart, and a timeout of 5 s", "AWS ALB and NLB as hagen configures them";
     AUTOSCALER = "autoscaler", Time::new(0, 37_500, 75_000), Vendor, Machine,

@@ -6,6 +6,7 @@ pub mod constants;
 pub mod levels;
 pub mod people;
 pub mod region;
+pub mod restore;
 pub mod scenarios;
 pub mod time;
 pub mod working;

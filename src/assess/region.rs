@@ -1,7 +1,7 @@
 //! The times of a region's failover and rebuild.
 
 use super::Estimate;
-use super::constants::DNS_TTL;
+use super::constants::{DNS_TTL, NODE_START};
 use super::people::{self, Alarm};
 use super::time::Time;
 use super::working::{Term, Working};
@@ -65,6 +65,21 @@ pub fn restart(cluster: &Postgres) -> Estimate {
 pub fn pods(rounds: u64) -> Estimate {
     let start = service::START;
     Estimate::of(rounds * start.secs(), format!("{rounds} × {start} to start pods, assumed (X-RC-3)"))
+}
+
+/// The services of a region grow to their full size in two rounds. A region without pods needs nodes first.
+pub fn services(blueprint: &Blueprint, region: &str) -> Estimate {
+    let written = blueprint.services.iter().filter_map(|one| Some((one.spec.start?, &one.name))).max();
+    let started = written.filter(|(start, _)| *start > service::START).map_or_else(
+        || pods(2),
+        |(start, name)| {
+            let term =
+                Term::new("", "", Time::between(0, start.millis().saturating_mul(2)), "2 × the longest start (X-RC-3)");
+            term.field(&path!["services", name, "start"], start).into()
+        },
+    );
+    let is_cold = blueprint.region(region).is_some_and(|region| region.warm().micro() == 0);
+    if is_cold { Estimate::from(NODE_START.of(blueprint, "")).then(started) } else { started }
 }
 
 /// The kubelet brings a changed ConfigMap into running pods.

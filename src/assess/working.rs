@@ -109,6 +109,14 @@ impl Term {
         Self { time: Time::open(Bound::Unknown), ..self }
     }
 
+    /// Marks its last input as an assumption of hagen.
+    pub fn guessed(mut self, why: &str) -> Self {
+        if let Some(input) = self.inputs.last_mut() {
+            (input.basis, input.source) = (Some(Basis::Guess), Some(why.to_owned()));
+        }
+        self
+    }
+
     /// Taken out of its working.
     pub fn alone(self) -> Self {
         Self { role: Role::Decides, start: Millis(0), ..self }

@@ -22,7 +22,7 @@ fn state(script: &Script<'_>, site: &Site) -> Option<Call> {
 
 pub(super) fn hold(script: &mut Script<'_>) {
     for site in living(script) {
-        let step = Step::new(site.step("gitops.hold"), format!("Nothing applies to {} by itself", site.region))
+        let step = Step::new(site.step("gitops.hold"), format!("Automatic deployments to {} are paused", site.region))
             .at(&site)
             .note("A GitOps tool would apply the former tree again and undo the next steps.");
         let step = match script.suspend(&site, true).zip(state(script, &site)) {

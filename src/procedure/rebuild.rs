@@ -66,6 +66,7 @@ pub fn add(script: &mut Script<'_>) {
             }
         };
         let step = script.people(here.id("pg.seed"), format!("Fill {}", here.title())).marks(Mark::Redundant);
+        let step = script.restores(step, here.cluster);
         script.add(step.note(what).note("Lead no client there before that, or it writes into an empty database."));
     }
     for store in blueprint.redis.iter().filter(|store| has(model, "redis", &store.name)) {
@@ -81,7 +82,9 @@ pub fn add(script: &mut Script<'_>) {
             step.after(runs.then(|| site.available("router,pool,service", "every router, pool and service has")));
         let pooled = pairs.iter().filter(|(here, _)| here.cluster.has_pool());
         script.add(
-            step.after(pooled.map(|(here, _)| here.accepts_clients())).takes(times::pods(3)).marks(Mark::Redundant),
+            step.after(pooled.map(|(here, _)| here.accepts_clients()))
+                .takes(times::pods(1).then(times::services(blueprint, &site.region)))
+                .marks(Mark::Redundant),
         );
     }
 }

@@ -5,9 +5,9 @@ use super::database::Database;
 use super::intent::{Intent, Stage};
 use super::site::{Part, Site};
 use super::step::{Action, Phase, Step};
-use crate::assess::constants;
 use crate::assess::working::Term;
 use crate::assess::{Estimate, region as times};
+use crate::assess::{constants, restore};
 use crate::blueprint::raw::GitOpsTool;
 use crate::blueprint::{Blueprint, Postgres, PostgresRole, Region, dns};
 use crate::plan::{Kind, Plan, RegionPlan};
@@ -155,6 +155,14 @@ impl<'a> Script<'a> {
         let step = Step::new(id, title);
         let expected = Estimate::field(None, &constants::field(&step.constant()));
         Step { people: Some(first.map_or_else(|| "on-call".to_owned(), ToString::to_string)), expected, ..step }
+    }
+
+    /// Gives a step the time of a restore, where hagen can derive that.
+    pub fn restores(&self, step: Step, cluster: &Postgres) -> Step {
+        match restore::time(self.blueprint, cluster, false) {
+            Some(time) => step.takes(time.into()),
+            None => step,
+        }
     }
 
     /// Makes a step apply the objects of a stage, or those with these labels. In a living region the change must be mild.

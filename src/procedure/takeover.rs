@@ -51,6 +51,7 @@ pub fn promote_by_hand(script: &Script<'_>, here: Database<'_>) -> Step {
         ),
     };
     let step = script.people(here.id("pg.promote"), format!("Make {} take writes", here.title())).note(how);
+    let step = if script.role(here.cluster, here.site).is_none() { script.restores(step, here.cluster) } else { step };
     Step { again: Again::Once, irreversible: true, ..step.marks(Mark::Writes) }
 }
 
@@ -103,7 +104,7 @@ pub fn clients_write(here: Database<'_>) -> impl Iterator<Item = Check> {
 pub fn clients(script: &mut Script<'_>, site: &Site) {
     let (blueprint, stage) = (script.blueprint, script.first_stage());
     if blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && !cluster.on_kubernetes()) {
-        let step = script.people("hosts.files", format!("Install the stage {} on the hosts", stage.name()));
+        let step = script.people("hosts.files", format!("Install the files of {}/ on the hosts", stage.name()));
         script.add(
             step.note(format!("{}/README.md lists the files. The pools then lead to the new primary.", stage.name()))
                 .marks(Mark::Writes),
@@ -127,7 +128,7 @@ pub fn clients(script: &mut Script<'_>, site: &Site) {
         let step = Step::new("svc.size", format!("The services of {} have their full size", site.region))
             .at(site)
             .after([site.available("service", "every service has")])
-            .takes(times::pods(2))
+            .takes(times::services(blueprint, &site.region))
             .cause("Pending pods need more nodes or quota. Images may lie in a registry of the lost region.");
         script.add(Step { progress: site.troubles(), ..step.marks(Mark::Serves) });
     }

@@ -18,6 +18,9 @@ use crate::blueprint::{Blueprint, raw, resolve};
 /// The search for mends starts on no further figure after so many services were resolved. A blueprint counts as 20 more.
 const BUDGET: usize = 40_000;
 
+/// On a scale up to this length, every position is tried.
+const SHORT: u64 = 8;
+
 /// The outage and the loss, by case and item.
 type Times = BTreeMap<(Option<String>, String), [Time; 2]>;
 
@@ -91,6 +94,14 @@ impl Search<'_> {
         let misses = |position| {
             self.time(lever, position).is_none_or(|time| Verdict::of(time, Some(self.target)) != Verdict::Holds)
         };
+        // More members are not always better: four in three zones are worse than three.
+        if lever.last <= SHORT {
+            let strongest = (0..=lever.now)
+                .rev()
+                .filter_map(|at| Some((self.time(lever, at)?, at)))
+                .min_by_key(|(time, _)| (time.bound, time.worst));
+            return (strongest.map_or(lever.now, |(_, at)| at), (0..=last).rev().find(|position| !misses(*position)));
+        }
         let strongest = if is_valid(0) { 0 } else { first(1, lever.now, is_valid) };
         let holding = [lever.now, strongest].into_iter().find(|position| !misses(*position));
         (strongest, holding.map(|from| first(from + 1, last + 1, misses) - 1))
@@ -136,8 +147,9 @@ impl Search<'_> {
 
     fn ranges(&self, figure: &Figure) -> Vec<Range> {
         let range = |(input, lever): (&Input, Lever)| {
-            let holds = self.positions(&lever, lever.last).1.map(|position| lever.range(position));
-            Range { field: input.field.clone(), now: input.value.clone(), holds }
+            let position = self.positions(&lever, lever.last).1;
+            let holds = position.map(|position| lever.range(position));
+            Range { field: input.field.clone(), now: input.value.clone(), holds, position }
         };
         // The steps of a recovery all have the same room, which the total shows.
         self.levers(figure)

@@ -122,6 +122,9 @@ pub struct Range {
     pub now: String,
     /// Such as `≤ 45s`. Null if no valid value is enough.
     pub holds: Option<String>,
+    /// Of two ranges of one field, the narrower has the lower position.
+    #[serde(skip)]
+    pub position: Option<u64>,
 }
 
 /// The services and stores that have the same availability figures.

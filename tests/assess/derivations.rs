@@ -44,11 +44,12 @@ fn a_zone_takes_as_long_as_its_slowest_part() {
 
 #[test]
 fn the_loss_of_redis_has_a_bound_only_where_something_sets_one() {
-    let row = derived("redis: {sessions: {backup: null}}", "redis-primary", REDIS);
+    let row = derived("assessment: {constants: {redis-lag: null}}", "redis-primary", REDIS);
     assert_eq!(ends(&row["outage"]), (5.5, 12.));
     assert_eq!(step(&row["outage"], "redis-refresh")["start"], 11.2);
     assert_eq!(row["loss"]["bound"], "unbounded");
-    let bounded = "redis: {sessions: {minReplicasToWrite: 1, replicasPerShard: 2}}";
+    let bounded =
+        "redis: {sessions: {minReplicasToWrite: 1, replicasPerShard: 2}}\nassessment: {constants: {redis-lag: null}}";
     assert_eq!(ends(&derived(bounded, "zone-loss", REDIS)["loss"]), (0., 10.));
     assert_eq!(ends(&derived("", "network-partition", REDIS)["loss"]), (0., 5.));
 }
@@ -168,4 +169,34 @@ assessment: {{serviceLevels: {{dns: {{share: 100%, {MEASURED}}}}}}}
     assert!(row(&all, "redis-primary", "rows", "redis.hub")["loss"].is_null());
     let relay = list(&all["availability"]).last().unwrap();
     assert_eq!(format!("{:.2}", relay["levels"]["percent"].as_f64().unwrap()), "99.84");
+}
+
+#[test]
+fn what_a_real_failure_would_break_does_not_hold() {
+    let unflushed = format!(
+        "postgres: {{main: {{parameters: {{synchronous_commit: 'off'}}, objectives: {{rpo: 0s}}}}}}\nassessment: {{constants: {{crash-recovery: {{worst: 5s, {MEASURED}}}}}}}"
+    );
+    for (overlay, scenario, says) in [
+        ("services: {l09-gateway: {start: 30m}}", "region-loss", "`services.l09-gateway.start`: 30m"),
+        ("services: {l09-gateway: {load: {base: 1000/s, perPod: 10/s}}}", "node-loss", "even all pods cannot carry"),
+        ("postgres: {main: {members: 5}}", "zone-loss", "the standbys may lack the latest writes"),
+        ("regions: {eu-west-1: {zones: [eu-west-1a, eu-west-1b]}}", "zone-loss", "one zone of eu-west-1 is lost"),
+        (&unflushed, "postgres-process", "commits are not on disk yet"),
+    ] {
+        shell(LARGE, overlay)
+            .run(&format!("assess b.yaml o.yaml --explain {scenario}"))
+            .ends(1)
+            .says("FAILS")
+            .says(says);
+    }
+}
+
+#[test]
+fn a_region_without_a_standby_waits_for_its_restore() {
+    let shell =
+        shell(include_str!("../../examples/data-on-hosts/blueprint.yaml"), "postgres: {main: {data: {size: 20Ti}}}");
+    let all = assessed(&shell, "");
+    let [region, restore] = ["region-loss", "data-corruption"].map(|id| &row(&all, id, "rows", DATABASE)["outage"]);
+    assert!(ends(step(region, "pg.seed")).1 > ends(step(restore, "copy")).1);
+    assert_eq!(region["verdict"], "fails");
 }

@@ -54,11 +54,11 @@ fn each_mend_makes_its_target_hold() {
             "replication: synchronous",
         ),
         (
-            "redis: {sessions: {minReplicasToWrite: 1}}",
-            "redis-primary",
-            "redis.sessions",
+            "postgres: {main: {replication: synchronous-strict, members: 2}}",
+            "zone-loss",
+            "postgres.main",
             "outage",
-            "replicasPerShard: 2",
+            "members: 3",
         ),
     ] {
         let shell = shell(LARGE, overlay);
@@ -86,8 +86,8 @@ fn a_range_ends_where_the_target_does() {
 }
 
 #[test]
-fn no_mend_trades_a_loss_for_an_outage_without_end() {
-    let shell = shell(LARGE, "redis: {sessions: {backup: null}}");
+fn no_mend_is_a_value_that_hagen_would_refuse() {
+    let shell = shell(LARGE, "assessment: {constants: {redis-lag: null}}");
     shell
         .run("assess b.yaml o.yaml --explain redis-primary")
         .ends(1)

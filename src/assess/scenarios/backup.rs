@@ -3,13 +3,10 @@
 use super::case::{Case, Effect};
 use super::system::{Part, System};
 use crate::assess::constants as constant;
-use crate::assess::region as times;
+use crate::assess::restore;
 use crate::assess::time::{Bound, Time};
-use crate::assess::working::{Term, UNSET, Working};
-use crate::blueprint::BackupType;
-use crate::blueprint::cron::Schedule;
-use crate::blueprint::raw::{Manager, PostgresBackup, Reference, Usage};
-use crate::blueprint::units::Duration;
+use crate::assess::working::{Term, Working};
+use crate::blueprint::raw::{Manager, Reference, Usage};
 use crate::blueprint::{Postgres, Redis, Region};
 use crate::path;
 use crate::plan::alerts::time::longest_gap;
@@ -56,33 +53,6 @@ pub fn snapshot_loss(store: &Part<'_, Redis>) -> Option<Working> {
     })
 }
 
-/// The longest time without a backup of any type.
-fn base_interval(backup: &PostgresBackup) -> Duration {
-    let schedules = BackupType::made(backup).filter_map(|(_, cron)| Schedule::parse(cron.as_str()).ok());
-    let all = Schedule { boxes: schedules.flat_map(|schedule| schedule.boxes).collect() };
-    all.longest_gap().unwrap_or_else(|| longest_gap(&backup.full))
-}
-
-/// The replay of the WAL of a period.
-fn replay(cluster: &Part<'_, Postgres>, backup: &PostgresBackup, period: Duration) -> Term {
-    let data = cluster.spec.data.as_ref();
-    let (wal, rate) = (data.and_then(|data| data.wal_per_hour), data.and_then(|data| data.replay_throughput));
-    let millis = wal.zip(rate).map_or(0, |(wal, rate)| {
-        u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour().max(1))
-    });
-    let time = Time::between(0, u64::try_from(millis).unwrap_or(u64::MAX));
-    Term::new(
-        "replay",
-        format!("up to {period} of WAL is replayed"),
-        time,
-        "walPerHour × the time since the last backup / replayThroughput (X-PG-3)",
-    )
-    .field(&cluster.field("backup.full"), &backup.full)
-    .field(&cluster.field("backup.incremental"), backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()))
-    .needs(&cluster.field("data.walPerHour"), wal)
-    .needs(&cluster.field("data.replayThroughput"), rate)
-}
-
 /// Until people have decided to restore.
 fn decided<T>(part: &Part<'_, T>) -> Working {
     let (at, time) = (path!["operations", "decision", "restore"], part.blueprint.spec.operations.decision.restore);
@@ -92,23 +62,12 @@ fn decided<T>(part: &Part<'_, T>) -> Working {
 
 const UNNOTICED: &str = "The outage counts from the first failing request. The loss counts up to the damage; a restore in place also drops what was written after it.";
 
-/// A restore to a point in time. If the newest full backup is bad, people find that out by copying it, and take the one before.
+/// A restore to a point in time.
 fn restored(cluster: &Part<'_, Postgres>, newest_is_bad: bool) -> Effect {
-    let work = match &cluster.spec.backup {
-        _ if !cluster.is_rendered() => cluster.constant(constant::PROVIDER_RESTORE).into(),
-        None => no_backup(cluster),
-        Some(backup) => {
-            let mut copied = Working::from(times::copy(cluster).term("copy", "the backup is copied"));
-            let mut period = base_interval(backup).millis();
-            if newest_is_bad {
-                copied = copied.then(times::copy(cluster).term("copy", "the former backup is copied"));
-                period += longest_gap(&backup.full).millis();
-            }
-            let derived = copied.then(replay(cluster, backup, Duration::from_millis(period)));
-            let measured = cluster.constant(constant::RESTORE);
-            let data = if measured.time.bound == Bound::Known && !newest_is_bad { measured.into() } else { derived };
-            data.then(cluster.constant(constant::RESTORE_FINISH))
-        }
+    let work = match restore::time(cluster.blueprint, cluster, newest_is_bad) {
+        Some(work) => work,
+        None if cluster.is_rendered() => no_backup(cluster),
+        None => cluster.constant(constant::PROVIDER_RESTORE).into(),
     };
     Effect::new(decided(cluster).then(work)).losing(archive_loss(cluster)).note(UNNOTICED)
 }
@@ -181,8 +140,13 @@ pub fn loss_off_site<T>(part: &Part<'_, T>, to: &[Reference], lost: &[&Region], 
         let destination = part.blueprint.spec.backup.get(name)?;
         let at = path!["backup", name, "region"];
         Some(if destination.region.as_ref().is_none_or(survives) {
-            Term::nothing(format!("{reference} survives if it lies elsewhere"), "R-BK-04")
-                .needs(&at, destination.region.as_ref())
+            let term = Term::nothing(format!("{reference} survives if it lies elsewhere"), "R-BK-04")
+                .needs(&at, destination.region.as_ref());
+            let is_named = destination
+                .region
+                .as_ref()
+                .is_some_and(|place| part.blueprint.regions.iter().any(|region| region.is_called(place)));
+            if is_named { term } else { term.guessed("no region of the blueprint has this name") }
         } else if destination.replicate_to.as_ref().is_some_and(survives) {
             constant::BUCKET_REPLICATION.of(part.blueprint, reference.as_str())
         } else {

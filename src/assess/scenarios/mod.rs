@@ -1,6 +1,6 @@
 //! What each failure does to the services and stores that it hits, and through them to their callers.
 //!
-//! An outage lasts for as long as some requests fail. Every failure inside a region is assessed in the primary region.
+//! An outage lasts for as long as some requests fail.
 
 mod backup;
 mod case;

@@ -8,7 +8,7 @@ use crate::assess::constants as constant;
 use crate::assess::time::Time;
 use crate::assess::working::Term;
 use crate::blueprint::Region;
-use crate::blueprint::raw::ConsensusKind;
+use crate::blueprint::raw::{ConsensusKind, Strategy};
 
 pub fn node(system: &System<'_>) -> Vec<Case> {
     let effects = |hit| {
@@ -57,11 +57,34 @@ pub fn zone(system: &System<'_>) -> Vec<Case> {
             }))
     };
     let second = (zones.len() > 1).then(|| Case::second("a second zone is lost", effects(2)));
-    [Case::new(format!("one zone of {} is lost", home.name), effects(1))].into_iter().chain(second).collect()
+    let first = Case::new(format!("one zone of {} is lost", home.name), effects(1));
+    let is_worse = |case: &Case| {
+        case.effects
+            .iter()
+            .any(|(item, effect)| first.effects.get(item).is_none_or(|known| effect.outage.time > known.outage.time))
+    };
+    let others: Vec<_> = system.blueprint.regions[1..]
+        .iter()
+        .filter_map(|region| secondary_zone(system, region))
+        .filter(is_worse)
+        .collect();
+    [first].into_iter().chain(others).chain(second).collect()
+}
+
+/// The loss of one of several zones in a secondary region that serves clients. Its writes go to the primary region.
+fn secondary_zone(system: &System<'_>, region: &Region) -> Option<Case> {
+    let [zone, _, ..] = region.spec.zones.as_slice() else { return None };
+    let serves =
+        system.blueprint.spec.strategy == Strategy::ActiveActive && region.traffic() > 0 && region.warm().micro() > 0;
+    let stores = system.redis().filter(|store| store.in_region(region)).map(|store| store.within(region));
+    let effects =
+        each(system.services().map(|pods| pods.within(region)), |pods| service::lost(pods, Hit::Zones(&[zone])))
+            .chain(each(stores, |store| worst_zones(region, false, |hit| redis::lost(store, hit))));
+    serves.then(|| Case::new(format!("one zone of {} is lost", region.name), effects).of(&region.name))
 }
 
 pub fn partition(system: &System<'_>) -> Vec<Case> {
-    let cut_off = each(system.postgres(), |cluster| {
+    let cut_off = each(system.postgres().filter(|cluster| cluster.member_count(cluster.region) > 1), |cluster| {
         let mut effect = postgres::lost(cluster, Hit::Primaries(1));
         if cluster.is_rendered() {
             let failover = &cluster.spec.failover;

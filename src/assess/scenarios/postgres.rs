@@ -61,15 +61,37 @@ fn failover(cluster: &Cluster<'_>) -> Working {
     .then(takeover(cluster))
 }
 
+/// The value of `synchronous_commit`, if commits wait for no standby.
+fn local_commit(cluster: &Postgres) -> Option<String> {
+    let written =
+        cluster.spec.parameters.iter().find(|(name, _)| name.as_str().eq_ignore_ascii_case("synchronous_commit"));
+    written
+        .map(|(_, value)| value.0.to_lowercase())
+        .filter(|value| ["off", "local", "false", "no", "0"].contains(&value.as_str()))
+}
+
 /// What a failover to another member loses.
 fn failover_loss(cluster: &Cluster<'_>) -> Working {
-    let spec = &cluster.spec;
-    let commit = spec.parameters.iter().find(|(name, _)| name.as_str().eq_ignore_ascii_case("synchronous_commit"));
-    let commit = commit.map(|(_, value)| value.0.to_lowercase());
-    let is_local = commit.as_deref().is_some_and(|value| ["off", "local", "false", "no", "0"].contains(&value));
-    if spec.replication.is_synchronous() && !is_local {
+    if cluster.spec.replication.is_synchronous() && local_commit(cluster).is_none() {
         return Term::nothing("a connected standby has every acknowledged commit", "X-PT-11").into();
     }
+    asynchronous_loss(cluster)
+}
+
+/// What a crash loses if the primary recovers.
+fn crash_loss(cluster: &Cluster<'_>) -> Working {
+    let Some(value) = local_commit(cluster).filter(|value| value != "local") else { return no_loss() };
+    let term = Term::new(
+        "unflushed",
+        "commits are not on disk yet",
+        Time::between(0, 600),
+        "3 × the default wal_writer_delay (F-PG-05)",
+    );
+    term.field(&cluster.field("parameters.synchronous_commit"), value).into()
+}
+
+fn asynchronous_loss(cluster: &Cluster<'_>) -> Working {
+    let spec = &cluster.spec;
     let (ttl, lag) = (spec.failover.ttl, spec.failover.maximum_lag);
     let rate = spec.data.as_ref().and_then(|data| data.wal_per_hour);
     let behind = rate.map_or(0, |rate| lag.get().saturating_mul(3_600_000) / rate.get().max(1));
@@ -79,8 +101,11 @@ fn failover_loss(cluster: &Cluster<'_>) -> Working {
         Time::new(0, spec.failover.loop_wait.millis() / 2, ttl.millis()),
         "ttl (X-PT-10, X-PT-14)",
     );
-    let recent = match commit.filter(|_| is_local) {
+    let recent = match local_commit(cluster) {
         Some(value) => recent.field(&cluster.field("parameters.synchronous_commit"), value),
+        None if spec.replication.is_synchronous() => {
+            recent.field(&cluster.field("synchronousNodes"), spec.synchronous_nodes)
+        }
         None => recent.field(&cluster.field("replication"), "asynchronous"),
     };
     recent.field(&cluster.field("failover.ttl"), ttl).then(
@@ -95,8 +120,11 @@ pub fn no_loss() -> Working {
 }
 
 fn provided(cluster: &Cluster<'_>) -> Option<Effect> {
-    let failover =
-        if cluster.spec.manager == Manager::Rds { constant::RDS_FAILOVER } else { constant::PROVIDER_FAILOVER };
+    let failover = if cluster.spec.manager == Manager::Rds && cluster.spec.members != Some(1) {
+        constant::RDS_FAILOVER
+    } else {
+        constant::PROVIDER_FAILOVER
+    };
     (!cluster.is_rendered()).then(|| {
         Effect::new(cluster.constant(failover)).losing(Working::from(cluster.constant(constant::PROVIDER_LOSS)))
     })
@@ -196,6 +224,7 @@ pub fn lost(cluster: &Cluster<'_>, hit: Hit<'_>) -> Effect {
     let loss = match (layout.members.left(hit), layout.members.lost(hit)) {
         (0, _) => backup::archive_loss(cluster),
         (_, 0) => no_loss(),
+        _ if layout.members.lost(hit.last()) > cluster.spec.synchronous_nodes as usize => asynchronous_loss(cluster),
         _ => failover_loss(cluster),
     };
     if let Some(obstacle) = layout.obstacle(cluster, hit) {
@@ -249,7 +278,8 @@ fn crashed(cluster: &Cluster<'_>) -> Effect {
     let (recovery, limit) = (cluster.constant(constant::CRASH_RECOVERY), cluster.spec.failover.primary_start_timeout);
     let is_in_time = recovery.time.bound == Bound::Known && recovery.time.worst.0 <= limit.millis();
     if is_in_time || cluster.member_count(cluster.blueprint.primary()) < 2 {
-        return Effect::new(noticed.then(recovery).then(Working::from(routed(cluster)).maybe())).losing(no_loss());
+        return Effect::new(noticed.then(recovery).then(Working::from(routed(cluster)).maybe()))
+            .losing(crash_loss(cluster));
     }
     let time = Time::new(0, limit.millis().min(3000), limit.millis());
     let source = "up to primaryStartTimeout; 3 s were measured with little WAL (X-PT-3)";

@@ -17,9 +17,13 @@ type Store<'a> = Part<'a, Redis>;
 /// The rendered `min-replicas-max-lag`.
 const MAX_LAG: Duration = Duration::from_secs(10);
 
-/// The region in which a store is assessed: the first one that runs it.
+/// The region in which a store is assessed: that of its part, or else the first one that runs it.
 pub fn home<'a>(store: &Store<'a>) -> &'a Region {
-    store.blueprint.regions.iter().find(|region| store.in_region(region)).unwrap_or(store.blueprint.primary())
+    [store.region]
+        .into_iter()
+        .chain(&store.blueprint.regions)
+        .find(|region| store.in_region(region))
+        .unwrap_or(store.blueprint.primary())
 }
 
 fn failover(store: &Store<'_>) -> Working {
@@ -51,23 +55,20 @@ fn failover(store: &Store<'_>) -> Working {
         .then(refresh)
 }
 
-/// What a failover loses: the lag of the replica. If nothing limits that, the last snapshot does.
+/// What a failover loses: the lag of the replica.
 fn failover_loss(store: &Store<'_>) -> Option<Working> {
     let (least, at) = (store.spec.min_replicas_to_write, store.field("minReplicasToWrite"));
-    let snapshot = backup::snapshot_loss(store)?;
     let lag = store.constant(constant::REDIS_LAG).field(&at, least);
-    Some(if lag.time.bound == Bound::Known {
-        lag.saying("a replica lags").into()
-    } else if least > 0 {
-        Term::new("redis-lag", "a replica lags", Time::new(0, 0, MAX_LAG.millis()), "min-replicas-max-lag (X-RD-4)")
-            .field(&at, least)
-            .into()
-    } else if store.spec.backup.is_some() {
-        Term::nothing("nothing limits the lag of a replica, which is usually milliseconds", "X-RD-4")
-            .field(&at, least)
-            .then(snapshot.maybe())
-    } else {
-        lag.into()
+    backup::keeps_data(store).then(|| {
+        if lag.time.bound == Bound::Known {
+            lag.saying("a replica lags").into()
+        } else if least > 0 {
+            Term::new("redis-lag", "a replica lags", Time::new(0, 0, MAX_LAG.millis()), "min-replicas-max-lag (X-RD-4)")
+                .field(&at, least)
+                .into()
+        } else {
+            lag.into()
+        }
     })
 }
 
@@ -113,14 +114,17 @@ pub fn lost(store: &Store<'_>, hit: Hit<'_>) -> Effect {
 /// A primary is cut off and goes on taking writes, which are dropped later.
 pub fn cut_off(store: &Store<'_>) -> Effect {
     let effect = lost(store, Hit::Primaries(1));
-    if !store.is_rendered()
-        || !backup::keeps_data(store)
-        || (store.spec.is_sentinel() && store.spec.min_replicas_to_write > 0)
-    {
+    if !store.is_rendered() || !backup::keeps_data(store) {
         return effect;
     }
     let (what, timeout) = ("the old primary takes writes that are dropped later", store.spec.node_timeout);
     let dropped = match store.spec.is_sentinel() {
+        true if store.spec.min_replicas_to_write > 0 => Term::new(
+            "dropped-writes",
+            what,
+            Time::between(0, MAX_LAG.millis() + 2000),
+            "min-replicas-max-lag + 2 s, because Redis counts whole seconds once a second (X-RD-4)",
+        ),
         true => Term::unbounded("dropped-writes", what, "X-RD-4").field(&store.field("minReplicasToWrite"), 0),
         false => Term::new("dropped-writes", what, Time::up_to(timeout), "nodeTimeout (F-RD-09)")
             .field(&store.field("nodeTimeout"), timeout),

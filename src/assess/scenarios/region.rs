@@ -10,7 +10,7 @@ use crate::assess::region::record_failover;
 use crate::assess::time::{Bound, Time};
 use crate::assess::working::{Term, Working};
 use crate::blueprint::dns::{self, Record};
-use crate::blueprint::raw::{DnsFailover, Scenario, Severity};
+use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Postgres, Redis, Region, Service};
 use crate::path;
@@ -60,6 +60,12 @@ fn database(cluster: &Part<'_, Postgres>, lost: &Region, recovery: &Recovery) ->
     let is_watched = loss.steps.iter().any(|step| step.id == "lag");
     let effect =
         Effect { of_callers: Some(recovery.serves.clone()), ..Effect::new(recovery.writes.clone()).losing(loss) };
+    let is_logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
+    let effect = if is_logical {
+        effect.note("A logical subscriber lacks sequences and changes of the schema, whatever its lag.")
+    } else {
+        effect
+    };
     if is_watched {
         effect.note(format!("Nothing enforces this loss. It holds if {LAG} has not paged before the region fails."))
     } else {
@@ -93,7 +99,9 @@ pub fn next_regions<'a>(record: &Record<'a>, region: &Region) -> Vec<Option<&'a 
 }
 
 fn service(pods: &Part<'_, Service>, records: &[Record<'_>], lost: &Region, recovery: &Recovery) -> Effect {
-    let runs = |region: Option<&Region>| region.is_some_and(|region| pods.replicas(region).0 > 0);
+    // The primary region can always take all clients. Another one may have to grow first.
+    let enough = super::service::needed(pods).min(pods.spec.replicas.min as usize).max(1);
+    let runs = |region: Option<&Region>| region.is_some_and(|region| pods.replicas(region).0 as usize >= enough);
     let elsewhere = |why| Effect::new(Term::nothing(why, "X-DN-4"));
     let Some(record) = records.iter().find(|record| pods.host.as_ref() == Some(&record.host)) else {
         let survivor = recovery.survivor.as_deref().and_then(|name| pods.blueprint.region(name));

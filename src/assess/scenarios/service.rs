@@ -27,23 +27,19 @@ fn start(pods: &Pods<'_>, what: &str, rounds: u32) -> Term {
     let each = pods.spec.start.unwrap_or(START);
     let time = Time::between(0, each.millis().saturating_mul(rounds.into()));
     let source = format!("{rounds} × start, on nodes that exist (X-RC-3)");
-    let mut term = Term::new("start", what, time, source).field(&pods.field("start"), each);
-    if pods.spec.start.is_none() {
-        term.inputs[0].basis = Some(crate::blueprint::raw::Basis::Guess);
-        term.inputs[0].source = Some("the default".to_owned());
-    }
-    term
+    let term = Term::new("start", what, time, source).field(&pods.field("start"), each);
+    if pods.spec.start.is_none() { term.guessed("the default") } else { term }
 }
 
-/// How many pods carry the declared load.
-fn needed(pods: &Pods<'_>) -> usize {
-    let load = pods.spec.load.as_ref();
+/// How many pods carry the declared load. The blueprint does not say how much of it a secondary region gets.
+pub fn needed(pods: &Pods<'_>) -> usize {
+    let load = pods.spec.load.as_ref().filter(|_| pods.region.is_primary());
     load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1) as usize)
 }
 
 /// How many pods run: the minimum, or what the autoscaler starts for the declared load.
 fn running(pods: &Pods<'_>) -> usize {
-    let least = pods.spec.replicas.min as usize;
+    let least = pods.replicas(pods.region).0 as usize;
     if pods.spec.autoscale.is_some() { needed(pods).clamp(least, pods.max() as usize) } else { least }
 }
 
@@ -51,6 +47,10 @@ fn running(pods: &Pods<'_>) -> usize {
 fn with_return(pods: &Pods<'_>, left: usize, removed: Working, mut back: Working) -> Effect {
     if left >= needed(pods) {
         return Effect::new(removed.afterwards(back)).note("Only the requests to the lost pods fail.");
+    }
+    if running(pods) < needed(pods) {
+        let short = Term::unbounded("capacity", "even all pods cannot carry `load.base`", "R-K8-13");
+        back = back.then(short.field(&pods.field("replicas.max"), pods.max()));
     }
     if let Some(last) = back.steps.pop() {
         back.steps.push(last.field(&pods.field("replicas.min"), pods.spec.replicas.min));
@@ -141,7 +141,7 @@ pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
     if let Some(effect) = provided(pods) {
         return effect;
     }
-    let (region, spread) = (pods.blueprint.primary(), &pods.spec.spread);
+    let (region, spread) = (pods.region, &pods.spec.spread);
     let zones = &region.spec.zones;
     let copies = if spread.zone == SpreadMode::None {
         Copies::Spread(running(pods), 1)

@@ -7,7 +7,7 @@ use super::case::Effect;
 use crate::assess::constants::{Constant, REPAIR};
 use crate::assess::people::{self, Alarm};
 use crate::assess::working::{Term, Working};
-use crate::blueprint::{Blueprint, Need, Postgres, Redis, Service};
+use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, Service};
 use crate::document::Path;
 use crate::path;
 
@@ -37,6 +37,8 @@ pub struct Part<'a, T> {
     /// Its reference, such as `postgres.main`.
     pub item: String,
     pub at: Path,
+    /// The region in which it fails.
+    pub region: &'a Region,
     inner: &'a T,
 }
 
@@ -68,6 +70,7 @@ impl<'a> System<'a> {
             blueprint: self.blueprint,
             item: format!("{section}.{name}"),
             at: path![section, name],
+            region: self.blueprint.primary(),
             inner,
         }
     }
@@ -100,7 +103,11 @@ pub fn each<'a, T: 'a>(
     })
 }
 
-impl<T> Part<'_, T> {
+impl<'a, T> Part<'a, T> {
+    pub fn within(self, region: &'a Region) -> Self {
+        Self { region, ..self }
+    }
+
     pub fn constant(&self, constant: Constant) -> Term {
         constant.of(self.blueprint, &self.item)
     }

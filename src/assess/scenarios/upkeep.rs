@@ -38,7 +38,7 @@ pub fn full_disk(system: &System<'_>) -> Vec<Case> {
             system,
             false,
             |cluster| filled(cluster, postgres::leaderless(cluster), can_grow),
-            |store| filled(store, Alarm::new("RedisPersistenceFailing", 1), can_grow),
+            |store| filled(store, Alarm::new("RedisPersistenceFailing", 5), can_grow),
         )
     };
     vec![

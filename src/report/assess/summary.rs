@@ -66,10 +66,10 @@ fn or_dash(value: Option<impl ToString>) -> String {
 fn reasons(assessment: &Assessment, verdict: Verdict) -> Vec<String> {
     let mut all: Vec<(String, Vec<String>)> = Vec::new();
     for scenario in &assessment.scenarios {
-        for (name, figure) in
-            scenario.rows.iter().flat_map(Row::figures).filter(|(_, figure)| figure.verdict == verdict)
-        {
-            let (Some(reason), place) = (words::reason(figure), format!("{} {name}", scenario.id)) else { continue };
+        let figures = scenario.rows.iter().flat_map(Row::figures);
+        for (name, figure) in figures.filter(|(.., figure)| figure.verdict == verdict) {
+            let Some(reason) = words::reason(figure) else { continue };
+            let place = format!("{} ({})", scenario.id, if name == "loss" { "RPO" } else { "RTO" });
             match all.iter_mut().find(|(known, _)| *known == reason) {
                 Some((_, places)) if places.contains(&place) => {}
                 Some((_, places)) => places.push(place),
@@ -116,7 +116,7 @@ pub fn blocks(assessment: &Assessment, is_whole: bool) -> Vec<Block> {
                 or_dash(line.outage.1),
                 or_dash(line.loss.map(|loss| loss.0)),
                 or_dash(line.loss.and_then(|loss| loss.1)),
-                if line.row.degraded { format!("{verdict}, degraded") } else { verdict.to_owned() },
+                format!("{verdict}{}", words::caveat(line.row)),
             ]
         })
     });

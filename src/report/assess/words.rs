@@ -18,6 +18,9 @@ pub fn items(some: &[String], all: &[String]) -> String {
     match count {
         0 | 1 => names.extend(some.iter().find_map(|item| item.strip_prefix("services.")).map(str::to_owned)),
         _ if count == services(all) => names.push("all services".to_owned()),
+        _ if names.is_empty() => {
+            names.extend(some[0].strip_prefix("services.").map(|first| format!("{first} and {} more", count - 1)))
+        }
         _ => names.push(format!("{count} services")),
     }
     names.join(", ")
@@ -61,12 +64,18 @@ pub fn reason(figure: &Figure) -> Option<String> {
     let (cause, bound) = (figure.cause()?, figure.working.time.bound);
     let missing = || format!("hagen needs `{}`.", figure.missing().join("`, `"));
     let why = match (bound, figure.verdict) {
-        (Bound::Unbounded, _) => format!("No bound for {}: {}.", cause.item, cause.what),
+        (Bound::Unbounded, _) => {
+            let constant = cause.inputs.iter().find(|input| input.field.starts_with("assessment."));
+            let own = constant.map(|input| format!(" If you know a limit, write it in `{}`.", input.field));
+            format!("No bound for {}: {}.{}", cause.item, cause.what, own.unwrap_or_default())
+        }
         (Bound::Unknown, Verdict::Fails) => {
             format!("The known steps alone take up to {}. For the rest, {}", figure.working.time.worst, missing())
         }
         (Bound::Unknown, _) => missing(),
-        (Bound::Known, Verdict::Fails) => format!("The longest step takes up to {}: {}.", cause.time.worst, cause.what),
+        (Bound::Known, Verdict::Fails) => {
+            format!("The longest step of {} takes up to {}: {}.", cause.item, cause.time.worst, cause.what)
+        }
         (Bound::Known, _) => return None,
     };
     Some(if figure.verdict == Verdict::Fails { format!("{why} {}", mends(figure)) } else { why })
@@ -74,7 +83,8 @@ pub fn reason(figure: &Figure) -> Option<String> {
 
 fn mends(figure: &Figure) -> String {
     let Some(mends) = &figure.mends else { return "`--solve` searches for a mend.".to_owned() };
-    let said = |change: &Change, does: &str| format!("`{}: {}` {does} ({}).", change.field, change.value, change.time);
+    let said =
+        |change: &Change, does: &str| format!("`{}: {}` {does} (then: {}).", change.field, change.value, change.time);
     let smallest = mends
         .smallest
         .as_ref()
@@ -90,5 +100,16 @@ pub fn listed(items: &[String]) -> String {
     match items.split_at(items.len().min(6)) {
         (named, []) => named.join(", "),
         (named, more) => format!("{} and {} more", named.join(", "), more.len()),
+    }
+}
+
+/// What a reader must know beside the verdict of a row.
+pub fn caveat(row: &Row) -> &'static str {
+    let rests_on_alert =
+        |loss: &Figure| loss.verdict == Verdict::Holds && loss.working.steps.iter().any(|step| step.id == "alert");
+    match (row.degraded, row.loss.as_ref().is_some_and(rests_on_alert)) {
+        (true, _) => ", degraded",
+        (_, true) => ", lag not enforced",
+        _ => "",
     }
 }

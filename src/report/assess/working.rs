@@ -1,5 +1,6 @@
 //! The working of figures, the ranges of their fields, and the constants.
 
+use std::collections::BTreeMap;
 use std::slice::from_ref;
 
 use super::blocks::Block;
@@ -7,7 +8,7 @@ use super::{summary, words};
 use crate::assess::constants;
 use crate::assess::time::{Bound, Time};
 use crate::assess::working::{Actor, Role, Term};
-use crate::verdict::model::{Assessment, Figure, Row, Scenario};
+use crate::verdict::model::{Assessment, Figure, Range, Row, Scenario};
 
 /// The cells best, typical and worst.
 fn cells(time: Time) -> Vec<String> {
@@ -58,7 +59,10 @@ fn steps(figure: &Figure, item: &str) -> [Block; 2] {
         format!("{number}: {}", [step.source.clone()].into_iter().chain(inputs).collect::<Vec<_>>().join(" · "))
     };
     [
-        Block::table(&["#", "starts by", "best", "typical", "worst", "by", "step"], numbered().map(row).chain([total])),
+        Block::table(
+            &["#", "latest start", "best", "typical", "worst", "who", "step"],
+            numbered().map(row).chain([total]),
+        ),
         Block::List(numbered().map(source).collect()),
     ]
 }
@@ -85,20 +89,35 @@ pub fn explained(assessment: &Assessment) -> Vec<Block> {
     blocks
 }
 
-/// The range of each field in which a target holds.
+/// The range of each field in which all targets of a scenario that depend on it hold.
 pub fn solved(assessment: &Assessment) -> Vec<Block> {
-    let mut blocks = vec![Block::Text("Each range holds while all other fields keep their values.".to_owned())];
+    let mut blocks = summary::blocks(assessment, false);
     for scenario in &assessment.scenarios {
+        let mut narrowest: BTreeMap<&str, (&Range, String)> = BTreeMap::new();
         for row in &scenario.rows {
-            blocks.extend(heading(scenario, row));
-            for (name, figure) in row.figures() {
-                let rows = figure.ranges.iter().map(|range| {
-                    let holds = range.holds.clone().unwrap_or_else(|| "not enough alone".to_owned());
-                    vec![format!("`{}`", range.field), range.now.clone(), holds]
-                });
-                blocks.extend([verdict(name, figure), Block::table(&["field", "now", "the target holds with"], rows)]);
+            for (name, range) in
+                row.figures().flat_map(|(name, figure)| figure.ranges.iter().map(move |range| (name, range)))
+            {
+                if narrowest.get(range.field.as_str()).is_none_or(|(known, _)| range.position < known.position) {
+                    narrowest.insert(&range.field, (range, format!("the {name} of {}", row.items[0])));
+                }
             }
         }
+        let says = match narrowest.is_empty() {
+            true => "No field has a range, because no target with a known figure depends on one.",
+            false => {
+                "Each range applies while all other fields keep their values. It also ends where the blueprint would be invalid."
+            }
+        };
+        let rows = narrowest.into_values().map(|(range, by)| {
+            let holds = range.holds.clone().unwrap_or_else(|| "not enough alone".to_owned());
+            vec![format!("`{}`", range.field), range.now.clone(), holds, by]
+        });
+        blocks.extend([
+            Block::Heading(format!("The fields that decide {}", scenario.id)),
+            Block::table(&["field", "now", "its targets hold with", "limited by"], rows),
+            Block::Text(says.to_owned()),
+        ]);
     }
     blocks
 }

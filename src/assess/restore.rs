@@ -1,0 +1,57 @@
+//! The time to restore PostgreSQL from its backups (X-PG-3).
+
+use super::constants::{RESTORE, RESTORE_FINISH};
+use super::region::copy;
+use super::time::{Bound, Time};
+use super::working::{Term, UNSET, Working};
+use crate::blueprint::cron::Schedule;
+use crate::blueprint::raw::PostgresBackup;
+use crate::blueprint::units::Duration;
+use crate::blueprint::{BackupType, Blueprint, Postgres};
+use crate::path;
+use crate::plan::alerts::time::longest_gap;
+
+/// The longest time without a backup of any type.
+fn base_interval(backup: &PostgresBackup) -> Duration {
+    let schedules = BackupType::made(backup).filter_map(|(_, cron)| Schedule::parse(cron.as_str()).ok());
+    let all = Schedule { boxes: schedules.flat_map(|schedule| schedule.boxes).collect() };
+    all.longest_gap().unwrap_or_else(|| longest_gap(&backup.full))
+}
+
+/// The replay of the WAL of a period.
+fn replay(cluster: &Postgres, backup: &PostgresBackup, period: Duration) -> Term {
+    let at = |section: &str, key: &str| path!["postgres", cluster.name, section, key];
+    let data = cluster.spec.data.as_ref();
+    let (wal, rate) = (data.and_then(|data| data.wal_per_hour), data.and_then(|data| data.replay_throughput));
+    let millis = wal.zip(rate).map_or(0, |(wal, rate)| {
+        u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour().max(1))
+    });
+    let time = Time::between(0, u64::try_from(millis).unwrap_or(u64::MAX));
+    Term::new(
+        "replay",
+        format!("up to {period} of WAL is replayed"),
+        time,
+        "walPerHour × the time since the last backup / replayThroughput (X-PG-3)",
+    )
+    .field(&at("backup", "full"), &backup.full)
+    .field(&at("backup", "incremental"), backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()))
+    .needs(&at("data", "walPerHour"), wal)
+    .needs(&at("data", "replayThroughput"), rate)
+}
+
+/// A restore, if hagen renders the cluster and its backups. If the newest full backup is bad, people find that out by copying
+/// it, and take the one before.
+pub fn time(blueprint: &Blueprint, cluster: &Postgres, newest_is_bad: bool) -> Option<Working> {
+    let (backup, item) =
+        (cluster.spec.backup.as_ref().filter(|_| cluster.is_rendered())?, format!("postgres.{}", cluster.name));
+    let mut copied = Working::from(copy(cluster).term("copy", "the backup is copied"));
+    let mut period = base_interval(backup).millis();
+    if newest_is_bad {
+        copied = copied.then(copy(cluster).term("copy", "the former backup is copied"));
+        period += longest_gap(&backup.full).millis();
+    }
+    let derived = copied.then(replay(cluster, backup, Duration::from_millis(period)));
+    let measured = RESTORE.of(blueprint, &item);
+    let data = if measured.time.bound == Bound::Known && !newest_is_bad { measured.into() } else { derived };
+    Some(data.then(RESTORE_FINISH.of(blueprint, &item)))
+}
