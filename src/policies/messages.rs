@@ -23,7 +23,6 @@ pub struct Said {
 /// Reads what the engine says: `--> FILE:LINE:COLUMN`, an excerpt, `error: MESSAGE`.
 pub fn read(error: &anyhow::Error) -> Said {
     let whole = error.to_string();
-    let late = matches!(error.downcast_ref(), Some(regorus::LimitError::TimeLimitExceeded { .. }));
     let at = whole.lines().find_map(|line| {
         let mut parts = line.trim().strip_prefix("--> ")?.rsplitn(3, ':');
         let column = parts.next()?.parse().ok()?;
@@ -32,6 +31,9 @@ pub fn read(error: &anyhow::Error) -> Said {
     });
     let said = |line: &str| line.strip_prefix("error: ").map(str::to_owned);
     let text = whole.lines().rev().find_map(said).unwrap_or_else(|| whole.trim().to_owned());
+    // An error that passes through a function of the policy loses its type and keeps only its text.
+    let late = matches!(error.downcast_ref(), Some(regorus::LimitError::TimeLimitExceeded { .. }))
+        || text.starts_with("execution exceeded time limit (");
     Said { text, at, late }
 }
 
@@ -83,7 +85,7 @@ pub fn failed(said: &Said, place: Place, of: &str) -> Diagnostic {
         let limit = super::limits::ONE.as_secs();
         return Diagnostic::error(FAILED, place, format!("{of} runs longer than {limit}s on one input"))
             .because("a policy that does not terminate would block the check forever")
-            .fix("look for nested comprehensions, and assign their common part to a variable first");
+            .fix("look for a function that calls itself, or assign the common part of nested comprehensions to a variable");
     }
     let unknown = said.text.strip_prefix("could not find function ");
     let title = match unknown {
@@ -100,6 +102,14 @@ pub fn failed(said: &Said, place: Place, of: &str) -> Diagnostic {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_time_limit_is_recognised_without_its_type() {
+        let limit = crate::policies::limits::ONE;
+        let error = regorus::LimitError::TimeLimitExceeded { elapsed: limit, limit };
+        assert!(read(&anyhow::anyhow!("{error}")).late);
+        assert!(!read(&anyhow::anyhow!("--> a.rego:1:1\n1 | # {error}\nerror: expecting EOF")).late);
+    }
 
     #[test]
     fn an_error_of_the_engine_is_taken_apart() {
