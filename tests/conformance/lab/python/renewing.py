@@ -4,6 +4,7 @@ What lies on disk changes as the pages say, in three steps; after each of them e
 """
 import os
 import pathlib
+import ssl
 import subprocess
 import tempfile
 
@@ -38,8 +39,16 @@ def serial(text):
 
 def served(host, port, starttls=None):
     """The certificate that is shown there to whoever connects."""
-    call = ["openssl", "s_client", "-connect", f"{host}:{port}", *(["-starttls", starttls] if starttls else [])]
+    call = ["openssl", "s_client", "-connect", f"{host}:{port}", "-no-CAfile", *(["-starttls", starttls] if starttls else [])]
     return serial(subprocess.run(call, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=20).stdout)
+
+
+def shows(port, wanted):
+    """Whether a port shows exactly this certificate. It is asked for minutes, so no program is started."""
+    try:
+        return ssl.get_server_certificate(port, timeout=20) == wanted
+    except OSError:
+        return False
 
 
 def renew(directories, nodes, ports, take, limit=5, at_once=False):
@@ -48,7 +57,7 @@ def renew(directories, nodes, ports, take, limit=5, at_once=False):
         for directory in directories:
             put(directory, files)
         take()
-        wanted = serial(files["tls.crt"])
+        wanted = files["tls.crt"]
         check(wanted, "no certificate was made")
-        took = wait(f"{what}: not every port shows the certificate that lies there", lambda: all(served(*port) == wanted for port in ports()), limit=limit)
+        took = wait(f"{what}: not every port shows the certificate that lies there", lambda: all(shows(port, wanted) for port in ports()), limit=limit)
         print(f"    {what}; every port shows the certificate after {took:.0f} s")
