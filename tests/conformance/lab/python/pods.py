@@ -26,7 +26,7 @@ import threading
 import time
 import urllib.request
 
-from postgres import Failure, wait
+from postgres import GO, Failure, wait
 
 LAB = pathlib.Path(__file__).resolve().parent.parent
 # Debian keeps it outside an ordinary user's PATH.
@@ -395,7 +395,7 @@ class Kubelet:
         address = next(a for a, n, s in self.proxy.names if (n, s) == ("kubernetes", "default"))
         trust = {"SSL_CERT_FILE": "/etc/trust.pem"} if self.trust else {}
         # Nobody waits two minutes for a member that is away.
-        found = {**trust, "PGBACKREST_IO_TIMEOUT": "10", "PATH": ":".join([*(f"{p}/bin" for p in self.programs), PATH]), "LANG": "C.UTF-8",
+        found = {**GO, **trust, "PGBACKREST_IO_TIMEOUT": "10", "PATH": ":".join([*(f"{p}/bin" for p in self.programs), PATH]), "LANG": "C.UTF-8",
                  "KUBERNETES_SERVICE_HOST": address, "KUBERNETES_SERVICE_PORT": "443"}
         for variable in container.get("env", []):
             source = variable.get("valueFrom", {})

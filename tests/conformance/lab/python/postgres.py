@@ -25,6 +25,8 @@ import urllib.request
 
 PATRONI = "4.1.5"
 SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
+# tests/run sets these for programs in Go. Environments that inherit nothing else pass them on.
+GO = {name: os.environ[name] for name in ("GOMAXPROCS", "GOGC") if name in os.environ}
 # More than what an alert calls soon.
 CERTIFICATE_DAYS = "60"
 # For `openssl req`. Every health check is a handshake, and this key signs much faster than an RSA key.
@@ -139,7 +141,7 @@ class Cluster:
         first = self.members[0]
         self.account = first.units["patroni"]["User"] if os.geteuid() == 0 else None
         self.bin = first.read("patroni.yml", r"^  bin_dir: (.+)$")
-        self.environment = {"PATH": f"{patroni}:{SYSTEM_PATH}", "LANG": "C.UTF-8", "HOME": "/nonexistent"}
+        self.environment = {"PATH": f"{patroni}:{SYSTEM_PATH}", "LANG": "C.UTF-8", "HOME": "/nonexistent", **GO}
         # The regions of a cluster share their passwords.
         self.passwords = passwords
         for name in sorted({name for host in self.members for name in host.variables}):

@@ -28,11 +28,12 @@ import tempfile
 import threading
 
 import subscribing
+import warm_aws
 from following import certificate
 from nodes import MERGE, Machines, Nodes, is_ready
 from patroni_pods import Writer, is_whole, spared, states, store
 from pods import LAB, Api, Proxy, bridge, inside, plug, rewrite, run, tools
-from postgres import Failure, patroni_bin, say, wait
+from postgres import GO, Failure, patroni_bin, say, wait
 
 # The regions, each with the AWS region in the name of its load balancer.
 REGIONS = {"east": "us-east-1", "west": "eu-west-1", "south": "us-west-2"}
@@ -312,6 +313,7 @@ class Lab:
                 self.regions[name] = Region(self, name, number)
                 stack.callback(self.regions[name].stop)
             self.equip()
+            stack.enter_context(warm_aws.serving(tools(), self.bin))
             self.run("aws", "route53", "create-hosted-zone", "--name", ZONE, "--caller-reference", "lab")
             names = threading.Thread(target=self.follow, daemon=True)
             names.start()
@@ -331,13 +333,12 @@ class Lab:
         self.bin.mkdir()
         home.mkdir()
         (self.bin / "real").symlink_to(tools())
-        (self.bin / "aws").symlink_to(tools() / "aws")
         (self.bin / "kubectl").write_text(KUBECTL, encoding="utf-8")
         (self.bin / "kubectl").chmod(0o755)
         self.env = {"PATH": f"{self.bin}:{os.environ['PATH']}", "HOME": str(home), "USER": "lab", "LANG": "C.UTF-8",
                     "KUBECONFIG": str(self.scratch / "kubeconfig"), "CURL_CA_BUNDLE": str(self.store.trust), "SSL_CERT_FILE": str(self.store.trust),
                     "AWS_ENDPOINT_URL": "http://127.0.0.1:5000", "AWS_ACCESS_KEY_ID": "lab", "AWS_SECRET_ACCESS_KEY": "lab",
-                    "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true"}
+                    "AWS_DEFAULT_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true", **GO}
         self.write_kubeconfig()
 
     def write_kubeconfig(self):
