@@ -148,7 +148,13 @@ def small_things(tier):
 
     def close():
         closed.enter_context(tier.closed_repository())
+        failed = "SELECT failed_count FROM pg_stat_archiver"
+        before = int(tier.write(failed))
+        # A switch does nothing if no record follows the last one, as after archive_timeout on an idle server.
+        tier.write("SELECT pg_create_restore_point('unarchived')")
         tier.write()
+        # The alert's clock starts when this returns, so it needs no allowance for the archiver.
+        wait("the archiver has failed", 30, lambda: int(tier.write(failed)) > before)
 
     def open_again():
         closed.close()
@@ -161,7 +167,7 @@ def small_things(tier):
             raise Failure(f"PATCH /config: {status} {said}")
 
     return [
-        Broken("the repository of the backups cannot be written", close, open_again, [alert("PostgresArchiveFailing", 5)]),
+        Broken("the repository of the backups cannot be written", close, open_again, [alert("PostgresArchiveFailing")]),
         Broken("automatic failover is switched off", lambda: pause(True), lambda: pause(None), [alert("PatroniPaused", loop(tier))], loop(tier)),
         Broken("PgBouncer of one router is stopped", lambda: tier.end(router, "pgbouncer", signal.SIGINT),
                lambda: tier.postgres.start(router, "pgbouncer"), [alert("PgbouncerMissing")]),
