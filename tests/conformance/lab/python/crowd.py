@@ -12,6 +12,7 @@ import psycopg
 def client():
     with psycopg.connect("") as connection:
         connection.execute("SELECT 1")
+        print("in a transaction", flush=True)
         threading.Event().wait()
 
 

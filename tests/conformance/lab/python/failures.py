@@ -203,7 +203,7 @@ def crowds(tier):
         for name, router in zip(names, routers):
             port = int(router.read("pgbouncer.ini", r"^listen_port = (.+)$"))
             size = int(router.read("pgbouncer.ini", r"^default_pool_size = (.+)$"))
-            tier.crowd(name, size + 5, router.read("pgbouncer.ini", r"^listen_addr = (.+)$"), port)
+            tier.crowd(name, size, router.read("pgbouncer.ini", r"^listen_addr = (.+)$"), port, waiting=5)
 
     def leave(*programs):
         for name in programs:

@@ -168,12 +168,14 @@ class Watched:
         for name in [name for name in self.programs.again if name.startswith(f"{host.name}-")]:
             self.programs.restart(name)
 
-    def crowd(self, name, count, host, port):
-        """So many clients of a port, each in a transaction."""
+    def crowd(self, name, count, host, port, waiting=0):
+        """Returns when so many clients of a port are in a transaction. `waiting` more ask for one."""
         one = self.postgres
         where = {"PGHOST": host, "PGPORT": str(port), "PGUSER": one.user, "PGDATABASE": one.database,
                  "PGPASSWORD": one.passwords["HAGEN_APPLICATION_PASSWORD"], **one.verified(host)}
-        self.programs.start(name, [f"{postgres.patroni_bin()}/python", self.scratch / "programs/crowd.py", count], where)
+        self.programs.start(name, [f"{postgres.patroni_bin()}/python", self.scratch / "programs/crowd.py", count + waiting], where)
+        log = self.scratch / f"{name}.log"
+        wait(f"{name} has {count} transactions", 60, lambda: log.read_text().count("in a transaction") >= count)
 
     @contextlib.contextmanager
     def closed_repository(self):
