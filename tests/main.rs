@@ -12,6 +12,7 @@ mod cli;
 mod combinations;
 mod config;
 mod contexts;
+mod dashboards;
 mod diff;
 mod drills;
 mod environments;

@@ -191,6 +191,7 @@ pub fn renders_into(path: &[String]) -> Option<&'static str> {
         ("redis", _) => "REGION/kubernetes/redis-CLUSTER.yaml, or REGION/redis/CLUSTER/ on hosts; REGION/alerts/",
         ("dns", _) => "global/dns/",
         ("edge", _) => "REGION/kubernetes/: gateway, routes, mesh",
+        ("monitoring", _) if step(1) == "dashboards" => "REGION/dashboards/, REGION/kubernetes/41-dashboards.yaml",
         ("monitoring", _) => "REGION/alerts/, global/alerts/, REGION/kubernetes/40-alerts.yaml",
         ("operations", _) => "global/alerts/alertmanager.yaml: receivers and routes",
         ("regions", "nodes") => "nothing: only `hagen check` uses it",

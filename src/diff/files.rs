@@ -198,14 +198,17 @@ fn of_text(artifact: &Artifact, before: &str) -> Difference {
         before: only(ChangeTag::Delete),
         after: only(ChangeTag::Insert),
         owner: None,
-        graded: risk(artifact.kind),
+        graded: risk(artifact),
     };
     Difference { hunks, ..of_file(artifact, What::Changed, vec![change]) }
 }
 
 /// What a change of a file does to its reader, as far as the file as a whole tells.
-fn risk(kind: ArtifactKind) -> Graded {
-    match kind {
+fn risk(artifact: &Artifact) -> Graded {
+    match artifact.kind {
+        ArtifactKind::Json if artifact.is_dashboard() => {
+            Graded::new(Risk::Reload, "Grafana reloads the dashboard without a restart")
+        }
         ArtifactKind::PrometheusRules
         | ArtifactKind::PrometheusConfig
         | ArtifactKind::Alertmanager

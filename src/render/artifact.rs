@@ -45,7 +45,7 @@ pub enum ArtifactKind {
     Shell,
     /// A page for people.
     Markdown,
-    /// JSON of another form, read by hagen's own scripts.
+    /// JSON of another form: a Grafana dashboard, or input for hagen's own scripts.
     Json,
     /// Text of another form.
     Text,
@@ -123,7 +123,15 @@ impl Artifact {
     pub(crate) fn syntax(&self) -> ArtifactKind {
         if is_chaos(&self.path) && self.template.ends_with(".yaml.tera") { ArtifactKind::Kubernetes } else { self.kind }
     }
+
+    /// Whether it is a Grafana dashboard. A kind of its own would break programs that match on all kinds.
+    pub(crate) fn is_dashboard(&self) -> bool {
+        self.kind == ArtifactKind::Json && self.template.starts_with("dashboards/")
+    }
 }
+
+/// How the key of a Grafana dashboard in a ConfigMap ends.
+pub(crate) const DASHBOARD_KEY: &str = ".dashboard.json";
 
 /// Whether a path of the tree lies in `REGION/chaos/`.
 pub(crate) fn is_chaos(path: &str) -> bool {

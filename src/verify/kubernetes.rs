@@ -2,11 +2,12 @@
 //! stands inside of them: PromQL in PrometheusRules, configuration files in ConfigMaps.
 
 use super::tree::{Node, Value};
-use super::{Fault, KUBERNETES_SCHEMAS, haproxy, ini, patroni, prometheus, redis, shell};
+use super::{Fault, KUBERNETES_SCHEMAS, grafana, haproxy, ini, patroni, prometheus, redis, shell};
 use crate::diagnostics::nearest;
 use crate::document;
 use crate::estate::objects::text_at;
 use crate::render::Object;
+use crate::render::artifact::DASHBOARD_KEY;
 
 /// The kinds that belong to the whole cluster and have no namespace.
 const CLUSTER_WIDE: [&str; 11] = [
@@ -91,6 +92,7 @@ fn embedded(node: &Node<'_>, faults: &mut Vec<Fault>) {
         let Value::Text(text) = &value.value else { continue };
         let found = match key.text.as_ref() {
             name if name.ends_with(".sh") => shell::embedded(text),
+            name if name.ends_with(DASHBOARD_KEY) => grafana::embedded(text),
             "redis.conf" => redis::verify_config(text, false),
             "sentinel.conf" => redis::verify_config(text, true),
             "pgbouncer.ini" => ini::pgbouncer(text),

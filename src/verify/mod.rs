@@ -6,6 +6,7 @@
 
 mod alertmanager;
 mod cross;
+mod grafana;
 mod haproxy;
 mod ini;
 mod json;
@@ -218,6 +219,7 @@ fn read(artifact: &Artifact) -> Read<'_> {
         ArtifactKind::Route53HealthCheck => json_tree(text, "route53-health-check", route53::health_check),
         ArtifactKind::Systemd => lines(systemd::verify_unit(text)),
         ArtifactKind::Shell => lines(shell::verify_script(text)),
+        ArtifactKind::Json if artifact.is_dashboard() => json_tree(text, "", grafana::dashboard),
         ArtifactKind::Json => json_tree(text, "", |_, _| {}),
         ArtifactKind::Markdown | ArtifactKind::Text => Read::default(),
     };

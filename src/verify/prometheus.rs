@@ -60,10 +60,14 @@ fn expression(node: &Node<'_>, faults: &mut Vec<Fault>) {
     if matches!(node.value, Value::Int(_) | Value::Float(_)) {
         return;
     }
-    let text = node.text().unwrap_or_default();
+    query(node.text().unwrap_or_default(), node.line, faults);
+}
+
+/// Checks the PromQL at a line.
+pub fn query(text: &str, line: u32, faults: &mut Vec<Fault>) {
     if let Err(why) = promql::accept(text) {
         let shown: String = text.chars().take(120).collect();
-        faults.push(Fault::at(node.line, format!("invalid PromQL: {why}, in `{shown}`")));
+        faults.push(Fault::at(line, format!("invalid PromQL: {why}, in `{shown}`")));
     }
 }
 

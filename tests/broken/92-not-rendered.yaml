@@ -24,7 +24,6 @@ redis:
       r-2: {address: 10.0.0.2, zone: zb}
       r-3: {address: 10.0.0.3, zone: zc}
 monitoring:  # expect: BP221
-  dashboards: true  # expect: BP165
   runbooks: https://runbooks.example.com
 environments:
   own: {platform: {namespace: own}}  # expect: BP285

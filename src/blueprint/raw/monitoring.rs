@@ -25,7 +25,7 @@ pub struct Monitoring {
     /// Service level objectives.
     #[serde(default)]
     pub slo: Slo,
-    /// Whether to render dashboards. This is not supported yet: `true` gives a warning.
+    /// Whether to render Grafana dashboards for each region: readiness for failover, objectives and budgets, and services.
     #[serde(default)]
     pub dashboards: bool,
     /// The base URL of the runbooks. Each alert's `runbook_url` is this URL, `/` and the alert name.

@@ -13,13 +13,6 @@ impl Resolver<'_> {
             self.data_checks(cluster);
         }
         let spec = self.spec;
-        if spec.monitoring.as_ref().is_some_and(|monitoring| monitoring.dashboards) {
-            self.silent(
-                path!["monitoring", "dashboards"],
-                "dashboards are not rendered",
-                "hagen renders rules, scrape configurations and receivers, but no dashboards yet",
-            );
-        }
         for (name, service) in &spec.services {
             if service.platform != raw::ServicePlatform::Kubernetes {
                 self.problems.push(

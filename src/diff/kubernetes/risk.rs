@@ -1,6 +1,7 @@
 //! What carrying out a change of an object does to what runs.
 
 use crate::diff::{Change, Graded, Risk, What};
+use crate::render::artifact::DASHBOARD_KEY;
 
 /// What an object is, as far as the risk depends on it.
 #[derive(Debug, Clone, Copy)]
@@ -162,6 +163,7 @@ fn field(subject: Subject<'_>, keys: &[&str]) -> Graded {
                 .by("restart one node at a time, replicas before primaries (REGION/redis/CLUSTER/roll.sh); `CONFIG \
                  SET` can also change many settings")
         }
+        ("ConfigMap", ["data", key, ..]) if key.ends_with(DASHBOARD_KEY) => Graded::new(Risk::Reload, "Grafana's sidecar reloads the dashboard without a restart"),
         ("ConfigMap", ["data" | "binaryData", ..]) => {
             Graded::new(Risk::Reload, "pods that read it at startup keep the old values until they restart")
                 .by("run `kubectl rollout restart` on each workload that reads it, unless its pod template changes too")

@@ -53,7 +53,7 @@ pub fn pushes(context: &Context<'_>) -> bool {
 }
 
 /// What jobs push, of one cluster: another system's may bear the same name and push to the same gateway.
-fn pushed(context: &Context<'_>, cluster: &str) -> Scope {
+pub fn pushed(context: &Context<'_>, cluster: &str) -> Scope {
     Scope::default().is("namespace", &context.blueprint.namespace).is("cluster", cluster).instance(&[])
 }
 
@@ -206,17 +206,32 @@ fn archive_stopped(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
     alert
 }
 
+/// The age at which the result of a scheduled job is overdue.
+pub fn overdue_after(context: &Context<'_>, alert: &str, cron: &Cron) -> Duration {
+    context.above(alert, half_as_much_again(longest_gap(cron)))
+}
+
+/// The alert about the age of one type of backup, and its threshold.
+pub fn age_limit(
+    context: &Context<'_>,
+    backup: &PostgresBackup,
+    own: BackupType,
+    cron: &Cron,
+) -> (&'static str, Duration) {
+    let name = match own {
+        BackupType::Full => "PostgresFullBackupOverdue",
+        BackupType::Differential => "PostgresDifferentialBackupOverdue",
+        BackupType::Incremental => "PostgresIncrementalBackupOverdue",
+    };
+    (name, context.above(name, half_as_much_again(gap_without(cron, &own.larger(backup)))))
+}
+
 fn ages(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
     let scope = cluster.context.pgbackrest(cluster.spec);
     let one = |(own, cron): (BackupType, &Cron)| {
         let (kind, larger) = (own.word(), own.larger(backup));
-        let name = match own {
-            BackupType::Full => "PostgresFullBackupOverdue",
-            BackupType::Differential => "PostgresDifferentialBackupOverdue",
-            BackupType::Incremental => "PostgresIncrementalBackupOverdue",
-        };
         let gap = gap_without(cron, &larger);
-        let limit = cluster.context.above(name, half_as_much_again(gap));
+        let (name, limit) = age_limit(&cluster.context, backup, own, cron);
         let metric =
             scope.select("pgbackrest_backup_since_last_completion_seconds", &[&format!("backup_type=\"{kind}\"")]);
         let series = |seconds: u64| {
@@ -296,7 +311,7 @@ fn jobs(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
     let scope = pushed(&cluster.context, name);
     let mut alerts = vec![each_repository(cluster, backup, &scope)];
     if let Some(cron) = &backup.verify {
-        let limit = cluster.context.above("RestoreVerificationOverdue", half_as_much_again(longest_gap(cron)));
+        let limit = overdue_after(&cluster.context, "RestoreVerificationOverdue", cron);
         let metric = scope.metric(names::METRIC_RESTORE);
         let series = |seconds: i128| vec![age(scope.series(names::METRIC_RESTORE, 0, &[]), seconds)];
         alerts.push(
@@ -318,10 +333,15 @@ fn jobs(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
     alerts
 }
 
+/// The RTO for corrupted data.
+pub fn restore_target(cluster: &Cluster<'_>) -> Option<Duration> {
+    let spec = &cluster.spec.spec;
+    cluster.context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::DataCorruption)).rto
+}
+
 /// The restore drill took longer than the RTO for corrupted data; no alert without that RTO.
 fn slow_restore(cluster: &Cluster<'_>) -> Option<Alert> {
-    let (context, name, spec) = (&cluster.context, &cluster.spec.name, &cluster.spec.spec);
-    let rto = context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::DataCorruption)).rto?;
+    let (context, name, rto) = (&cluster.context, &cluster.spec.name, restore_target(cluster)?);
     let limit = context.above("RestoreTooSlow", rto);
     let scope = Scope::default().is("namespace", &context.blueprint.namespace).is("cluster", name);
     let scope = scope.is("drill", "restore").instance(&[]);
@@ -344,7 +364,7 @@ fn slow_restore(cluster: &Cluster<'_>) -> Option<Alert> {
 /// The youngest full backup in each repository, on which all others there rest: a second repository that is never written to looks healthy to everything else.
 fn each_repository(cluster: &Cluster<'_>, backup: &PostgresBackup, scope: &Scope) -> Alert {
     let name = &cluster.spec.name;
-    let limit = cluster.context.above("BackupRepositoryStale", half_as_much_again(longest_gap(&backup.full)));
+    let limit = overdue_after(&cluster.context, "BackupRepositoryStale", &backup.full);
     let metric = scope.select(names::METRIC_BACKUP, &["type=\"full\""]);
     let count = backup.to.len();
     let of = |kind: &str, last: i128| -> Vec<Series> {
@@ -376,7 +396,7 @@ fn each_repository(cluster: &Cluster<'_>, backup: &PostgresBackup, scope: &Scope
 }
 
 fn snapshots(context: &Context<'_>, name: &str, shards: u32, cron: &Cron) -> Alert {
-    let limit = context.above("RedisSnapshotOverdue", half_as_much_again(longest_gap(cron)));
+    let limit = overdue_after(context, "RedisSnapshotOverdue", cron);
     let scope = pushed(context, name);
     let metric = scope.metric(names::METRIC_REDIS_SNAPSHOT);
     let with = |last: i128| -> Vec<Series> {

@@ -68,7 +68,8 @@ pub fn marker(group: &str) -> String {
     format!("batch_{:08x}", hash(group))
 }
 
-fn hash(text: &str) -> u32 {
+/// A short hash that is the same in every version.
+pub fn hash(text: &str) -> u32 {
     let digest = Sha256::digest(text.as_bytes());
     u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]])
 }

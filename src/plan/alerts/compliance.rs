@@ -6,7 +6,7 @@
 use super::context::Context;
 use super::model::{Series, constant};
 use super::postgres::{Cluster, both};
-use super::promql::{Labels, labels, quote};
+use super::promql::{Labels, Scope, labels, quote};
 use super::replication::{SEGMENT, readers, target, written};
 use super::slo::{Record, RecordCase};
 use super::time::seconds;
@@ -17,11 +17,11 @@ use crate::blueprint::units::Duration;
 /// The recorded objective.
 const TARGET: &str = "postgres:rpo_target:seconds";
 /// What would be lost now.
-const ACHIEVED: &str = "postgres:rpo_achieved:seconds";
+pub const ACHIEVED: &str = "postgres:rpo_achieved:seconds";
 /// Whether that is within the objective.
 const MET: &str = "postgres:rpo_met:bool";
 /// The share of the time in which it was, of the time in which it is known.
-const RATIO: &str = "postgres:rpo_compliance:ratio";
+pub const RATIO: &str = "postgres:rpo_compliance:ratio";
 
 /// What a loss would cost: how it is asked, with series that show nothing and twice what is allowed.
 struct Measure {
@@ -30,38 +30,71 @@ struct Measure {
     missed: Vec<Series>,
 }
 
+/// An RPO that can be measured.
+pub struct Objective {
+    /// The scenario, as the blueprint names it.
+    pub scenario: &'static str,
+    /// The region that would take over; none for a restore.
+    pub to: Option<String>,
+    /// The allowed loss.
+    pub rpo: Duration,
+    own: Labels,
+    measure: Measure,
+}
+
+impl Objective {
+    fn new(cluster: &Cluster<'_>, scenario: &'static str, to: Option<&str>, rpo: Duration, measure: Measure) -> Self {
+        let (system, to) = (&cluster.context.blueprint.name, to.map(str::to_owned));
+        let mut own = labels(&[("system", system), ("cluster", &cluster.spec.name), ("scenario", scenario)]);
+        own.extend(to.clone().map(|region| ("standby_region".to_owned(), region)));
+        Self { scenario, to, rpo, own, measure }
+    }
+
+    /// Its recorded series.
+    pub fn scope(&self) -> Scope {
+        self.own.iter().fold(Scope::default(), |scope, (label, value)| scope.is(label, value))
+    }
+}
+
+/// The objectives of a cluster that its region measures.
+pub fn objectives(cluster: &Cluster<'_>) -> Vec<Objective> {
+    let mut all = Vec::new();
+    // A subscriber is written by another region: that one tells what it lacks.
+    if cluster.role == PostgresRole::Subscriber {
+        return all;
+    }
+    let with_backup = cluster.spec.spec.backup.is_some();
+    if let Some(rpo) = target(cluster, Scenario::DataCorruption).filter(|_| with_backup) {
+        all.push(Objective::new(cluster, "data-corruption", None, rpo, archive(cluster, rpo)));
+    }
+    if let Some(rpo) = target(cluster, Scenario::RegionLoss) {
+        if cluster.spec.spec.cross_region.is_none() && with_backup {
+            all.push(Objective::new(cluster, "region-loss", None, rpo, archive(cluster, rpo)));
+        }
+        let others = if cluster.role == PostgresRole::Primary { readers(cluster) } else { Vec::new() };
+        for reader in others {
+            // Less than a segment says nothing about time where hardly anything is written: the slowest rate that counts is
+            // a segment in the time that is allowed.
+            let allowed = rpo.secs().max(60);
+            let slowest = (SEGMENT / allowed).max(1);
+            let achieved = format!("max({}) / clamp_min({}, {slowest})", reader.lacks(cluster), written(cluster));
+            let busy = 4 * SEGMENT * 60 / allowed;
+            let measure = Measure {
+                achieved,
+                kept: reader.lacking(cluster, 0, busy),
+                missed: reader.lacking(cluster, 8 * SEGMENT * rpo.secs().max(1) / allowed, busy),
+            };
+            all.push(Objective::new(cluster, "region-loss", Some(reader.region), rpo, measure));
+        }
+    }
+    all
+}
+
 /// The recorded series of a region, and remarks on what cannot be measured.
 pub fn records(context: &Context<'_>) -> (Vec<Record>, Vec<String>) {
     let (mut records, mut remarks) = (Vec::new(), Vec::new());
     for cluster in context.blueprint.postgres.iter().filter_map(|spec| Cluster::new(context, spec)) {
-        // A subscriber is written by another region: that one tells what it lacks.
-        if cluster.role == PostgresRole::Subscriber {
-            continue;
-        }
-        let with_backup = cluster.spec.spec.backup.is_some();
-        if let Some(rpo) = target(&cluster, Scenario::DataCorruption).filter(|_| with_backup) {
-            records.extend(series(&cluster, "data-corruption", None, rpo, &archive(&cluster, rpo)));
-        }
-        if let Some(rpo) = target(&cluster, Scenario::RegionLoss) {
-            if cluster.spec.spec.cross_region.is_none() && with_backup {
-                records.extend(series(&cluster, "region-loss", None, rpo, &archive(&cluster, rpo)));
-            }
-            let others = if cluster.role == PostgresRole::Primary { readers(&cluster) } else { Vec::new() };
-            for reader in others {
-                // Less than a segment says nothing about time where hardly anything is written: the slowest rate that counts is
-                // a segment in the time that is allowed.
-                let allowed = rpo.secs().max(60);
-                let slowest = (SEGMENT / allowed).max(1);
-                let achieved = format!("max({}) / clamp_min({}, {slowest})", reader.lacks(&cluster), written(&cluster));
-                let busy = 4 * SEGMENT * 60 / allowed;
-                let measure = Measure {
-                    achieved,
-                    kept: reader.lacking(&cluster, 0, busy),
-                    missed: reader.lacking(&cluster, 8 * SEGMENT * rpo.secs().max(1) / allowed, busy),
-                };
-                records.extend(series(&cluster, "region-loss", Some(reader.region), rpo, &measure));
-            }
-        }
+        records.extend(objectives(&cluster).iter().flat_map(|objective| series(&cluster, objective)));
     }
     if !records.is_empty() {
         let rto = "RTO: no metric shows how long a recovery would take; the record of a drill has the measured time";
@@ -87,12 +120,9 @@ fn archive(cluster: &Cluster<'_>, rpo: Duration) -> Measure {
     Measure { achieved, kept: aged(0), missed: aged(rpo.secs() * 2 + 60) }
 }
 
-fn series(cluster: &Cluster<'_>, scenario: &str, to: Option<&str>, rpo: Duration, measure: &Measure) -> Vec<Record> {
-    let context = &cluster.context;
-    let mut own =
-        labels(&[("system", &context.blueprint.name), ("cluster", &cluster.spec.name), ("scenario", scenario)]);
-    own.extend(to.map(|region| ("standby_region".to_owned(), region.to_owned())));
-    let one = |name: &str| format!("{name}{{{}}}", matchers(&own));
+fn series(cluster: &Cluster<'_>, objective: &Objective) -> Vec<Record> {
+    let (context, Objective { own, rpo, measure, .. }) = (&cluster.context, objective);
+    let one = |name: &str| format!("{name}{{{}}}", matchers(own));
     let window = context.monitoring.slo.window.go();
     let rule = |name: &str, expr: String| Record {
         name: name.to_owned(),
@@ -113,7 +143,7 @@ fn series(cluster: &Cluster<'_>, scenario: &str, to: Option<&str>, rpo: Duration
         case("the loss would be twice the objective", measure.missed.clone(), Some(0)),
     ];
     vec![
-        rule(TARGET, format!("vector({})", seconds(rpo))),
+        rule(TARGET, format!("vector({})", seconds(*rpo))),
         rule(ACHIEVED, cluster.only_where_written(&measure.achieved)),
         rule(MET, format!("{} <= bool {}", one(ACHIEVED), one(TARGET))),
         ratio,

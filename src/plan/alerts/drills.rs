@@ -6,7 +6,7 @@ use super::model::{Alert, constant};
 use super::promql::{Scope, labels};
 use super::time::seconds;
 use crate::blueprint::names;
-use crate::blueprint::raw::Severity;
+use crate::blueprint::raw::{DrillInterval, Severity};
 use crate::blueprint::units::Duration;
 use crate::path;
 
@@ -42,6 +42,11 @@ fn in_progress(context: &Context<'_>) -> Alert {
         .silent("its time is over", until(60))
 }
 
+/// The age at which a drill is overdue.
+pub fn overdue_after(context: &Context<'_>, interval: &DrillInterval) -> Duration {
+    context.above("DrillOverdue", Duration::from_secs(interval.days() * 86_400))
+}
+
 /// Overdue drills. A drill covers the whole system, so only the primary region has these alerts.
 fn calendar(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     let drills = &context.blueprint.spec.operations.drills;
@@ -53,8 +58,8 @@ fn calendar(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
             "operations.drills: monitoring.exporters.pushgateway is not set, so overdue drills are not reported";
         return (Vec::new(), vec![remark.to_owned()]);
     }
-    let overdue = |(name, interval): (&crate::blueprint::raw::Name, &crate::blueprint::raw::DrillInterval)| {
-        let limit = context.above("DrillOverdue", Duration::from_secs(interval.days() * 86_400));
+    let overdue = |(name, interval): (&crate::blueprint::raw::Name, &DrillInterval)| {
+        let limit = overdue_after(context, interval);
         let namespace = &context.blueprint.namespace;
         let scope = Scope::default().is("namespace", namespace).is("drill", name.as_str()).instance(&[]);
         let metric = scope.metric(names::METRIC_DRILL);

@@ -14,7 +14,7 @@ use crate::blueprint::raw::Severity;
 use crate::path;
 
 /// The label that kube-state-metrics makes of a node's zone.
-const ZONE: &str = "label_topology_kubernetes_io_zone";
+pub const ZONE: &str = "label_topology_kubernetes_io_zone";
 
 /// The alerts about what runs on Kubernetes in a region.
 pub fn alerts(context: &Context<'_>) -> Vec<Alert> {
@@ -54,7 +54,8 @@ fn node_series(node: &str, zone: &str, ready: u64) -> Vec<Series> {
     ]
 }
 
-const READY: &str = "kube_node_status_condition{condition=\"Ready\",status=\"true\"}";
+/// 1 for each node that is ready.
+pub const READY: &str = "kube_node_status_condition{condition=\"Ready\",status=\"true\"}";
 
 fn exporter() -> Alert {
     Alert::new("KubeStateMetricsAbsent", Severity::Critical, format!("absent({READY})"))
@@ -263,7 +264,8 @@ fn blind(scope: &Scope) -> Alert {
         .silent("it acts", with(0))
 }
 
-const AVAILABLE: &str = "kube_deployment_status_replicas_available";
+/// The available pods of a Deployment.
+pub const AVAILABLE: &str = "kube_deployment_status_replicas_available";
 
 /// The labels that the expression gives an alert about a service.
 fn of_service(scope: &Scope, service: &str) -> Labels {

@@ -8,6 +8,7 @@ pub(crate) mod batch;
 mod certificates;
 mod compliance;
 pub(crate) mod context;
+pub(crate) mod dashboards;
 mod disk;
 mod dns;
 pub(crate) mod drills;

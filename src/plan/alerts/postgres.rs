@@ -76,12 +76,25 @@ impl<'a> Cluster<'a> {
         Alert::new(name, severity, expr).about(self.labels.clone(), &self.origin)
     }
 
+    /// The metric that marks synchronous standbys, and their declared number.
+    pub fn synchronous(&self) -> Option<(&'static str, u64)> {
+        let spec = &self.spec.spec;
+        // A standby cluster ignores synchronous_mode (F-PT-17) until it is promoted.
+        if !spec.replication.is_synchronous() || self.members < 2 {
+            return None;
+        }
+        let metric =
+            if spec.replication == Replication::Quorum { "patroni_quorum_standby" } else { "patroni_sync_standby" };
+        let wanted = u64::from(spec.synchronous_nodes).min(self.members as u64 - 1);
+        Some((metric, wanted))
+    }
+
     fn name(&self) -> &str {
         &self.spec.name
     }
 
     /// Whether this region can change its role: a standby that is promoted, a primary that others took over from.
-    fn can_change(&self) -> bool {
+    pub fn can_change(&self) -> bool {
         let cross = self.spec.spec.cross_region.as_ref();
         self.role != PostgresRole::Subscriber && cross.is_some_and(|c| c.mode == CrossRegionMode::StreamingStandby)
     }
@@ -189,13 +202,7 @@ fn leader(cluster: &Cluster<'_>) -> Alert {
 
 fn synchronous(cluster: &Cluster<'_>) -> Option<Alert> {
     let spec = &cluster.spec.spec;
-    // A standby cluster ignores synchronous_mode (F-PT-17) until it is promoted.
-    if !spec.replication.is_synchronous() || cluster.members < 2 {
-        return None;
-    }
-    let metric =
-        if spec.replication == Replication::Quorum { "patroni_quorum_standby" } else { "patroni_sync_standby" };
-    let wanted = u64::from(spec.synchronous_nodes).min(cluster.members as u64 - 1);
+    let (metric, wanted) = cluster.synchronous()?;
     let expr = format!("{} < {wanted}\nor\nabsent({})", cluster.sum(metric), cluster.patroni.metric(metric));
     let follows = match spec.replication {
         Replication::SynchronousStrict => "Writes are blocked: every commit waits until a standby is back (X-PT-12).",

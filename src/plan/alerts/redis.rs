@@ -243,6 +243,11 @@ fn one_zone(cluster: &Cluster<'_>, zone: &str, here: &[&Node], half: usize) -> A
     alert
 }
 
+/// The threshold of `RedisReplicaLag`.
+pub fn allowed_lag(context: &Context<'_>) -> Duration {
+    context.above("RedisReplicaLag", Duration::from_secs(10))
+}
+
 fn replicas(cluster: &Cluster<'_>) -> Vec<Alert> {
     let name = cluster.name();
     let wanted = cluster.spec.spec.replicas_per_shard;
@@ -250,7 +255,7 @@ fn replicas(cluster: &Cluster<'_>) -> Vec<Alert> {
     let primary = cluster.scope.select("redis_instance_info", &["role=\"master\""]);
     let link = cluster.scope.metric("redis_master_link_up");
     let lag = cluster.scope.metric("redis_connected_slave_lag_seconds");
-    let most = cluster.context.above("RedisReplicaLag", Duration::from_secs(10));
+    let most = allowed_lag(&cluster.context);
     let with = |replicas: u64| {
         both(
             cluster.roles(|node| node.index == 0),

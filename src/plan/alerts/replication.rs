@@ -44,7 +44,7 @@ fn regions<'a>(cluster: &'a Cluster<'_>) -> impl Iterator<Item = &'a String> {
 }
 
 /// How many standbys stream from the leader: the other members here, and one leader in each standby region.
-fn expected(cluster: &Cluster<'_>) -> u64 {
+pub fn expected(cluster: &Cluster<'_>) -> u64 {
     (cluster.members - 1 + regions(cluster).count()) as u64
 }
 
@@ -57,8 +57,13 @@ fn roles(cluster: &Cluster<'_>) -> Vec<Series> {
     cluster.of_servers("pg_replication_is_replica", &[0, 1])
 }
 
+/// Selects one series for each standby that streams.
+pub fn streams(cluster: &Cluster<'_>) -> String {
+    cluster.exporter.select("pg_stat_replication_pg_wal_lsn_diff", &["state=\"streaming\""])
+}
+
 fn streaming(cluster: &Cluster<'_>, standbys: u64) -> Alert {
-    let rows = cluster.exporter.select("pg_stat_replication_pg_wal_lsn_diff", &["state=\"streaming\""]);
+    let rows = streams(cluster);
     let of = |count: u64| -> Vec<Series> {
         let row = |at: u64| {
             let name = format!("standby-{at}");
@@ -92,14 +97,19 @@ fn streaming(cluster: &Cluster<'_>, standbys: u64) -> Alert {
         .fires_without_series(Labels::new())
 }
 
-fn behind(cluster: &Cluster<'_>) -> Alert {
-    let most = cluster.spec.spec.failover.maximum_lag;
+/// The bytes of WAL that the primary retains for each standby in its region.
+pub fn retained(cluster: &Cluster<'_>) -> String {
     // The slots of other regions have thresholds of their own.
     let slots: Vec<String> = readers(cluster).into_iter().map(|reader| reader.slot).collect();
     let others = if slots.is_empty() { Vec::new() } else { vec![format!("slot_name!~{}", quote(&slots.join("|")))] };
     let more: Vec<&str> = others.iter().map(String::as_str).collect();
     let kept = cluster.exporter.select("pg_replication_slots_pg_wal_lsn_diff", &more);
-    let expr = format!("max by (slot_name) ({kept} {}) > {}", from_primary(cluster), most.get());
+    format!("max by (slot_name) ({kept} {})", from_primary(cluster))
+}
+
+fn behind(cluster: &Cluster<'_>) -> Alert {
+    let most = cluster.spec.spec.failover.maximum_lag;
+    let expr = format!("{} > {}", retained(cluster), most.get());
     let with = |bytes: u64| {
         both(roles(cluster), vec![slot(cluster, "pg_replication_slots_pg_wal_lsn_diff", "member_1", bytes)])
     };
@@ -199,18 +209,32 @@ fn lag(cluster: &Cluster<'_>, alert: &str, rpo: Option<Duration>, hold: Duration
     (threshold, verdict)
 }
 
-fn seconds(cluster: &Cluster<'_>) -> Alert {
-    let hold = Duration::from_secs(60);
+/// The condition that every standby has replayed all that it has received.
+pub fn caught_up(cluster: &Cluster<'_>) -> String {
+    let [received, replayed] =
+        ["received", "replayed"].map(|what| cluster.patroni.metric(&format!("patroni_xlog_{what}_location")));
+    format!("max({received} - {replayed}) <= 0")
+}
+
+/// How long the condition of `ReplicationLag` must hold.
+const LAG_HOLD: Duration = Duration::from_secs(60);
+
+/// The severity and threshold of `ReplicationLag`, and the reason for the derived threshold.
+pub fn allowed_lag(cluster: &Cluster<'_>) -> (Severity, Duration, String) {
     // Where every commit waits for a standby no RPO rests on the lag: replaying what was received takes time at a failover.
     let waits = cluster.role == PostgresRole::Primary && cluster.spec.spec.replication.is_synchronous();
     let (severity, derived, why) = if waits {
         let why = "30 s, which would be added to a failover; commits wait for a synchronous standby, so the RPO is not affected";
         (Severity::Warning, Duration::from_secs(30), why.to_owned())
     } else {
-        let (derived, why) = lag(cluster, "ReplicationLag", rpo(cluster), hold);
+        let (derived, why) = lag(cluster, "ReplicationLag", rpo(cluster), LAG_HOLD);
         (Severity::Critical, derived, why)
     };
-    let threshold = cluster.context.above("ReplicationLag", derived);
+    (severity, cluster.context.above("ReplicationLag", derived), why)
+}
+
+fn seconds(cluster: &Cluster<'_>) -> Alert {
+    let (severity, threshold, why) = allowed_lag(cluster);
     let metric = cluster.exporter.metric("pg_replication_lag_seconds");
     let seconds = super::time::seconds(threshold);
     let late = threshold.secs() + 60;
@@ -220,11 +244,8 @@ fn seconds(cluster: &Cluster<'_>) -> Alert {
     // The seconds count whenever received and replayed differ, the wrong way round, too: a standby that was cut off replays a whole
     // segment from the archive, and on an idle primary nothing is received that would pass it. They would grow for ever (measured:
     // tests/conformance/alerts-live). Without Patroni's figures the seconds count alone.
-    let [received, replayed] =
-        ["received", "replayed"].map(|what| cluster.patroni.metric(&format!("patroni_xlog_{what}_location")));
-    let expr = format!(
-        "(\n  max({metric}) > {seconds}\n  unless\n  max({received} - {replayed}) <= 0\n)\nor\nabsent({metric})"
-    );
+    let caught_up = caught_up(cluster);
+    let expr = format!("(\n  max({metric}) > {seconds}\n  unless\n  {caught_up}\n)\nor\nabsent({metric})");
     // The primary has neither.
     let positions = |received: u64, replayed: u64| {
         let first = |value| if cluster.members > 1 { 0 } else { value };
@@ -235,7 +256,7 @@ fn seconds(cluster: &Cluster<'_>) -> Alert {
     };
     cluster
         .alert("ReplicationLag", severity, expr)
-        .hold(hold)
+        .hold(LAG_HOLD)
         .timed()
         .says(
             format!("A standby of PostgreSQL {} lags in replaying WAL", cluster.spec.name),

@@ -16,11 +16,11 @@ use crate::blueprint::units::{Percent, exact_decimal};
 use crate::plan::calls;
 
 /// The recorded ratio of failed requests; `rate` and the window follow.
-const RATIO: &str = "service:request_errors:ratio_rate";
+pub const RATIO: &str = "service:request_errors:ratio_rate";
 /// The recorded objective.
-const OBJECTIVE: &str = "service:slo_objective:ratio";
+pub const OBJECTIVE: &str = "service:slo_objective:ratio";
 /// The recorded share of the error budget that is left (R-AL-16).
-const LEFT: &str = "service:error_budget_left:ratio";
+pub const LEFT: &str = "service:error_budget_left:ratio";
 /// The windows that ratios are recorded over.
 const WINDOWS: [&str; 7] = ["5m", "30m", "1h", "2h", "6h", "1d", "3d"];
 /// A threshold is a number of billionths: tenths of the factor × millionths of a percent.
@@ -179,6 +179,19 @@ pub fn slo(context: &Context<'_>) -> (Vec<Record>, Vec<Alert>, Vec<String>) {
         }
     }
     (records, alerts, remarks)
+}
+
+/// Whether the region records the error ratio of a service.
+pub fn is_recorded(context: &Context<'_>, service: &Service) -> bool {
+    service.targets.availability.is_some()
+        && service.replicas(context.region) != (0, 0)
+        && counter(context, service).is_some()
+}
+
+/// The lowest burn rate that pages.
+pub fn paging_burn_rate() -> f64 {
+    let paging = BURNS.iter().filter(|burn| burn.severity == Severity::Critical);
+    paging.map(|burn| burn.tenths as f64 / 10.0).fold(f64::INFINITY, f64::min)
 }
 
 fn factor(tenths: u64) -> String {

@@ -6,7 +6,9 @@
 //! carries it. What looks at all regions is in `global/alerts` and goes by the label.
 
 mod alertmanager;
+mod dashboards;
 mod discovery;
+mod panels;
 mod prometheus;
 mod readme;
 mod rules;
@@ -141,6 +143,7 @@ fn region_jobs(plan: &Plan<'_>, context: &Context<'_>, jobs: &mut Jobs<'_>) -> V
             &prometheus::region(context),
         );
     }
+    dashboards::jobs(context, jobs);
     told
 }
 

@@ -27,6 +27,7 @@ struct Readme<'a> {
     promotions: Vec<Promotion>,
     dns: bool,
     alerts: bool,
+    dashboards: bool,
     alerts_in_kubernetes: bool,
     directories: Vec<Directory>,
 }
@@ -69,6 +70,7 @@ pub fn readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
         promotions: steps::promotions(blueprint),
         dns: any("global/dns/"),
         alerts: any("global/alerts/"),
+        dashboards: blueprint.spec.monitoring.as_ref().is_some_and(|m| m.dashboards),
         alerts_in_kubernetes: blueprint
             .spec
             .monitoring
@@ -111,6 +113,7 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
             }
             "redis" => "Redis: the role and zone of each node; on hosts also the scripts and a directory for each node",
             "chaos" => "chaos experiments, which you start one at a time; never apply this directory",
+            "dashboards" => "Grafana dashboards for an incident in this region",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
             "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",

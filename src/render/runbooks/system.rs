@@ -45,6 +45,7 @@ struct Has {
     backups: bool,
     cert_manager: bool,
     monitoring: bool,
+    dashboards: bool,
     gitops: bool,
 }
 
@@ -127,6 +128,7 @@ pub(super) fn pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             backups: scenarios.contains(&scenario::BACKUPS),
             cert_manager: platform::has_cert_manager(blueprint),
             monitoring: blueprint.spec.monitoring.is_some(),
+            dashboards: blueprint.spec.monitoring.as_ref().is_some_and(|m| m.dashboards),
             gitops: operations.gitops.is_some(),
         },
         regions,

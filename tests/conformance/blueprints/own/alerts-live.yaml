@@ -80,6 +80,7 @@ monitoring:
   # The distribution's: it is what a host gets without doing anything about it.
   alertmanager: {version: "0.25"}
   interval: 5s
+  dashboards: true
   runbooks: https://runbooks.example.com
   exporters:
     pushgateway: 127.0.0.61:9091

@@ -1,0 +1,191 @@
+//! Panels about a PostgreSQL cluster: who can take over, what would be lost, and which backups exist.
+
+use super::panel::{Goal, Panel, STANDBY, Unit, filled, labelled};
+use super::region::{self, NO_GATEWAY};
+use crate::blueprint::placement::majority;
+use crate::blueprint::{BackupType, PostgresRole, names};
+use crate::plan::alerts::postgres::Cluster;
+use crate::plan::alerts::{backup, compliance, replication};
+
+/// Whether the cluster is ready for a failover or a restore.
+pub fn readiness(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (context, spec) = (&cluster.context, cluster.spec);
+    let members = spec.members(context.region);
+    let zones =
+        if spec.on_kubernetes() { region::zones(context) } else { members.iter().map(|m| m.zone.as_str()).collect() };
+    let mut panels = quorum(cluster);
+    let up = cluster.exporter.metric("pg_up");
+    panels.extend(region::copies(context, &up, spec.on_kubernetes(), &zones, cluster.members));
+    panels.extend(lag(cluster));
+    let losses = compliance::objectives(cluster).into_iter().map(|objective| loss(&objective));
+    panels.extend(losses.chain(backups(cluster)).map(|panel| where_written(cluster, panel)));
+    panels
+}
+
+/// The recovery objectives beside what is measured.
+pub fn objectives(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let mut panels = Vec::new();
+    for objective in compliance::objectives(cluster) {
+        let title = format!("{} within RPO", subject(&objective));
+        let window = cluster.context.monitoring.slo.window;
+        let met = format!("min({})", objective.scope().metric(compliance::RATIO));
+        let met = Panel::new(title, met, Unit::Ratio, Goal::None)
+            .says(&format!("The share of the last {window}. Time without data does not count."));
+        let now = loss(&objective);
+        panels.extend([now.history(), where_written(cluster, now), where_written(cluster, met)]);
+    }
+    let verified = cluster.spec.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some());
+    if let Some(rto) = backup::restore_target(cluster).filter(|_| verified && backup::pushes(&cluster.context)) {
+        let drill = backup::pushed(&cluster.context, &cluster.spec.name).is("drill", "restore");
+        let took = format!("max({})", drill.metric(names::METRIC_DRILL_DURATION));
+        let tile = Panel::time("Restore time", took, cluster.context.above("RestoreTooSlow", rto))
+            .says("The duration of the last good restore test, against the RTO for corrupted data.");
+        panels.push(where_written(cluster, tile.runbook("RestoreTooSlow")));
+    }
+    panels
+}
+
+/// Only the region that writes has this value. The tile follows a promotion without a new render.
+fn where_written(cluster: &Cluster<'_>, mut panel: Panel) -> Panel {
+    if cluster.can_change() && !matches!(panel.goal, Goal::Unmeasured) {
+        let mut standby = format!("{STANDBY} * (max({}) == 1)", cluster.patroni.metric("patroni_standby_leader"));
+        if let Some(label) = panel.by {
+            standby = labelled(&standby, label, "all");
+        }
+        panel.expr = format!("{standby} or on () ({})", panel.expr);
+        panel.may_stand_by = true;
+    }
+    panel
+}
+
+fn quorum(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let leaders = format!("{} + {}", cluster.sum("patroni_primary"), cluster.sum("patroni_standby_leader"));
+    let blocked =
+        ["patroni_is_paused", "patroni_failsafe_mode_is_active"].map(|metric| cluster.sum(metric)).join(" + ");
+    let up = format!("sum({})", cluster.exporter.metric("pg_up"));
+    let mut panels = vec![
+        Panel::new("Leaders (of 1)", leaders, Unit::Number, Goal::Exactly(1))
+            .says("The primary, or the standby leader in a standby region.")
+            .runbook("PostgresLeaderMissing"),
+        Panel::holds("Failover enabled", format!("{blocked} == bool 0"))
+            .says("No: Patroni is paused, or runs in failsafe mode without its consensus store.")
+            .runbook("PatroniPaused"),
+        Panel::count("Servers up", up, cluster.members, cluster.members.min(2))
+            .says("A failover needs a second server.")
+            .runbook("PostgresServerDown"),
+    ];
+    let voters = cluster.spec.etcd_count(cluster.context.region);
+    if voters > 0 {
+        let led = format!("sum({})", cluster.context.etcd(cluster.spec).metric("etcd_server_has_leader"));
+        let tile = Panel::count("etcd quorum", led, voters, majority(voters));
+        panels
+            .push(tile.says("The members that have a leader. A failover needs a majority.").runbook("EtcdQuorumLost"));
+    }
+    if let Some((metric, wanted)) = cluster.synchronous() {
+        let tile = Panel::count("Sync standbys", cluster.sum(metric), wanted as usize, wanted as usize)
+            .says("The standbys that confirm commits.");
+        panels.push(where_written(cluster, tile.runbook("PostgresSynchronousStandbyMissing")));
+    }
+    panels
+}
+
+fn lag(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (mut panels, standby) = (Vec::new(), cluster.role == PostgresRole::Standby);
+    let [streams, leader] = ["patroni_postgres_streaming", "patroni_standby_leader"].map(|m| cluster.patroni.metric(m));
+    if standby {
+        let tile = Panel::holds("Follows the primary region", format!("max({streams} * {leader})"))
+            .says("No: this region is cut off, has no leader, or was promoted.");
+        panels.push(tile.runbook("StandbyRegionCutOff"));
+    }
+    let standbys = replication::expected(cluster) as usize;
+    if standbys > 0 {
+        let (rows, up) = (replication::streams(cluster), cluster.exporter.metric("pg_up"));
+        let tile = Panel::count("Standbys streaming", format!("count({rows}) or 0 * count({up})"), standbys, 1);
+        panels.push(tile.says("Each standby region counts as one.").runbook("PostgresStandbysMissing"));
+    }
+    if cluster.members > 1 || standby {
+        let [seconds, replica] =
+            ["pg_replication_lag_seconds", "pg_replication_is_replica"].map(|m| cluster.exporter.metric(m));
+        // The primary always reports 0, which must not stand in for standbys that report nothing.
+        let worst = format!("max({seconds} and on (instance) {replica} == 1)");
+        let expr = format!("({worst} unless {}) or 0 * {worst}", replication::caught_up(cluster));
+        // A region that is cut off has nothing left to replay, however much it lacks.
+        let expr = format!("({expr}) unless on () ({leader} > {streams})");
+        let tile = Panel::time("Replay lag", expr, replication::allowed_lag(cluster).1)
+            .says("The slowest standby that answers. One that is cut off reports 0, so check that all of them stream.")
+            .runbook("ReplicationLag");
+        panels.extend([tile.history(), tile]);
+    }
+    if cluster.members > 1 {
+        let (most, kept) = (cluster.spec.spec.failover.maximum_lag, replication::retained(cluster));
+        let goal = Goal::AtMost(most.get() as f64, most.get() as f64);
+        let panel = |expr| {
+            Panel::new(format!("WAL behind (max {most})"), expr, Unit::Bytes, goal)
+                .says("The WAL that the primary retains for a standby. Patroni promotes none that lacks more than failover.maximumLag.")
+                .runbook("PostgresStandbyBehind")
+        };
+        panels.push(where_written(cluster, panel(format!("max({kept})"))));
+        panels.push(panel(kept).by("slot_name").history());
+    }
+    for reader in replication::readers(cluster).iter().filter(|_| cluster.role == PostgresRole::Primary) {
+        let tile =
+            Panel::new(format!("WAL behind in {}", reader.region), reader.lacks(cluster), Unit::Bytes, Goal::None);
+        panels.push(tile.says("A failover to that region loses this WAL.").by("slot_name").history());
+    }
+    panels
+}
+
+fn subject(objective: &compliance::Objective) -> String {
+    match (&objective.to, objective.scenario) {
+        (Some(region), _) => format!("Lag of {region}"),
+        (None, "region-loss") => "Loss with the region".to_owned(),
+        (None, _) => "Loss on restore".to_owned(),
+    }
+}
+
+fn loss(objective: &compliance::Objective) -> Panel {
+    let now = format!("max({})", objective.scope().metric(compliance::ACHIEVED));
+    let tile = Panel::time(&subject(objective), now, objective.rpo);
+    if objective.to.is_some() {
+        tile.says("The writes that a failover would lose now, against the RPO.").runbook("CrossRegionReplicationLag")
+    } else {
+        tile.says("The age of the WAL archive, against the RPO. It overstates the loss of an idle primary.")
+            .runbook("PostgresArchiveStopped")
+    }
+}
+
+fn backups(cluster: &Cluster<'_>) -> Vec<Panel> {
+    const BACKUP: &str = "Last good backup";
+    const RESTORE: &str = "Last good restore";
+    let context = &cluster.context;
+    let Some(spec) = &cluster.spec.spec.backup else {
+        return vec![Panel::unmeasured(BACKUP, "The blueprint declares no backup of this cluster.")];
+    };
+    let (jobs, pushes) = (backup::pushed(context, &cluster.spec.name), backup::pushes(context));
+    let mut age =
+        format!("min({})", context.pgbackrest(cluster.spec).metric("pgbackrest_backup_since_last_completion_seconds"));
+    if pushes {
+        age = format!("time() - max({}) or {age}", jobs.metric(names::METRIC_BACKUP));
+    }
+    let limits = BackupType::made(spec).map(|(kind, cron)| backup::age_limit(context, spec, kind, cron));
+    let mut panels = Vec::from_iter(limits.min_by_key(|(_, limit)| limit.millis()).map(|(alert, limit)| {
+        Panel::time(BACKUP, age, limit).says("The age of the newest backup of any type.").runbook(alert)
+    }));
+    let scheduled =
+        |title, expr, alert, cron| Panel::time(title, expr, backup::overdue_after(context, alert, cron)).runbook(alert);
+    if pushes {
+        let ages = format!("time() - max by (repo) ({})", jobs.select(names::METRIC_BACKUP, &["type=\"full\""]));
+        let ages = filled(&ages, "repo", (1..=spec.to.len()).map(|number| number.to_string()), "NaN");
+        let tile = scheduled("Full backup per repository", ages, "BackupRepositoryStale", &spec.full);
+        panels.push(tile.by("repo").says("The repositories have the numbers of pgbackrest.conf."));
+    }
+    panels.push(match &spec.verify {
+        None => Panel::unmeasured(RESTORE, "Set backup.verify, so that a job tries a restore."),
+        Some(_) if !pushes => Panel::unmeasured(RESTORE, NO_GATEWAY),
+        Some(cron) => {
+            let age = format!("time() - max({})", jobs.metric(names::METRIC_RESTORE));
+            scheduled(RESTORE, age, "RestoreVerificationOverdue", cron).says("The time since a restore test succeeded.")
+        }
+    });
+    panels
+}
