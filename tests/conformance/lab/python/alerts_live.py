@@ -11,6 +11,7 @@ import sys
 import time
 
 import runbooks
+from boards import Boards
 from failures import BACKUPS, Expected, down, rounds, table
 from postgres import Failure, ok, say, wait
 from watched import Watched
@@ -37,6 +38,7 @@ class Judge:
     def __init__(self, tier, results):
         self.tier, self.results = tier, pathlib.Path(results)
         self.wrong, self.report, self.made = [], [], []
+        self.boards = Boards(tier.region, tier.prometheus)
         self.lingering = []   # (alert, until when its window may remember)
         self.always = [Expected("Watchdog", {})]
         if not tier.counts_backups:
@@ -139,6 +141,7 @@ class Judge:
             failure.since = time.time()
         fired = self.until_fired(failures)
         self.told({alert.name for alert in expected if id(alert) in fired})
+        self.shown({alert.name for alert in expected if id(alert) in fired})
         try:
             runbooks.from_alerts(self.tier, [alert for alert in expected if id(alert) in fired])
         except Failure as misled:
@@ -236,6 +239,14 @@ class Judge:
             except Failure as late:
                 self.complain(str(late))
 
+    def shown(self, names):
+        """No tile is green while its alert fires. The age of backups is known without their exporter, because jobs push it."""
+        tiles = [tile for tile in self.boards.tiles if tile.alert in names - set(BACKUPS)]
+        for tile in tiles:
+            if tile.colours() == {"green"}:
+                self.complain(f"{tile.alert} fires, but this tile is green: {tile.title}")
+        ok(f"{len(tiles)} tiles show it: " + ", ".join(f"{tile.title} {'/'.join(sorted(tile.colours()))}" for tile in tiles))
+
     def heard(self):
         """The dead-man's switch goes outside again and again."""
         count = [path for path, _ in self.tier.receiver.told].count("/dead-man-url")
@@ -259,6 +270,8 @@ def prove(out, results):
         judge.scraped()
         judge.quiet()
         judge.selected()
+        # The alerts about a missing pgbackrest_exporter fire all the time.
+        judge.boards.healthy(but=() if tier.counts_backups else ("Critical alerts", "Warnings"))
         for failures in rounds(tier):
             judge.round(failures)
             tier.programs.alive()
