@@ -150,14 +150,14 @@ wait_for() {
     done
 }
 
-# --- checks: one line each; a failure shows everything the program said and is counted
+# --- checks: one line each; a failure shows everything the program said and is counted. Comparisons with `hagen assess` always show.
 CHECKS=0 FAILURES=0
 ok() { CHECKS=$((CHECKS + 1)); printf '    ok      %s\n' "$*"; }
 failed() { CHECKS=$((CHECKS + 1)); FAILURES=$((FAILURES + 1)); printf '    FAILED  %s\n' "$*"; }
 check() {
     local what=$1 said status=0; shift
     said=$("$@" 2>&1) || status=$?
-    if [ $status -eq 0 ]; then ok "$what"; return 0; fi
+    if [ $status -eq 0 ]; then ok "$what"; grep '^    ok      assess: ' <<< "$said" || :; return 0; fi
     failed "$what (status $status: $1)"
     printf '            %s\n' "${said//$'\n'/$'\n            '}"
 }

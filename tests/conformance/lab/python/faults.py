@@ -1,8 +1,8 @@
 """What breaks in a PostgreSQL cluster, one thing at a time, with a client that writes all the time.
 
 Each fault: how long no write was acknowledged, how many acknowledged ones are gone once everything has healed, and how long
-that took. The bounds are those that hagen states (measured.md 3; X-PT-1, X-PT-3, X-PT-6): a longer outage is a failure, and
-so is a lost row in a mode that promises none.
+that took. A fault of the leader must lie inside the interval of `hagen assess`. No outage may exceed its bound, and a mode that
+promises no loss may lose no row.
 """
 import contextlib
 import json
@@ -15,15 +15,18 @@ import time
 import urllib.request
 
 import runbooks
+from derived import Scenario, Stall
 from postgres import Failure, ok, wait
 
 HERE = pathlib.Path(__file__).resolve().parent
+# Seconds between two writes. A gap can exceed the outage by that much at each end.
+INTERVAL = 0.05
 
 
 class Writer:
     """The client, as a process of its own: it must not share the fate, or the pauses, of whoever watches."""
 
-    def __init__(self, cluster, patroni, interval=0.05):
+    def __init__(self, cluster, patroni, interval=INTERVAL):
         self.cluster, self.out = cluster, cluster.scratch / f"writer-{time.monotonic_ns()}.log"
         self.out.touch()
         owner = cluster.drop()
@@ -79,7 +82,7 @@ def strict(cluster):
 
 
 def bounds(cluster):
-    """Fault: the longest outage that is promised."""
+    """The limit of each outage, which no stall of the machine extends (X-PT-1, X-PT-3, X-PT-6)."""
     host = cluster.members[0]
     ttl, loop = number(host, "ttl"), number(host, "loop_wait")
     failover = ttl + loop + 2 + router_time(cluster)
@@ -232,6 +235,16 @@ FAULTS = {
     "one etcd member lost": lose_etcd,
 }
 
+# The scenario of `hagen assess` for a fault, and the steps of the run if it lacks some.
+SCENARIOS = {
+    lose_leader: ("postgres-host", ()),
+    lose_leader_ahead: ("postgres-host", ()),
+    # PostgreSQL recovers in place, so nobody is elected.
+    kill_postgres: ("postgres-process", ("loop", "start-timeout", "router")),
+    kill_patroni: ("patroni-process", ()),
+    hang_patroni: ("patroni-process", ()),
+}
+
 # After these another member leads.
 MOVES = [
     "switchover",
@@ -246,7 +259,7 @@ def once(cluster, complete, patroni, what):
     """One fault, from a healthy cluster to a healthy cluster."""
     wait(f"healthy before: {what}", 180, complete)
     leader, bound = cluster.leader(), bounds(cluster)[what]
-    writer = Writer(cluster, patroni)
+    writer, stall = Writer(cluster, patroni), Stall()
     time.sleep(3)
     began, since = time.monotonic(), time.time()
     repair = FAULTS[what](cluster, leader)
@@ -257,6 +270,7 @@ def once(cluster, complete, patroni, what):
         wait("writes go on", bound + 10, lambda: (taken := writer.told()[0]) and taken[-1][0] > moved_at + 0.5)
     else:
         time.sleep(2 * number(leader, "loop_wait") + 3)
+    stall.end()
     repair()
     repaired = time.monotonic()
     wait(f"healed after: {what}", 180, complete)
@@ -270,8 +284,10 @@ def once(cluster, complete, patroni, what):
         "fault": what,
         "outage_seconds": round(outage(acks, since), 1),
         "bound_seconds": round(bound, 1),
+        "stall_seconds": round(stall.seconds, 1),
         "acknowledged": len(acked),
         "lost": len(acked - kept),
+        "lost_at": [round(at - since, 2) for at, n in acks if n not in kept],
         "there_without_acknowledgement": len(kept - acked),
         "healed_seconds": round(healed - repaired, 1),
         "leader_before": leader.name,
@@ -285,6 +301,11 @@ def once(cluster, complete, patroni, what):
 
 def judge(cluster, result):
     """Whether what happened is what is promised."""
+    if FAULTS[result["fault"]] in SCENARIOS:
+        name, steps = SCENARIOS[FAULTS[result["fault"]]]
+        derived = Scenario.of_store(cluster.directory, name)
+        derived.outage(result["fault"], result["outage_seconds"], 2 * INTERVAL, result["stall_seconds"], only=steps)
+        derived.loss(result["lost_at"], result["acknowledged"])
     if result["fault"] == "all standbys lost" and strict(cluster) and result["outage_seconds"] < 2 * number(cluster.members[0], "loop_wait"):
         raise Failure("all standbys lost: strict, and writes went on without any")
     synchronous = cluster.members[0].read("patroni.yml", r"^    synchronous_mode: (.+)$") != "false"

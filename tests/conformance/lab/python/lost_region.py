@@ -4,6 +4,7 @@ import re
 import time
 
 import runbooks
+from derived import Scenario, Stall
 from on_call import PROMETHEUS, expect
 from paged import Page
 from postgres import ok, wait
@@ -63,6 +64,7 @@ def power_cut(me):
 
 
 def fail_over(me):
+    me.derived, stall = Scenario([me.home / file for file in me.files], "region-loss", "postgres.main", of="east"), Stall()
     me.run(says="approve dr decide.lost")
     expect(me.west.sql("SELECT pg_is_in_recovery()") == "t", "nothing is promoted before people decide")
     me.approve("decide.lost", "tell", confirm="east")
@@ -71,6 +73,10 @@ def fail_over(me):
     expect(" tried " not in text, "the new archive is prepared at once", text)
     me.writes_again()
     me.outage = me.writer.gap(me.cut - 5)
+    stall.end()
+    # Nobody is paged, and the test decides at once. A run that is killed repeats its steps, which no scenario does.
+    if me.kills is None:
+        me.derived.outage("power cut", me.outage, me.writer.RESOLUTION, stall.seconds, without=["notice", "decide.lost"])
 
 
 def two_people(me):
@@ -137,6 +143,7 @@ def move_traffic(me):
 def the_end(me):
     for region in me.west, me.south:
         lost = me.missing_rows(region)
+        me.derived.loss([at for at, _ in lost], len(me.writer.rows))
         expect(all(n > me.arrived and at < me.cut for at, n in lost),
                f"{region.name} lacks {len(lost)} of {len(me.writer.rows)} acknowledged rows, and none beyond the lag at the cut", lost)
     timeline = me.west.sql("SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)")

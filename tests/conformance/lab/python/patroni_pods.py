@@ -13,6 +13,7 @@ import threading
 import time
 
 import following
+from derived import Scenario
 from pods import OPENER, Api, Kubelet, Proxy, bridge, run, tools
 from postgres import Failure, patroni_bin, wait
 
@@ -21,6 +22,10 @@ LIBRARY = pathlib.Path(__file__).resolve().parents[2] / "lib.sh"
 
 class Writer(threading.Thread):
     """A client that writes all the time. A row counts once its commit was acknowledged; what fails is tried again."""
+
+    PAUSE = 0.1
+    # A gap can exceed the outage by a pause at each end.
+    RESOLUTION = 2 * PAUSE
 
     def __init__(self, name, login, keep):
         super().__init__(daemon=True)
@@ -47,7 +52,7 @@ class Writer(threading.Thread):
             if connection and not self.keep:
                 connection.close()
                 connection = None
-            self.done.wait(0.1)
+            self.done.wait(self.PAUSE)
 
     def gap(self, since):
         """The longest time without an acknowledged row since then."""
@@ -100,7 +105,7 @@ class Cluster:
 
     def __init__(self, manifest, api, proxy, kubelet, documents):
         self.api, self.proxy, self.kubelet = api, proxy, kubelet
-        self.documents = documents
+        self.documents, self.directory = documents, manifest.parents[1] / "patroni" / manifest.stem.removeprefix("postgres-")
         of = lambda kind, where=lambda d: True: next(d for d in documents if d["kind"] == kind and where(d))
         self.set = of("StatefulSet")
         self.name, self.space = self.set["metadata"]["name"], self.set["metadata"]["namespace"]
@@ -117,9 +122,12 @@ class Cluster:
     def seconds(self, key):
         return int(self.value(key))
 
+    def derived(self, scenario):
+        return Scenario.of_store(self.directory, scenario)
+
     def failover(self):
-        """X-PT-2, the upper end: the key runs out, the race, the promotion, and a loop in which a replica sees it."""
-        return self.seconds("ttl") + 2 + 2 + self.seconds("loop_wait") + 0.5
+        """The longest time until another member is promoted."""
+        return self.derived("postgres-host").worst("lease", "election", "promote")
 
     def key(self, which):
         return self.api.get(f"/api/v1/namespaces/{self.space}/configmaps/{self.scope}-{which}")

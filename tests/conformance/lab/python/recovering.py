@@ -1,8 +1,10 @@
 """Back to a point in time on Kubernetes: recover.sh of a cluster that runs, with a real repository."""
 import json
 import re
+import time
 
 import runbooks
+from derived import Stall
 from postgres import Failure, ok, wait
 from subscribing import client, sql
 
@@ -66,8 +68,11 @@ def prove(cluster, follower, recover, report):
     run("--go-on", status=3)
     volumes = lambda: {v["metadata"]["name"]: v for v in cluster.api.items("/api/v1/persistentvolumes") if v["spec"].get("claimRef", {}).get("namespace") == cluster.space}
     old = {name for name, v in volumes().items() if v["spec"]["claimRef"]["name"].startswith("data-")}
+    derived, stall, began = cluster.derived("data-corruption"), Stall(), time.monotonic()
     told = page.run("' --replace", TIME=moment)
     wait("clients find the rows of that moment", 60, lambda: rows(cluster) == before)
+    # The database is nearly empty, so copy and replay get no time of their own.
+    derived.outage("restore in place", time.monotonic() - began, 0.25, stall.end(), only=["restore-finish"])
     kept = {name for name, v in volumes().items() if v["status"]["phase"] == "Released" and v["spec"]["persistentVolumeReclaimPolicy"] == "Retain"}
     if not old or not old <= kept:
         raise Failure(f"of the volumes {sorted(old)} only {sorted(kept)} are kept")

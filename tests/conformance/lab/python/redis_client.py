@@ -145,5 +145,6 @@ class Writer:
         return max((later - earlier for earlier, later in zip(times, times[1:]) if later > since), default=float("inf"))
 
     def lost(self):
-        """How many acknowledged writes are not there."""
-        return len(missing(self.cluster, self.owner, {key: value for _, key, value in self.acked}))
+        """When the writes were acknowledged that are not there."""
+        gone = set(missing(self.cluster, self.owner, {key: value for _, key, value in self.acked}))
+        return [at for at, key, _ in self.acked if key in gone]

@@ -3,12 +3,17 @@
 `store` has `sentinels` ({name: {host, port}}), `roles` (roles.json), `secrets` (a directory, or None), `files()` (CA, certificate
 and key, or None) and `at(host, port)`: where that is today, as {host, port} and, where a name does not lead there, `address`.
 """
+import json
 import socket
 import ssl
 import threading
 import time
 
+from derived import Scenario, Stall
 from redis_cluster import check
+
+# Seconds until the client asks the sentinels again.
+RETRY = 0.05
 
 
 class Link:
@@ -77,7 +82,7 @@ class Writer(threading.Thread):
             if link is None:
                 link = self.primary()
                 if link is None:
-                    time.sleep(0.05)
+                    time.sleep(RETRY)
                     continue
             number += 1
             try:
@@ -104,6 +109,31 @@ class Writer(threading.Thread):
         lost = [at for at, number in self.acknowledged if link.call("GET", f"{self.prefix}{number}") != str(number)]
         link.close()
         return lost
+
+
+class Failover:
+    """The loss of a primary under a client, compared with `hagen assess`. Make it just before the fault."""
+
+    def __init__(self, store):
+        self.derived, self.stall = Scenario.of_store(store.directory, "redis-primary"), Stall()
+        # Until every sentinel names the new primary, and what a split vote adds.
+        self.bound, self.again = self.derived.worst("node-timeout", "redis-election"), self.derived.worst("split-vote")
+        self.patience = self.bound + self.again + 10
+
+    def judge(self, what, writer, at, took, splits):
+        """The figures of a fault at the time `at`, after which the sentinels needed `took` seconds to agree."""
+        self.stall.end()
+        lost, bound = writer.end().lost(), self.bound + splits * self.again
+        outage = next((t for t, _ in writer.acknowledged if t > at), at + 999) - at
+        figures = {"bound_s": bound, "split_votes": splits, "all_sentinels_s": round(took, 2), "first_write_s": round(outage, 2),
+                   "acknowledged": len(writer.acknowledged), "lost": len(lost), "refused": writer.refused}
+        print(f"    {json.dumps(figures)}")
+        check(max(outage, took) <= bound, f"no write for {outage} s, {took} s until all named it; promised {bound} s")
+        self.derived.outage(what, writer.gap(), RETRY, self.stall.seconds, without=[] if splits else ["split-vote"])
+        self.derived.loss(lost, len(writer.acknowledged))
+        # Replication is asynchronous: what a second had passed over is there all the same.
+        check(not [when for when in lost if when < at - 1 or when > at], f"{len(lost)} writes are lost, and not only the last ones")
+        return figures
 
 
 def wait_for(what, limit=30):

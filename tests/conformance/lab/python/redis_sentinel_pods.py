@@ -16,7 +16,7 @@ import time
 
 from redis_cluster import ROOT, hagen_diff_of
 from redis_pods import Pods, check, step, unfinished, wait
-from redis_sentinel_client import Writer, wait_for
+from redis_sentinel_client import Failover, Writer, wait_for
 
 # What the client of the object store does that backup.sh calls: in a directory. The store itself is not what is tried here.
 AWS = """#!/bin/sh
@@ -95,10 +95,6 @@ class StorePods(Pods):
         return primary in (None, now) and self.primaries() == [now] and len(self.running) == len(self.names) and all(
             self.follows(name, now) for name in self.names if name != now)
 
-    def setting(self, what):
-        text = self.objects["ConfigMap"][self.first]["data"]["sentinel.conf"]
-        return int(next(line.split()[-1] for line in text.splitlines() if line.startswith(f"sentinel {what} ")))
-
     def splits(self):
         """How often a sentinel stood for election and was not elected."""
         return max(self.log(name, "sentinel").count("-failover-abort-not-elected") for name in self.names)
@@ -151,9 +147,8 @@ def renewed(pods, figures):
 
 def lost(pods, figures):
     """The machine of the primary is gone, and its pod comes back elsewhere; then all pods at once."""
-    bound = pods.setting("down-after-milliseconds") / 1000 + 7
-    again = 2 * pods.setting("failover-timeout") / 1000 + 10
-    step(f"the machine of {pods.first} is lost under load, and a name server with it; every sentinel names another within {bound} s")
+    failover = Failover(pods)
+    step(f"the machine of {pods.first} is lost under load, and a name server with it; every sentinel names another within {failover.bound} s")
     splits = pods.splits()
     writer = Writer(pods, "lost:")
     writer.start()
@@ -161,21 +156,12 @@ def lost(pods, figures):
     pods.silent, asked = True, pods.asked
     pods.lose(pods.first)
     at = time.monotonic()
-    took = wait("no failover", lambda: pods.agreed() != pods.first, limit=bound + again)
+    took = wait("no failover", lambda: pods.agreed() != pods.first, limit=failover.patience)
     now = pods.agreed()
     check(pods.asked > asked, "nobody has asked the name server")
     time.sleep(4)
     pods.silent = False
-    gone = writer.end().lost()
-    outage = next((t for t, _ in writer.acknowledged if t > at), at + 999) - at
-    # A vote that nobody wins is tried again after twice the failover timeout; that is no part of the bound, and told.
-    splits = pods.splits() - splits
-    bound += splits * again
-    figures["machine_lost"] = {"bound_s": bound, "split_votes": splits, "all_sentinels_s": round(took, 2), "first_write_s": round(outage, 2),
-                               "acknowledged": len(writer.acknowledged), "lost": len(gone), "refused": writer.refused}
-    print(f"    {json.dumps(figures['machine_lost'])}")
-    check(max(outage, took) <= bound, f"no write for {outage} s, {took} s until all named it; promised {bound} s")
-    check(not [when for when in gone if when < at - 1 or when > at], f"{len(gone)} writes are lost, and not only the last ones")
+    figures["machine_lost"] = failover.judge("machine lost", writer, at, took, pods.splits() - splits)
 
     step(f"its pod comes back with another address, as a replica of {now}")
     before = dict(pods.addresses)

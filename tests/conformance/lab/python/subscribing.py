@@ -1,6 +1,7 @@
 """A region that subscribes to another one, on Kubernetes: what `patroni-kubernetes` does with two clusters that run."""
 import time
 
+from derived import Stall
 from postgres import Failure, ok, wait
 
 SLOT = "subscriber_west"
@@ -103,11 +104,14 @@ def outlive(east, west, report):
     # Patroni copies it, and copies it again until it is one that begins in WAL that is there: a replica has none from before it was made.
     wait("the publisher's replica has the slot, and the WAL that it begins with", 90, lambda: sql(east, follower, BEGINS) == "1")
     for cluster, where, number in ((east, "publisher", 70000), (west, "subscriber", 80000)):
-        old = cluster.leader()
+        derived = cluster.derived("postgres-host")
+        old, stall, killed = cluster.leader(), Stall(), time.monotonic()
         cluster.kubelet.kill(old)
         wait(f"the {where} has another leader than {old}", cluster.failover() + 6, lambda: cluster.leader() not in (None, old) and cluster.behind(cluster.name) == [cluster.leader()])
         # It has the key before it has promoted, and looks into the archive first.
         wait("and it takes writes", 30, lambda: client(cluster, "SELECT NOT pg_is_in_recovery()") == "True")
+        # Each of the two waits looks four times a second.
+        derived.outage(f"leader of the {where} killed", time.monotonic() - killed, 0.5, stall.end())
         arrives(f"the loss of the {where}'s leader", number)
         cluster.kubelet.start(cluster.space, old)
         wait(f"{old} is back", 120, cluster.whole)
