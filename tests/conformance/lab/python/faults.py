@@ -260,7 +260,9 @@ def once(cluster, complete, patroni, what):
     wait(f"healthy before: {what}", 180, complete)
     leader, bound = cluster.leader(), bounds(cluster)[what]
     writer, stall = Writer(cluster, patroni), Stall()
-    time.sleep(3)
+    # Without a write before the fault, the outage would be no gap between two writes.
+    wait("the client writes", 60, lambda: writer.told()[0])
+    time.sleep(2)
     began, since = time.monotonic(), time.time()
     repair = FAULTS[what](cluster, leader)
     if what in MOVES:

@@ -129,7 +129,7 @@ class Failover:
                    "acknowledged": len(writer.acknowledged), "lost": len(lost), "refused": writer.refused}
         print(f"    {json.dumps(figures)}")
         check(max(outage, took) <= bound, f"no write for {outage} s, {took} s until all named it; promised {bound} s")
-        self.derived.outage(what, writer.gap(), RETRY, self.stall.seconds, without=[] if splits else ["split-vote"])
+        self.derived.outage(what, max(outage, writer.gap()), RETRY, self.stall.seconds, without=[] if splits else ["split-vote"])
         self.derived.loss(lost, len(writer.acknowledged))
         # Replication is asynchronous: what a second had passed over is there all the same.
         check(not [when for when in lost if when < at - 1 or when > at], f"{len(lost)} writes are lost, and not only the last ones")
