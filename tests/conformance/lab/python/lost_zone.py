@@ -2,7 +2,7 @@
 
     lost_zone.py TREE ZONE CUT DONE    the zone lost its power at the Unix time CUT; the file DONE appears when its pods are replaced
 
-The times are those that Kubernetes wrote into the pods, in whole seconds.
+The times are those that Kubernetes wrote into the nodes and pods, in whole seconds.
 """
 import datetime
 import json
@@ -19,12 +19,12 @@ def get(kind, selector):
     return json.loads(subprocess.check_output(["kubectl", "get", kind, "--all-namespaces", "--selector", selector, "--output=json"]))["items"]
 
 
-def became(pod, ready):
-    """When the pod's condition Ready got this status."""
-    for condition in pod["status"].get("conditions", ()):
+def became(thing, ready):
+    """When the condition Ready of a node or pod got this status."""
+    for condition in thing["status"].get("conditions", ()):
         if (condition["type"], condition["status"]) == ("Ready", ready):
             return datetime.datetime.fromisoformat(condition["lastTransitionTime"]).timestamp()
-    raise Failure(f"{pod['metadata']['name']} does not have Ready={ready}")
+    raise Failure(f"{thing['metadata']['name']} does not have Ready={ready}")
 
 
 def main(tree, zone, cut, done):
@@ -34,7 +34,7 @@ def main(tree, zone, cut, done):
     while not pathlib.Path(done).exists():
         time.sleep(0.5)
     stall.end()
-    nodes = {node["metadata"]["name"] for node in get("nodes", f"topology.kubernetes.io/zone={zone}")}
+    nodes = {node["metadata"]["name"]: node for node in get("nodes", f"topology.kubernetes.io/zone={zone}")}
     pods = get("pods", "app.kubernetes.io/component=service")
     for item in sorted({item for row in assessment(file)["zone-loss"] for item in row["items"] if item.startswith("services.")}):
         own = [pod for pod in pods if item == f"services.{pod['metadata']['labels']['app.kubernetes.io/name']}"]
@@ -42,10 +42,11 @@ def main(tree, zone, cut, done):
         if not lost:
             say(f"    note    {item} had no pod in {zone}")
             continue
+        seen = max(became(nodes[pod["spec"]["nodeName"]], "Unknown") for pod in lost) - float(cut)
         out = max(became(pod, "False") for pod in lost) - float(cut)
         back = max(became(pod, "True") for pod in own if pod not in lost) - float(cut)
         derived = Scenario([file], "zone-loss", item)
-        derived.outage("lost pods not Ready", out, 1, stall.seconds, only=["node-detection"])
+        derived.outage(f"nodes not Ready (their pods {out - seen:.0f} s later)", seen, 1, stall.seconds, only=["node-detection"])
         derived.outage("lost pods replaced", back, 1, stall.seconds, only=["node-detection", "toleration", "start"])
 
 
