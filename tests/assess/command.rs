@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn the_large_blueprint_meets_its_targets() {
     let shell = shell(LARGE, "");
-    shell.run("assess b.yaml").ends(0).says("17 s … 55 s").lacks("FAILS").lacks("UNKNOWN");
+    shell.run("assess b.yaml").ends(0).says("16 s … 55 s").lacks("FAILS").lacks("UNKNOWN");
     assert_eq!(row(&assessed(&shell, ""), "zone-loss", "rows", "postgres.main")["loss"]["worst"], 0);
 }
 
@@ -15,11 +15,11 @@ fn a_guess_shows_until_it_is_measured() {
         shell(LARGE, &format!("assessment: {{constants: {{{own}}}}}"))
             .run("assess b.yaml o.yaml --explain postgres-host")
     };
-    run("promote: {worst: 9s, basis: guess, date: 2026-11-30}").says("holds (guess)").says("26 s … 36 s");
+    run("promote: {worst: 9s, basis: guess, date: 2026-11-30}").says("holds (guess)").says("25 s … 36 s");
     let both = format!(
         "promote: {{worst: 9s, {MEASURED}}}, promote/postgres.main: {{worst: 3s, {MEASURED}, source: a drill}}"
     );
-    run(&both).lacks("(guess)").says("20 s … 30 s").says("measured: a drill, 2026-11-30");
+    run(&both).lacks("(guess)").says("19 s … 30 s").says("measured: a drill, 2026-11-30");
 }
 
 #[test]

@@ -22,9 +22,9 @@ fn a_lost_primary_is_lease_race_promotion_and_router() {
     let row = derived("", "postgres-host", DATABASE);
     assert_terms(
         &row["outage"],
-        &[("lease", 15., 20.), ("election", 0., 2.), ("promote", 0.1, 2.), ("router", 2., 5.)],
+        &[("lease", 15., 20.), ("election", 0., 2.), ("promote", 0.1, 2.), ("router", 1., 5.)],
     );
-    assert_eq!((ends(&row["outage"]), ends(&row["loss"])), ((17.1, 29.), (0., 0.)));
+    assert_eq!((ends(&row["outage"]), ends(&row["loss"])), ((16.1, 29.), (0., 0.)));
     let slow = "postgres: {main: {failover: {ttl: 30s, loopWait: 10s, retryTimeout: 10s}}}";
     let outage = &derived(slow, "network-partition", DATABASE)["outage"];
     assert_terms(outage, &[("lease", 20., 30.), ("demote", 0., 20.)]);
@@ -38,7 +38,7 @@ fn a_zone_takes_as_long_as_its_slowest_part() {
         outage,
         &[("node-detection", 0., 55.), ("lease", 15., 20.), ("node-timeout", 5., 10.2), ("balancer-check", 10., 25.)],
     );
-    assert_eq!(ends(outage), (17.1, 55.));
+    assert_eq!(ends(outage), (16.1, 55.));
     assert_eq!(ends(&derived("platform: {kubernetes: {version: '1.31'}}", "zone-loss", GATEWAY)["outage"]).1, 45.);
 }
 

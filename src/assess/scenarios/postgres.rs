@@ -34,17 +34,30 @@ fn routed(cluster: &Cluster<'_>) -> Term {
         return cluster.constant(constant::ENDPOINT_UPDATE);
     }
     let interval = cluster.spec.router.interval;
-    let time = Time::of_checks(interval, router::RISE as u32, Duration::from_secs(1));
-    Term::new("router", "HAProxy finds the primary", time, "2 × interval + 1 s (X-PT-7)")
-        .field(&cluster.field("router.interval"), interval)
+    let fast = (router::RISE - 1) * router::fast(interval.millis());
+    let time = Time::between(fast, interval.millis() + fast + if cluster.has_pool() { 2000 } else { 1000 });
+    Term::new(
+        "router",
+        "HAProxy finds the primary",
+        time,
+        "interval + fastinter + 1 s, and 1 s for a pool to retry (X-PT-7)",
+    )
+    .field(&cluster.field("router.interval"), interval)
 }
 
-/// From the moment in which the leader key is free.
-pub fn takeover(cluster: &Cluster<'_>) -> Working {
-    cluster.constant(constant::ELECTION).then(cluster.constant(constant::PROMOTE)).then(routed(cluster))
+/// From the moment in which the leader key is free, with so many members gone.
+pub fn takeover(cluster: &Cluster<'_>, gone: usize) -> Working {
+    let (spec, mut last) = (&cluster.spec, Working::from(routed(cluster)));
+    let left = cluster.member_count(cluster.region).saturating_sub(gone);
+    if spec.replication == Replication::Quorum && left <= spec.synchronous_nodes as usize {
+        let (what, wait) = ("commits wait until Patroni shrinks the quorum", spec.failover.loop_wait);
+        let held = Term::new("quorum", what, Time::between(0, 2 * wait.millis()), "2 × loopWait (X-PT-13)");
+        last = last.beside(held.field(&cluster.field("failover.loopWait"), wait));
+    }
+    cluster.constant(constant::ELECTION).then(cluster.constant(constant::PROMOTE)).then(last)
 }
 
-fn failover(cluster: &Cluster<'_>) -> Working {
+fn failover(cluster: &Cluster<'_>, gone: usize) -> Working {
     let (ttl, wait) = (cluster.spec.failover.ttl, cluster.spec.failover.loop_wait);
     let (late, source) = match cluster.spec.consensus.kind {
         ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),
@@ -58,7 +71,7 @@ fn failover(cluster: &Cluster<'_>) -> Working {
     )
     .field(&cluster.field("failover.ttl"), ttl)
     .field(&cluster.field("failover.loopWait"), wait)
-    .then(takeover(cluster))
+    .then(takeover(cluster, gone))
 }
 
 /// The value of `synchronous_commit`, if commits wait for no standby.
@@ -233,7 +246,7 @@ pub fn lost(cluster: &Cluster<'_>, hit: Hit<'_>) -> Effect {
     if layout.members.lost(hit) == 0 {
         return Effect::new(Term::nothing("no member runs there", "X-PT-1")).losing(loss);
     }
-    let mut outage = failover(cluster);
+    let mut outage = failover(cluster, layout.members.lost(hit));
     if cluster.on_kubernetes() && !matches!(hit, Hit::Primaries(_)) {
         outage = outage.beside(front_lost(cluster, hit));
     }
@@ -285,7 +298,8 @@ fn crashed(cluster: &Cluster<'_>) -> Effect {
     let source = "up to primaryStartTimeout; 3 s were measured with little WAL (X-PT-3)";
     let waited = Term::new("start-timeout", "PostgreSQL recovers, or Patroni gives it up", time, source)
         .field(&cluster.field("failover.primaryStartTimeout"), limit);
-    let given_up = next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover(cluster));
+    let given_up =
+        next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover(cluster, 1));
     Effect::new(noticed.then(waited).then(given_up.maybe()))
         .losing(failover_loss(cluster))
         .note("If you have measured the crash recovery, write it as the constant `crash-recovery`.")
@@ -303,7 +317,7 @@ pub fn patroni(system: &System<'_>) -> Vec<Case> {
             return crashed(cluster);
         }
         let refused = next_loop(cluster, "the first election may be refused", "loopWait, measured (X-PT-4)");
-        let effect = Effect::new(failover(cluster).then(refused).maybe()).losing(failover_loss(cluster));
+        let effect = Effect::new(failover(cluster, 1).then(refused).maybe()).losing(failover_loss(cluster));
         let effect = effect.note("Usually Patroni is restarted before its key expires.");
         if cluster.on_kubernetes() || cluster.spec.failover.watchdog == Watchdog::Required {
             return effect;
@@ -329,7 +343,7 @@ pub fn without_consensus(cluster: &Cluster<'_>, and_member: bool) -> Effect {
             .field(&at, failsafe)
             .into(),
     };
-    Effect::new(back.then(failover(cluster).maybe())).losing(failover_loss(cluster))
+    Effect::new(back.then(failover(cluster, and_member.into()).maybe())).losing(failover_loss(cluster))
 }
 
 pub fn consensus(system: &System<'_>) -> Vec<Case> {

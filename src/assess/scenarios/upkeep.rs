@@ -62,7 +62,7 @@ fn switched<T>(store: &Part<'_, T>, copies: usize, switchover: Working) -> Effec
 pub fn slow_disk(system: &System<'_>) -> Vec<Case> {
     let of_postgres = |cluster: &Part<'_, Postgres>| {
         let switchover =
-            postgres::next_loop(cluster, "the primary steps down", "X-PT-6").then(postgres::takeover(cluster));
+            postgres::next_loop(cluster, "the primary steps down", "X-PT-6").then(postgres::takeover(cluster, 1));
         switched(cluster, cluster.member_count(cluster.blueprint.primary()), switchover)
     };
     let of_redis = |store: &Part<'_, Redis>| {
