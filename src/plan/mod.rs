@@ -15,6 +15,7 @@ pub(crate) mod pods;
 pub(crate) mod ports;
 pub(crate) mod promised;
 pub(crate) mod router;
+pub(crate) mod workloads;
 
 mod builder;
 mod component;

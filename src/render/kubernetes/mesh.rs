@@ -15,7 +15,7 @@ use crate::path;
 use crate::plan::calls;
 use crate::plan::calls::services;
 use crate::plan::edge::{PROXIES, WAYPOINT, has_waypoint};
-use crate::plan::platform;
+use crate::plan::{platform, workloads};
 use crate::render::Jobs;
 
 /// The ports that a proxy tells its metrics on: the agent's, and Envoy's own.
@@ -248,8 +248,6 @@ struct MonitorContext {
 /// No pod goes before another one took its place, which with a balancer in front takes minutes.
 pub(super) fn proxy(blueprint: &Blueprint, gateway: &str, drain: Duration, longest: Duration) -> Proxy {
     let selector = proxy_selector(gateway);
-    let tier = blueprint.spec.objectives.tiers.iter().min_by_key(|(_, tier)| (tier.rto.is_none(), tier.rto));
-    let used = tier.filter(|(name, _)| services(blueprint).any(|s| s.spec.tier.as_ref() == Some(*name)));
     let mut pod = json!({
         "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}},
         "topologySpreadConstraints": common::spread(raw::SpreadMode::Hard, raw::SpreadMode::Soft, &selector, true),
@@ -261,7 +259,7 @@ pub(super) fn proxy(blueprint: &Blueprint, gateway: &str, drain: Duration, longe
             "lifecycle": {"preStop": common::pre_stop(blueprint.spec.platform.kubernetes.minor(), drain)},
         }],
     });
-    if let Some((name, _)) = used {
+    if let Some(name) = workloads::proxy_tier(blueprint) {
         pod["priorityClassName"] = json!(names::priority_class(&blueprint.namespace, name.as_str()));
     }
     let config = json!({"terminationDrainDuration": format!("{}s", longest.secs())});

@@ -8,16 +8,11 @@ use serde_json::Value;
 use super::common::{self, Labels};
 use super::file::push;
 use super::{edge, mesh};
-use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
 use crate::path;
-use crate::plan::calls;
+use crate::plan::{calls, workloads};
 use crate::render::Jobs;
 
-/// The highest priority that is given where none is written; an RTO takes its seconds off.
-const HIGHEST_PRIORITY: u64 = 1_000_000;
-/// The priority of a tier without an RTO.
-const LOWEST_PRIORITY: u64 = 1_000;
 /// The first minor version of Kubernetes that serves ValidatingAdmissionPolicy by default.
 const ADMISSION_POLICIES: u32 = 30;
 
@@ -90,7 +85,7 @@ fn priorities(blueprint: &Blueprint, region: &Region) -> Vec<Priority> {
         .collect();
     let of = |name: &raw::Name| {
         let tier = blueprint.spec.objectives.tiers.get(name)?;
-        let value = tier.priority.map_or_else(|| default_priority(tier.rto), u64::from);
+        let value = workloads::priority(tier);
         let rto = tier.rto.map_or_else(|| "no RTO of its own".to_owned(), |rto| format!("RTO {rto}"));
         Some(Priority {
             name: names::priority_class(&blueprint.namespace, name.as_str()),
@@ -100,12 +95,6 @@ fn priorities(blueprint: &Blueprint, region: &Region) -> Vec<Priority> {
         })
     };
     tiers.into_iter().filter_map(of).collect()
-}
-
-/// The shorter the RTO, the higher. It depends on the tier's own RTO alone: the value of a PriorityClass is immutable,
-/// so another tier must not shift it.
-fn default_priority(rto: Option<Duration>) -> u64 {
-    rto.map_or(LOWEST_PRIORITY, |rto| HIGHEST_PRIORITY.saturating_sub(rto.secs()).max(LOWEST_PRIORITY + 1))
 }
 
 #[cfg(test)]
@@ -144,11 +133,5 @@ mod tests {
             assert!(lets(provider, address), "{address:?}");
             assert!(!lets(provider, [8, 8, 8, 8]));
         }
-    }
-
-    #[test]
-    fn a_shorter_rto_has_the_higher_priority() {
-        let of = |secs| default_priority(Some(Duration::from_secs(secs)));
-        assert!(of(60) > of(900) && of(900) > of(3600) && of(30 * 86_400) > default_priority(None));
     }
 }

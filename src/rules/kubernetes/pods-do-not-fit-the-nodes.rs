@@ -25,8 +25,8 @@
 //! # Source
 //! R-K8-14 (arithmetic).
 
-use crate::blueprint::units::{Bytes, Cpu};
-use crate::blueprint::{Redis, Region};
+use crate::blueprint::Region;
+use crate::plan::workloads::Request;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -46,29 +46,15 @@ pub static RULE: Rule = Rule {
     check: Check::Blueprint(find_insufficient_node_capacity),
 };
 
-/// CPU in thousandths of a core and memory in bytes.
-#[derive(Clone, Copy, Default)]
-struct Need {
-    cpu: u64,
-    memory: u64,
-}
-
-impl Need {
-    fn add(&mut self, count: u64, cpu: Cpu, memory: Bytes) {
-        self.cpu = self.cpu.saturating_add(count.saturating_mul(cpu.millis()));
-        self.memory = self.memory.saturating_add(count.saturating_mul(memory.get()));
-    }
-}
-
 fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for region in &blueprint.regions {
         let Some(nodes) = region.spec.nodes else { continue };
-        let (mut least, mut most) = (Need::default(), Need::default());
+        let (mut least, mut most) = (Request::default(), Request::default());
         for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
             let ((min, max), resources) = (service.replicas(region), &service.spec.resources);
             let max = if service.autoscaled(region) { max } else { min };
-            least.add(min.into(), resources.cpu(), resources.memory());
-            most.add(max.into(), resources.cpu(), resources.memory());
+            least.add(min.into(), Request::new(resources.cpu(), resources.memory()));
+            most.add(max.into(), Request::new(resources.cpu(), resources.memory()));
         }
         let stores = stores(blueprint, region);
         let count = u64::from(nodes.count);
@@ -124,21 +110,20 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
 }
 
 /// What the data stores of a region ask for.
-fn stores(blueprint: &Blueprint, region: &Region) -> Need {
-    let mut need = Need::default();
+fn stores(blueprint: &Blueprint, region: &Region) -> Request {
+    let mut need = Request::default();
     let postgres = blueprint.postgres.iter().filter(|cluster| cluster.on_kubernetes() && cluster.is_rendered());
     for cluster in postgres.filter(|cluster| cluster.role(region).is_some()) {
         let spec = &cluster.spec;
         if let Some(resources) = &spec.resources {
-            need.add(cluster.member_count(region) as u64, resources.cpu, resources.memory);
+            need.add(cluster.member_count(region) as u64, Request::new(resources.cpu, resources.memory));
         }
         if spec.pool.image.is_some() {
-            need.add(spec.pool.replicas.into(), spec.pool.resources.cpu, spec.pool.resources.memory);
+            need.add(spec.pool.replicas.into(), Request::new(spec.pool.resources.cpu, spec.pool.resources.memory));
         }
     }
     for redis in blueprint.redis.iter().filter(|redis| redis.on_kubernetes() && redis.in_region(region)) {
-        let cpu = redis.spec.resources.as_ref().map_or(Cpu::from_millis(Redis::CPU), |resources| resources.cpu);
-        need.add(redis.node_count() as u64, cpu, Redis::node_memory(&redis.spec));
+        need.add(redis.node_count() as u64, Request::of_redis(redis));
     }
     need
 }

@@ -120,10 +120,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     let sidecars = sidecars(site, image);
     let mut metrics = vec![("patroni", spec.tls.is_some())];
     metrics.extend(sidecars.iter().filter(|s| s.port_name != "pgbackrest-tls").map(|s| (s.port_name, false)));
-    let requests = spec.resources.clone().unwrap_or(raw::Requests {
-        cpu: crate::blueprint::units::Cpu::from_millis(500),
-        memory: crate::blueprint::units::Bytes::new(1 << 30),
-    });
+    let requests = spec.resources.clone().unwrap_or(crate::plan::workloads::MEMBER);
     let scripts = subscriber(site);
     let probe = |path: &str| json!({"path": path, "port": "patroni", "scheme": site.scheme().to_uppercase()});
     let context = Context {

@@ -1,0 +1,178 @@
+//! What the scheduler knows of the pods that always run: their requests, priorities and constraints.
+
+use std::iter::Sum;
+
+use super::calls::services;
+use super::component::{Component, Kind, Runs};
+use super::region::RegionPlan;
+use crate::blueprint::raw::{self, SpreadMode};
+use crate::blueprint::units::{Bytes, Cpu, Duration};
+use crate::blueprint::{Blueprint, Redis};
+
+/// The highest priority that is given where none is written; an RTO takes its seconds off.
+const HIGHEST_PRIORITY: u64 = 1_000_000;
+/// The priority of a tier without an RTO.
+const LOWEST_PRIORITY: u64 = 1_000;
+/// The requests of a PostgreSQL member where none are written.
+pub const MEMBER: raw::Requests = raw::Requests { cpu: Cpu::from_millis(500), memory: Bytes::new(1 << 30) };
+
+/// An amount of CPU and memory.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Request {
+    /// Thousandths of a core.
+    pub cpu: u64,
+    /// Bytes.
+    pub memory: u64,
+}
+
+impl Request {
+    /// The amount of two fields.
+    pub const fn new(cpu: Cpu, memory: Bytes) -> Self {
+        Self { cpu: cpu.millis(), memory: memory.get() }
+    }
+
+    /// What the server of a Redis node requests.
+    pub fn of_redis(redis: &Redis) -> Self {
+        let cpu = redis.spec.resources.as_ref().map_or(Cpu::from_millis(Redis::CPU), |resources| resources.cpu);
+        Self::new(cpu, Redis::node_memory(&redis.spec))
+    }
+
+    /// Adds the requests of so many pods.
+    pub const fn add(&mut self, count: u64, each: Self) {
+        self.cpu = self.cpu.saturating_add(count.saturating_mul(each.cpu));
+        self.memory = self.memory.saturating_add(count.saturating_mul(each.memory));
+    }
+
+    /// Adds a container if the pod has it. `tests/assess/state.rs` compares these figures with the rendered ones.
+    const fn with(mut self, present: bool, cpu: u64, mebibytes: u64) -> Self {
+        self.add(present as u64, Self { cpu, memory: mebibytes << 20 });
+        self
+    }
+}
+
+impl Sum<(u64, Self)> for Request {
+    fn sum<I: Iterator<Item = (u64, Self)>>(pods: I) -> Self {
+        let mut all = Self::default();
+        pods.for_each(|(count, each)| all.add(count, each));
+        all
+    }
+}
+
+/// The zones that the scheduler may choose.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Zones {
+    /// The zones differ by at most one pod, and a lost zone does not count (F-K8-15).
+    Even,
+    /// Any zone. A preference is no promise (F-K8-09).
+    Any,
+    /// No zone gets more than its share, and a volume keeps each pod where it started (F-K8-18).
+    Bound,
+    /// The blueprint gives each pod its zone.
+    Pinned(Vec<String>),
+}
+
+/// The pods under one disruption budget: a Deployment, a StatefulSet or a Redis shard.
+#[derive(Debug, Clone)]
+pub struct Workload<'a> {
+    /// Its component; of a shard, the declared primary.
+    pub component: &'a Component,
+    /// How many pods always run.
+    pub pods: u64,
+    /// The requests of one pod, with its sidecars.
+    pub request: Request,
+    /// A pod that finds no place evicts pods with a lower value.
+    pub priority: u64,
+    /// Where its pods may run.
+    pub zones: Zones,
+    /// Whether a node gets a second pod only after every node has one, if at all.
+    pub apart: bool,
+    /// `maxUnavailable` of its disruption budget.
+    pub budget: u64,
+}
+
+impl Workload<'_> {
+    /// Whether Kubernetes replaces its pods when their node is lost (F-K8-12).
+    pub const fn moves(&self) -> bool {
+        matches!(self.zones, Zones::Even | Zones::Any)
+    }
+}
+
+/// The workloads of a region, in the order of the plan.
+pub fn all<'a>(blueprint: &Blueprint, plan: &'a RegionPlan<'_>) -> Vec<Workload<'a>> {
+    plan.components.iter().filter_map(|component| workload(blueprint, plan, component)).collect()
+}
+
+fn workload<'a>(blueprint: &Blueprint, plan: &RegionPlan<'_>, component: &'a Component) -> Option<Workload<'a>> {
+    let Runs::Pods(pods @ 1..) = component.runs else { return None };
+    let exporters = blueprint.spec.monitoring.as_ref().map(|monitoring| &monitoring.exporters);
+    let new = |tier: Option<&raw::Name>, zones: Zones, request| {
+        let priority = tier.and_then(|name| blueprint.spec.objectives.tiers.get(name)).map_or(0, priority);
+        Workload { component, pods: pods as u64, request, priority, apart: zones != Zones::Even, zones, budget: 1 }
+    };
+    let fixed = |cpu, mebibytes| Request::default().with(true, cpu, mebibytes);
+    let postgres = || blueprint.postgres(component.item()).map(|cluster| &cluster.spec);
+    Some(match component.id.kind {
+        Kind::Service => {
+            let spec = &blueprint.service(component.item())?.spec;
+            let zones = if spec.spread.zone == SpreadMode::Hard { Zones::Even } else { Zones::Any };
+            let pods = new(spec.tier.as_ref(), zones, Request::new(spec.resources.cpu(), spec.resources.memory()));
+            Workload { apart: spec.spread.node == SpreadMode::Hard, budget: spec.disruption.into(), ..pods }
+        }
+        // The installation of Istio decides these requests, so they are an assumption.
+        Kind::Proxy => new(proxy_tier(blueprint), Zones::Even, fixed(100, 128)),
+        Kind::Etcd => new(postgres()?.tier.as_ref(), Zones::Bound, fixed(100, 256)),
+        Kind::Router => new(postgres()?.tier.as_ref(), Zones::Even, fixed(100, 128)),
+        Kind::Pool => {
+            let spec = postgres()?;
+            let own = Request::new(spec.pool.resources.cpu, spec.pool.resources.memory);
+            new(spec.tier.as_ref(), Zones::Even, own.with(exporters.is_some_and(|e| e.pgbouncer.is_some()), 10, 32))
+        }
+        Kind::Member => {
+            let spec = postgres()?;
+            let own = spec.resources.as_ref().unwrap_or(&MEMBER);
+            let request = Request::new(own.cpu, own.memory)
+                .with(spec.backup.is_some(), 100, 128)
+                .with(exporters.is_some_and(|e| e.postgres.is_some()), 20, 64)
+                .with(spec.backup.is_some() && exporters.is_some_and(|e| e.pgbackrest.is_some()), 20, 64);
+            new(spec.tier.as_ref(), Zones::Bound, request)
+        }
+        Kind::RedisNode => {
+            let store = blueprint.redis(component.item())?;
+            let nodes = store.nodes(plan.region);
+            let shard = nodes.iter().find(|node| node.is_primary() && node.name == component.id.name)?.shard;
+            let zones: Vec<_> = nodes.into_iter().filter(|node| node.shard == shard).map(|node| node.zone).collect();
+            let exported = exporters.is_some_and(|e| e.redis.is_some());
+            let request = Request::of_redis(store).with(store.spec.is_sentinel(), 20, 64).with(exported, 10, 64);
+            Workload { pods: zones.len() as u64, ..new(store.spec.tier.as_ref(), Zones::Pinned(zones), request) }
+        }
+        _ => return None,
+    })
+}
+
+/// The tier of the mesh's proxies: the one with the shortest RTO, if a service uses it.
+pub fn proxy_tier(blueprint: &Blueprint) -> Option<&raw::Name> {
+    let (name, _) = blueprint.spec.objectives.tiers.iter().min_by_key(|(_, tier)| (tier.rto.is_none(), tier.rto))?;
+    services(blueprint).any(|service| service.spec.tier.as_ref() == Some(name)).then_some(name)
+}
+
+/// The value of a tier's PriorityClass.
+pub fn priority(tier: &raw::Tier) -> u64 {
+    tier.priority.map_or_else(|| default_priority(tier.rto), u64::from)
+}
+
+/// The shorter the RTO, the higher. It depends on the tier's own RTO alone: the value of a PriorityClass is immutable,
+/// so another tier must not shift it.
+fn default_priority(rto: Option<Duration>) -> u64 {
+    rto.map_or(LOWEST_PRIORITY, |rto| HIGHEST_PRIORITY.saturating_sub(rto.secs()).max(LOWEST_PRIORITY + 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shorter_rto_has_the_higher_priority() {
+        let of = |secs| default_priority(Some(Duration::from_secs(secs)));
+        assert!(of(60) > of(900) && of(900) > of(3600) && of(30 * 86_400) > default_priority(None));
+    }
+}
