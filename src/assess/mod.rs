@@ -8,6 +8,7 @@ pub mod people;
 pub mod region;
 pub mod restore;
 pub mod scenarios;
+pub mod state;
 pub mod time;
 pub mod working;
 

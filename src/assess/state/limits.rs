@@ -1,0 +1,275 @@
+//! What runs out as the load rises, and at which multiple of the declared load (X-K8-14).
+
+use std::collections::BTreeSet;
+
+use super::model::{Count, Factor, Limit, Measure, Survival};
+use super::question::Load;
+use super::serving::reads_copy;
+use super::site::Site;
+use super::span::{Span, first};
+use crate::blueprint::budget::{Budget, RESERVED};
+use crate::blueprint::{NeedTarget, Postgres, Service, raw};
+use crate::plan::Kind;
+use crate::plan::connections::Connection;
+use crate::plan::workloads::Request;
+
+/// An amount that grows with the load: `each` × ⌈load × `base` / `per`⌉, with the second factor kept `within` bounds.
+struct Term {
+    base: u64,
+    per: u64,
+    within: Span,
+    each: u64,
+}
+
+impl Term {
+    const OPEN: Span = Span { least: 0, most: u64::MAX };
+
+    const fn pods(load: raw::Load, within: Span, each: u64) -> Self {
+        Self { base: load.base.per_minute(), per: load.per_pod.per_minute(), within, each }
+    }
+
+    fn at(&self, load: Load) -> Span {
+        let steps = (u128::from(load.0) * u128::from(self.base)).div_ceil((u128::from(self.per) * 100).max(1));
+        Span::exact(u64::try_from(steps).unwrap_or(u64::MAX).clamp(self.within.least, self.within.most)) * self.each
+    }
+}
+
+/// What a load needs of one limit.
+#[derive(Default)]
+struct Demand {
+    fixed: Span,
+    terms: Vec<Term>,
+    missing: BTreeSet<String>,
+    formula: String,
+}
+
+impl Demand {
+    fn new(formula: impl Into<String>) -> Self {
+        Self { formula: formula.into(), ..Self::default() }
+    }
+
+    /// Adds an amount of which only the bounds are known, because a field is missing.
+    fn lacks(&mut self, field: String, bounds: Span) {
+        self.fixed = self.fixed + bounds;
+        self.missing.insert(field);
+    }
+
+    /// Adds so much for each pod of a service.
+    fn per_pod(&mut self, site: &Site<'_>, service: &Service, each: u64) {
+        let within = replicas(site, service);
+        match service.spec.load {
+            _ if within.least == within.most => self.fixed = self.fixed + within * each,
+            Some(load) => self.terms.push(Term::pods(load, within, each)),
+            None => self.lacks(format!("services.{}.load", service.name), within * each),
+        }
+    }
+
+    /// Adds what the services of a region open at a cluster through the `counted` connections.
+    fn connect(&mut self, site: &Site<'_>, cluster: &Postgres, counted: impl Fn(&Connection) -> bool) {
+        for client in site.plan.clients.iter().filter(|client| replicas(site, client.service).most > 0) {
+            let needs = client.connections.iter().filter(|it| counted(it)).map(|it| &it.need);
+            for need in needs.filter(|need| need.target == NeedTarget::Postgres && need.name == cluster.name) {
+                let field = || format!("services.{}.needs.{}.poolSize", client.service.name, need.reference);
+                match need.spec.pool_size {
+                    Some(size) => self.per_pod(site, client.service, size.into()),
+                    None => self.lacks(field(), Term::OPEN),
+                }
+            }
+        }
+    }
+
+    fn at(&self, load: Load) -> Span {
+        self.fixed + self.terms.iter().map(|term| term.at(load)).sum()
+    }
+}
+
+/// A limit before it is judged.
+struct Supply<'a> {
+    name: String,
+    region: Option<&'a str>,
+    field: String,
+    unit: Measure,
+    available: Count,
+}
+
+impl Supply<'_> {
+    fn against(self, demand: &Demand, load: Load) -> Limit {
+        let Self { name, region, field, unit, available } = self;
+        let mut missing: Vec<String> = demand.missing.iter().cloned().collect();
+        let (needed, has) = (demand.at(load), available.span().unwrap_or(Term::OPEN));
+        let known = match missing.first() {
+            Some(field) if needed.most == u64::MAX => Count::missing(field),
+            _ => Count::of(needed, &demand.formula),
+        };
+        if available.span().is_none() {
+            missing.insert(0, field.clone());
+        }
+        let outcome = match (needed.most <= has.least, needed.least <= has.most) {
+            (true, _) => Survival::Holds,
+            (false, false) => Survival::Fails,
+            _ if missing.is_empty() => Survival::MayFail,
+            _ => Survival::Unknown,
+        };
+        // The highest load that still holds.
+        let last = |breaks: &dyn Fn(Span) -> bool| {
+            let search = || first(Load::MOST.0, |load| breaks(demand.at(Load(load + 1)))) as f64 / 100.0;
+            breaks(demand.at(Load::MOST)).then(search)
+        };
+        let (least, most) = (last(&|it| it.most > has.least), last(&|it| it.least > has.most));
+        if least.is_none() {
+            missing.clear();
+        }
+        let formula = format!("{} ≤ {}", demand.formula, available.source);
+        let factor = match missing.first() {
+            Some(field) if most.is_none() => Factor { least: None, most, source: Count::missing(field).source },
+            _ if least.is_none() => Factor { least, most, source: format!("{formula}, even at replicas.max") },
+            _ => Factor { least, most, source: formula },
+        };
+        Limit {
+            name,
+            region: region.map(str::to_owned),
+            field,
+            outcome,
+            unit,
+            needed: known,
+            available,
+            factor,
+            missing,
+        }
+    }
+}
+
+/// The limits of the regions that are left: those that break in their order, the unknown ones, then the rest.
+pub fn all(sites: &[&Site<'_>], load: Load) -> Vec<Limit> {
+    let mut limits = Vec::new();
+    for site in sites {
+        limits.extend(site.plan.clients.iter().filter_map(|client| pods(site, client.service, load)));
+        limits.extend(nodes(site, ("CPU", Measure::Millicores), |it| it.cpu, load));
+        limits.extend(nodes(site, ("memory", Measure::Bytes), |it| it.memory, load));
+        limits.extend(site.blueprint.postgres.iter().filter_map(|cluster| pool(site, cluster, load)));
+    }
+    for cluster in sites.iter().take(1).flat_map(|site| &site.blueprint.postgres) {
+        if sites.iter().any(|site| cluster.role(site.plan.region).is_some()) {
+            limits.push(connections(sites, cluster, load));
+            limits.extend(wal(sites, cluster, load));
+        }
+    }
+    let factor = |limit: &Limit| limit.factor.least.unwrap_or(f64::INFINITY);
+    limits.sort_by(|a, b| factor(a).total_cmp(&factor(b)).then(a.missing.is_empty().cmp(&b.missing.is_empty())));
+    limits
+}
+
+/// The fewest and the most pods that a service asks for.
+fn replicas(site: &Site<'_>, service: &Service) -> Span {
+    let (min, max) = service.replicas(site.plan.region);
+    Span::new(min.into(), if service.autoscaled(site.plan.region) { max } else { min }.into())
+}
+
+fn pods(site: &Site<'_>, service: &Service, load: Load) -> Option<Limit> {
+    let (tally, asked) = (site.tally(Kind::Service, &service.name)?, replicas(site, service));
+    let (at, mut demand) = (format!("services.{}", service.name), Demand::default());
+    match service.spec.load {
+        Some(own) => {
+            demand.formula = format!("⌈load × base {} / perPod {}⌉", own.base, own.per_pod);
+            demand.terms.push(Term::pods(own, Term::OPEN, 1));
+        }
+        None => demand.lacks(format!("{at}.load"), Term::OPEN),
+    }
+    let (field, available) = if site.schedule.nodes.is_some() && tally.running.least < tally.before {
+        let most = if tally.running.most < tally.before { tally.running.most } else { asked.most };
+        (site.nodes_field(), Count::of(Span::new(tally.running.least, most), "the pods that find a place (X-K8-13)"))
+    } else if service.autoscaled(site.plan.region) {
+        (format!("{at}.replicas.max"), Count::of(Span::exact(asked.most), format!("replicas.max {}", asked.most)))
+    } else {
+        (format!("{at}.replicas.min"), Count::of(asked, format!("{asked} pods without autoscale")))
+    };
+    let name = format!("pods of {}", service.name);
+    Some(Supply { name, region: Some(site.name()), field, unit: Measure::Pods, available }.against(&demand, load))
+}
+
+fn nodes(site: &Site<'_>, (what, unit): (&str, Measure), get: fn(Request) -> u64, load: Load) -> Option<Limit> {
+    site.pods().next()?;
+    let mut demand = Demand::new("Σ pods × requests");
+    for (workload, fate) in site.pods() {
+        let (component, each) = (workload.component, get(workload.request));
+        match site.blueprint.service(component.item()).filter(|_| component.id.kind == Kind::Service) {
+            Some(service) => demand.per_pod(site, service, each),
+            None if workload.moves() => demand.fixed = demand.fixed + Span::exact(workload.pods) * each,
+            None => demand.fixed = demand.fixed + fate.left * each,
+        }
+    }
+    let field = site.nodes_field();
+    let available = match site.schedule.nodes.zip(site.plan.region.spec.nodes) {
+        Some((left, raw::Nodes { cpu, memory, .. })) => {
+            let one = if unit == Measure::Bytes { memory.to_string() } else { cpu.to_string() };
+            Count::of(left * get(Request::new(cpu, memory)), format!("{left} nodes × {one} (R-K8-14)"))
+        }
+        None => Count::missing(&field),
+    };
+    let name = format!("{what} of the nodes");
+    Some(Supply { name, region: Some(site.name()), field, unit, available }.against(&demand, load))
+}
+
+const fn is_pooled(connection: &Connection) -> bool {
+    matches!(connection.entry, Some((Kind::Pool, _)))
+}
+
+fn pool(site: &Site<'_>, cluster: &Postgres, load: Load) -> Option<Limit> {
+    let (pools, clients) = (site.tally(Kind::Pool, &cluster.name)?.running, cluster.spec.pool.clients);
+    let mut demand = Demand::new("Σ pods × poolSize");
+    demand.connect(site, cluster, is_pooled);
+    let supply = Supply {
+        name: format!("pool clients of {}", cluster.name),
+        region: Some(site.name()),
+        field: format!("postgres.{}.pool.clients", cluster.name),
+        unit: Measure::Connections,
+        available: Count::of(pools * clients.into(), format!("{pools} pools × {clients} clients")),
+    };
+    (demand.at(load).most > 0).then(|| supply.against(&demand, load))
+}
+
+/// The connections at the writer. If its region is lost, they are those at the copy that takes over.
+fn connections(sites: &[&Site<'_>], cluster: &Postgres, load: Load) -> Limit {
+    // A pool on hosts leads to its own region.
+    let leading = if cluster.on_kubernetes() { sites.len() } else { 1 };
+    let pools = sites.iter().filter_map(|site| site.tally(Kind::Pool, &cluster.name)).take(leading);
+    let (pools, size): (Span, _) = (pools.map(|tally| tally.running).sum(), cluster.spec.pool.size());
+    let mut demand = Demand::new(format!("{pools} pools × {size} + Σ direct pods × poolSize + {RESERVED} reserved"));
+    demand.fixed = pools * size.into() + Span::exact(RESERVED);
+    for site in sites {
+        demand.connect(site, cluster, |it| !is_pooled(it) && !reads_copy(site, it));
+    }
+    let field = format!("postgres.{}.parameters.max_connections", cluster.name);
+    // A provider has its own default.
+    let known = cluster.is_rendered() || cluster.spec.parameters.keys().any(|name| name.as_str() == "max_connections");
+    let available = match Budget::of(&[], cluster, &[]).filter(|_| known) {
+        Some(Budget { most, .. }) => Count::of(Span::exact(most), format!("max_connections {most} (X-PG-6)")),
+        None => Count::missing(&field),
+    };
+    let name = format!("connections of {}", cluster.name);
+    Supply { name, region: None, field, unit: Measure::Connections, available }.against(&demand, load)
+}
+
+/// Standbys fall behind for good once the primary writes faster than they replay.
+fn wal(sites: &[&Site<'_>], cluster: &Postgres, load: Load) -> Option<Limit> {
+    let members = sites.iter().filter_map(|site| site.tally(Kind::Member, &cluster.name));
+    if cluster.is_rendered() && members.map(|tally| tally.running.most).sum::<u64>() < 2 {
+        return None;
+    }
+    let (at, data) = (format!("postgres.{}.data", cluster.name), cluster.spec.data.as_ref());
+    let mut demand = Demand::default();
+    match data.and_then(|data| data.wal_per_hour) {
+        Some(wal) => {
+            demand.formula = format!("load × walPerHour {wal}");
+            demand.terms.push(Term { base: wal.get(), per: 1, within: Term::OPEN, each: 1 });
+        }
+        None => demand.lacks(format!("{at}.walPerHour"), Term::OPEN),
+    }
+    let field = format!("{at}.replayThroughput");
+    let available = match data.and_then(|data| data.replay_throughput) {
+        Some(replay) => Count::of(Span::exact(replay.per_hour()), format!("replayThroughput {replay}")),
+        None => Count::missing(&field),
+    };
+    let name = format!("WAL replay of {}", cluster.name);
+    Some(Supply { name, region: None, field, unit: Measure::BytesPerHour, available }.against(&demand, load))
+}

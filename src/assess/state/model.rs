@@ -1,0 +1,223 @@
+//! The answer to `--lose` and `--load`.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::span::Span;
+
+/// The system after some losses and under some load, once the controllers have acted and before people do.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct State {
+    /// The losses, as in `--lose`.
+    pub lost: Vec<String>,
+    /// The multiple of the declared load, as in `--load`.
+    pub load: Option<String>,
+    /// The regions, the primary first.
+    pub regions: Vec<RegionState>,
+    /// The limits, in the order in which a rising load breaks them.
+    pub limits: Vec<Limit>,
+}
+
+impl State {
+    /// The worst outcome. Limits count only if a load was asked for.
+    pub fn outcome(&self) -> Survival {
+        let items = self.regions.iter().flat_map(|region| &region.items).map(|item| item.outcome);
+        let limits = self.limits.iter().filter(|_| self.load.is_some()).map(|limit| limit.outcome);
+        items.chain(limits).max().unwrap_or(Survival::Holds)
+    }
+
+    /// Whether something stops serving, or may.
+    pub fn fails(&self) -> bool {
+        self.outcome() >= Survival::MayFail
+    }
+}
+
+/// Whether something keeps serving.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Survival {
+    /// It does in every case.
+    Holds,
+    /// The blueprint does not say enough.
+    Unknown,
+    /// It depends on where pods and primaries are.
+    MayFail,
+    /// It does in no case.
+    Fails,
+}
+
+impl Survival {
+    /// Whether a count reaches what is needed.
+    pub(super) const fn of(count: Span, needed: u64) -> Self {
+        match (count.least >= needed, count.most >= needed) {
+            (true, _) => Self::Holds,
+            (false, true) => Self::MayFail,
+            (false, false) => Self::Fails,
+        }
+    }
+}
+
+/// One region after the losses.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct RegionState {
+    /// Its name.
+    pub name: String,
+    /// Whether all of its zones are lost. It then lists only the items that no other region takes over by itself.
+    pub lost: bool,
+    /// Whether the losses take anything from it.
+    pub damaged: bool,
+    /// Its pods and the programs on its hosts.
+    pub parts: Vec<Replicas>,
+    /// All pods that find no place; null in a region without pods.
+    pub unplaced: Option<Count>,
+    /// Its data stores and services.
+    pub items: Vec<Serving>,
+}
+
+/// The instances of one workload, Redis shard or program on hosts.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Replicas {
+    /// The field that it comes from, and the number of a shard.
+    pub name: String,
+    /// Its Deployment or StatefulSet; of a shard, that of the declared primary. Null on hosts.
+    pub object: Option<String>,
+    /// How many run before the losses.
+    pub before: Count,
+    /// How many the losses leave.
+    pub left: Count,
+    /// How many run after Kubernetes has replaced what it can.
+    pub running: Count,
+    /// How many pods find no place; null on hosts.
+    pub unplaced: Option<Count>,
+    /// How many evictions its disruption budget still allows; null on hosts.
+    pub headroom: Option<Count>,
+    /// The percentage of the load that the pods carry until the lost ones are replaced; only for services.
+    pub capacity: Option<Count>,
+}
+
+/// Whether a data store, a service or a way to them still serves.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Serving {
+    /// Its field, such as `postgres.main`.
+    pub name: String,
+    /// Whether it serves.
+    pub outcome: Survival,
+    /// The reason.
+    pub because: String,
+    /// The votes that a failover needs.
+    pub quorum: Option<Quorum>,
+    /// The primaries of a Redis store in each zone that is left.
+    pub primaries: Vec<Primaries>,
+}
+
+impl Serving {
+    pub(super) fn new(name: String, outcome: Survival, because: impl Into<String>) -> Self {
+        Self { name, outcome, because: because.into(), quorum: None, primaries: Vec::new() }
+    }
+
+    /// Takes an outcome and its reason if it is worse.
+    pub(super) fn limit(&mut self, outcome: Survival, because: impl Into<String>) {
+        if outcome > self.outcome {
+            (self.outcome, self.because) = (outcome, because.into());
+        }
+    }
+}
+
+/// The voters of a data store.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Quorum {
+    /// Who votes.
+    pub voters: &'static str,
+    /// How many there were.
+    pub before: u64,
+    /// How many make a majority.
+    pub needed: u64,
+    /// How many are left.
+    pub left: Count,
+    /// The formula.
+    pub source: String,
+}
+
+/// The primaries in one zone.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Primaries {
+    /// The zone.
+    pub zone: String,
+    /// How many it has after the failover.
+    pub count: Count,
+}
+
+/// A number or a range with its source. Both bounds are null if it is unknown.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Count {
+    /// The lower bound.
+    pub least: Option<u64>,
+    /// The upper bound.
+    pub most: Option<u64>,
+    /// The formula and its fields, or the field that is missing.
+    pub source: String,
+}
+
+impl Count {
+    pub(super) fn of(span: Span, source: impl Into<String>) -> Self {
+        Self { least: Some(span.least), most: Some(span.most), source: source.into() }
+    }
+
+    pub(super) fn missing(field: &str) -> Self {
+        Self { least: None, most: None, source: format!("{field} is not set") }
+    }
+
+    pub(super) fn span(&self) -> Option<Span> {
+        Some(Span::new(self.least?, self.most?))
+    }
+}
+
+/// What a limit counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Measure {
+    /// Pods.
+    Pods,
+    /// Thousandths of a core.
+    Millicores,
+    /// Bytes of memory.
+    Bytes,
+    /// Connections.
+    Connections,
+    /// Bytes of WAL in an hour.
+    BytesPerHour,
+}
+
+/// Something that runs out as the load rises.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Limit {
+    /// What runs out.
+    pub name: String,
+    /// Its region; null if all regions share it.
+    pub region: Option<String>,
+    /// The field that sets it.
+    pub field: String,
+    /// Whether it holds at the load that was asked for.
+    pub outcome: Survival,
+    /// What `needed` and `available` count.
+    pub unit: Measure,
+    /// What that load needs.
+    pub needed: Count,
+    /// What the losses leave.
+    pub available: Count,
+    /// The multiple of the declared load above which it breaks.
+    pub factor: Factor,
+    /// The fields without which the factor is unknown.
+    pub missing: Vec<String>,
+}
+
+/// A multiple of the declared load. Both bounds are null if it is unknown or never reached.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Factor {
+    /// In the worst case.
+    pub least: Option<f64>,
+    /// In the best case; null if that case never reaches the limit.
+    pub most: Option<f64>,
+    /// The formula, or why there is no factor.
+    pub source: String,
+}

@@ -1,0 +1,128 @@
+//! Whether the services still serve: each needs a pod of its own and everything that it calls.
+
+use std::collections::BTreeMap;
+
+use super::model::{Serving, Survival};
+use super::site::{Site, Tally};
+use super::stores;
+use crate::blueprint::raw::ReadFrom;
+use crate::blueprint::{NeedTarget, Region};
+use crate::plan::connections::Connection;
+use crate::plan::{Kind, Plan};
+
+/// The items of one region, by name.
+type Items = BTreeMap<String, Serving>;
+
+/// The data stores, proxies and services of a region that is not lost. `writers` are the primary region's stores.
+pub fn items(site: &Site<'_>, writers: &[Serving]) -> Vec<Serving> {
+    let mut all = stores::all(site);
+    for (workload, fate) in site.pods().filter(|(it, _)| matches!(it.component.id.kind, Kind::Service | Kind::Proxy)) {
+        let (name, outcome) = (workload.component.origin.to_string(), Survival::of(fate.running, 1));
+        let mut because = format!("{} of {} pods run", fate.running, workload.pods);
+        if outcome != Survival::Holds {
+            let why = match site.schedule.nodes {
+                None => "is not set, so the replacements may not fit",
+                Some(_) if fate.evictable => "gives its room to a higher tier first",
+                Some(_) => "is short of room",
+            };
+            because = format!("{because}: {} {why}", site.nodes_field());
+        } else if fate.left.least == 0 {
+            because += ", after an outage if all were lost";
+        }
+        all.push(Serving::new(name, outcome, because));
+    }
+    let elsewhere = site.blueprint.services.iter().filter(|service| !service.on_kubernetes());
+    all.extend(elsewhere.map(|service| stores::foreign(site, format!("services.{}", service.name), "platform")));
+    let mut items: Items = all.into_iter().map(|item| (item.name.clone(), item)).collect();
+    pass_on(site, writers, &mut items);
+    items.into_values().collect()
+}
+
+/// Passes each failure on to the callers. Outcomes only get worse, so this ends even if services call each other.
+fn pass_on(site: &Site<'_>, writers: &[Serving], items: &mut Items) {
+    let clients: BTreeMap<_, _> = site.plan.clients.iter().map(|it| (&it.service.name, it)).collect();
+    let mut waiting: Vec<_> = site.plan.clients.iter().collect();
+    while let Some(client) = waiting.pop() {
+        let of = |reference: &str| {
+            let connection = client.connections.iter().find(|it| it.need.reference == reference)?;
+            Some(reach(site, writers, items, connection))
+        };
+        let needs = &client.service.needs;
+        let is_spare = |reference: &str| {
+            needs.iter().any(|it| it.spec.fallback.as_ref().is_some_and(|other| other.as_str() == reference))
+        };
+        let needed = needs.iter().filter(|need| need.spec.fallback.is_some() || !is_spare(&need.reference));
+        let outcomes = needed.filter_map(|need| {
+            let fallback = need.spec.fallback.as_ref().and_then(|other| of(other.as_str()));
+            of(&need.reference).into_iter().chain(fallback).min_by_key(|(outcome, _)| *outcome)
+        });
+        let Some((outcome, what)) = outcomes.max() else { continue };
+        let name = format!("services.{}", client.service.name);
+        let Some(item) = items.get_mut(&name).filter(|item| item.outcome < outcome) else { continue };
+        item.limit(outcome, format!("it needs {what}"));
+        let callers = site.blueprint.callers.get(&name).into_iter().flatten();
+        waiting.extend(callers.filter_map(|at| clients.get(&site.blueprint.services[*at].name).copied()));
+    }
+}
+
+/// Whether a connection to PostgreSQL ends at the copy in its own region, not at the writer.
+pub fn reads_copy(site: &Site<'_>, connection: &Connection) -> bool {
+    let (need, region) = (&connection.need, site.plan.region);
+    let has_copy = || site.blueprint.postgres(&need.name).is_some_and(|cluster| cluster.role(region).is_some());
+    !region.is_primary() && need.spec.read == Some(ReadFrom::Local) && has_copy()
+}
+
+/// The weakest link of a connection.
+fn reach(site: &Site<'_>, writers: &[Serving], items: &Items, connection: &Connection) -> (Survival, String) {
+    let need = &connection.need;
+    let here = |name: &str| (items.get(name).map_or(Survival::Holds, |item| item.outcome), name.to_owned());
+    let end = match need.target {
+        NeedTarget::Postgres if !site.plan.region.is_primary() && !reads_copy(site, connection) => {
+            let outcome = writers.iter().find(|it| it.name == need.reference).map_or(Survival::Fails, |it| it.outcome);
+            (outcome, format!("{} in {}", need.reference, site.blueprint.primary().name))
+        }
+        NeedTarget::Service => here(&need.reference).max(here("edge.mesh")),
+        _ => here(&need.reference),
+    };
+    match (&connection.entry, site.tally(Kind::Pool, &need.name)) {
+        (Some((Kind::Pool, _)), Some(Tally { running, .. })) if Survival::of(running, 1) > end.0 => {
+            (Survival::of(running, 1), format!("{}.pool", need.reference))
+        }
+        _ => end,
+    }
+}
+
+/// The items of a lost region that none of the `left` regions takes over by itself.
+pub fn orphans(plan: &Plan<'_>, lost: &Region, left: &[&Site<'_>]) -> Vec<Serving> {
+    let (blueprint, mut all) = (plan.blueprint, Vec::new());
+    let mut stops = |name: String, because: &str| all.push(Serving::new(name, Survival::Fails, because));
+    let regions = || left.iter().map(|site| site.plan.region);
+    for record in &plan.records {
+        let mut answers = record.answers.iter().filter(|it| it.order.first().is_some_and(|it| it.name == lost.name));
+        let stuck = answers.find_map(|answer| {
+            match answer.order.iter().position(|next| regions().any(|region| region.name == next.name)) {
+                None => Some("it fails over to no region that is left"),
+                Some(at) => (0..at).any(|at| record.is_gated(&answer.order, at)).then_some("people must open its gate"),
+            }
+        });
+        if let Some(because) = stuck {
+            stops(format!("dns.records.{}", record.label), because);
+        }
+    }
+    for cluster in blueprint.postgres.iter().filter(|_| lost.is_primary()) {
+        let because = match regions().find(|region| cluster.role(region).is_some()) {
+            Some(region) => format!("nothing takes writes until people promote its copy in {}", region.name),
+            None => "no other region has a copy".to_owned(),
+        };
+        stops(format!("postgres.{}", cluster.name), &because);
+    }
+    for store in blueprint.redis.iter().filter(|it| it.in_region(lost) && !regions().any(|other| it.in_region(other))) {
+        stops(format!("redis.{}", store.name), "no other region runs it");
+    }
+    for service in blueprint.services.iter().filter(|it| it.replicas(lost).0 > 0) {
+        if regions().all(|region| service.replicas(region).0 == 0) {
+            stops(format!("services.{}", service.name), "no other region runs it");
+        }
+    }
+    all
+}
