@@ -7,7 +7,7 @@ use super::component::{Component, Kind, Runs};
 use super::region::RegionPlan;
 use crate::blueprint::raw::{self, SpreadMode};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
-use crate::blueprint::{Blueprint, Redis};
+use crate::blueprint::{Blueprint, Redis, Region, Service};
 
 /// The highest priority that is given where none is written; an RTO takes its seconds off.
 const HIGHEST_PRIORITY: u64 = 1_000_000;
@@ -76,7 +76,7 @@ pub enum Zones {
 pub struct Workload<'a> {
     /// Its component; of a shard, the declared primary.
     pub component: &'a Component,
-    /// How many pods always run.
+    /// How many pods run under the declared load.
     pub pods: u64,
     /// The requests of one pod, with its sidecars.
     pub request: Request,
@@ -113,10 +113,11 @@ fn workload<'a>(blueprint: &Blueprint, plan: &RegionPlan<'_>, component: &'a Com
     let postgres = || blueprint.postgres(component.item()).map(|cluster| &cluster.spec);
     Some(match component.id.kind {
         Kind::Service => {
-            let spec = &blueprint.service(component.item())?.spec;
+            let service = blueprint.service(component.item())?;
+let (spec, pods) = (&service.spec, running(service, plan.region));
             let zones = if spec.spread.zone == SpreadMode::Hard { Zones::Even } else { Zones::Any };
-            let pods = new(spec.tier.as_ref(), zones, Request::new(spec.resources.cpu(), spec.resources.memory()));
-            Workload { apart: spec.spread.node == SpreadMode::Hard, budget: spec.disruption.into(), ..pods }
+            let plain = new(spec.tier.as_ref(), zones, Request::new(spec.resources.cpu(), spec.resources.memory()));
+            Workload { pods, apart: spec.spread.node == SpreadMode::Hard, budget: spec.disruption.into(), ..plain }
         }
         // The installation of Istio decides these requests, so they are an assumption.
         Kind::Proxy => new(proxy_tier(blueprint), Zones::Even, fixed(100, 128)),
@@ -147,6 +148,17 @@ fn workload<'a>(blueprint: &Blueprint, plan: &RegionPlan<'_>, component: &'a Com
         }
         _ => return None,
     })
+}
+
+/// How many pods carry the declared load of a service.
+pub fn needed(service: &Service) -> u64 {
+    service.spec.load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1))
+}
+
+/// How many pods of a service run: the minimum, or what the autoscaler starts for the declared load.
+pub fn running(service: &Service, region: &Region) -> u64 {
+    let (min, max) = service.replicas(region);
+    if service.autoscaled(region) { needed(service).clamp(min.into(), max.into()) } else { min.into() }
 }
 
 /// The tier of the mesh's proxies: the one with the shortest RTO, if a service uses it.

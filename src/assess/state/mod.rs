@@ -5,6 +5,7 @@
 mod limits;
 mod model;
 mod question;
+mod room;
 mod scheduler;
 mod serving;
 mod site;
@@ -13,6 +14,7 @@ mod stores;
 
 pub use model::{RegionState, State};
 pub use question::{Load, Loss};
+pub use room::Room;
 
 use crate::plan::Plan;
 use site::Site;

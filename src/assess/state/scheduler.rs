@@ -32,6 +32,8 @@ pub struct Schedule {
     pub unplaced: Span,
     /// Whether the nodes cannot run all pods even before the losses.
     pub overfull: bool,
+    /// Whether the nodes that are left cannot hold all replacements, however they are packed.
+    pub short: bool,
 }
 
 /// A zone after the losses.
@@ -83,7 +85,9 @@ pub fn schedule(workloads: &[Workload<'_>], damage: Damage<'_>) -> Schedule {
         cluster.cap(workloads, &mut fates, nodes.most)
     });
     let each: Span = workloads.iter().zip(&fates).map(|(it, fate)| Span::exact(it.pods) - fate.running).sum();
-    Schedule { fates, nodes, unplaced: Span::new(each.least.max(at_least), each.most), overfull }
+    let stuck = workloads.iter().zip(&fates).filter(|(it, _)| !it.moves()).map(|(it, fate)| it.pods - fate.left.most);
+    let short = at_least > stuck.sum();
+    Schedule { short, fates, nodes, unplaced: Span::new(each.least.max(at_least), each.most), overfull }
 }
 
 impl<'a> Cluster<'a> {

@@ -47,12 +47,7 @@ fn pass_on(site: &Site<'_>, writers: &[Serving], items: &mut Items) {
             let connection = client.connections.iter().find(|it| it.need.reference == reference)?;
             Some(reach(site, writers, items, connection))
         };
-        let needs = &client.service.needs;
-        let is_spare = |reference: &str| {
-            needs.iter().any(|it| it.spec.fallback.as_ref().is_some_and(|other| other.as_str() == reference))
-        };
-        let needed = needs.iter().filter(|need| need.spec.fallback.is_some() || !is_spare(&need.reference));
-        let outcomes = needed.filter_map(|need| {
+        let outcomes = client.service.needs.iter().filter_map(|need| {
             let fallback = need.spec.fallback.as_ref().and_then(|other| of(other.as_str()));
             of(&need.reference).into_iter().chain(fallback).min_by_key(|(outcome, _)| *outcome)
         });

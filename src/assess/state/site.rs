@@ -142,7 +142,7 @@ impl<'a> Site<'a> {
         });
         Replicas {
             object: Some(component.id.name.clone()),
-            before: Count::of(Span::exact(*pods), format!("the pods that {} always runs", component.origin)),
+            before: Count::of(Span::exact(*pods), format!("the pods of {} under the declared load", component.origin)),
             left: Count::of(fate.left, spread),
             unplaced: Some(if open { Count::missing(&nodes) } else { unplaced }),
             running: Count::of(fate.running, placed),

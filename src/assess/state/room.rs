@@ -1,0 +1,60 @@
+//! The services whose replacements may find no place after the loss of any nodes or zones.
+
+use std::collections::BTreeMap;
+
+use super::question::{Damage, Loss};
+use super::scheduler::schedule;
+use crate::blueprint::Blueprint;
+use crate::plan::{Kind, Plan, workloads};
+
+/// What a service keeps in the worst case.
+#[derive(Clone, Copy)]
+pub struct Shortage {
+    /// The pods that surely run.
+    pub pods: u64,
+    /// Whether the nodes are too small under every packing. Otherwise the scheduler decides.
+    pub is_certain: bool,
+}
+
+/// The shortages of each service, one for each choice of zones.
+pub type Shortages = BTreeMap<String, Vec<Shortage>>;
+
+/// The shortages in the primary region after one loss, and after two.
+#[derive(Default)]
+pub struct Room {
+    /// After the loss of nodes in one zone.
+    pub nodes: [Shortages; 2],
+    /// After the loss of zones.
+    pub zones: [Shortages; 2],
+}
+
+impl Room {
+    /// Derives them for all services at once. A region that does not declare its nodes has none.
+    pub fn of(blueprint: &Blueprint) -> Self {
+        let region = blueprint.primary();
+        if region.spec.nodes.is_none() {
+            return Self::default();
+        }
+        let (plan, zones) = (Plan::new(blueprint), &region.spec.zones);
+        let workloads = workloads::all(blueprint, &plan.regions[0]);
+        let after = |choices: &mut dyn Iterator<Item = Vec<Loss>>| {
+            let mut all = Shortages::new();
+            for losses in choices {
+                let schedule = schedule(&workloads, Damage { region, losses: &losses });
+                for (workload, fate) in workloads.iter().zip(&schedule.fates) {
+                    if workload.component.id.kind == Kind::Service && fate.running.least < workload.pods {
+                        let shortage = Shortage { pods: fate.running.least, is_certain: schedule.short };
+                        all.entry(workload.component.id.name.clone()).or_default().push(shortage);
+                    }
+                }
+            }
+            all
+        };
+        let lost = || zones.iter().cloned().map(Loss::Zone);
+        let mut pairs = lost().enumerate().flat_map(|(at, one)| lost().take(at).map(move |two| vec![one.clone(), two]));
+        Self {
+            nodes: [1, 2].map(|count| after(&mut zones.iter().map(|zone| vec![Loss::Node(zone.clone()); count]))),
+            zones: [after(&mut lost().map(|one| vec![one])), after(&mut pairs)],
+        }
+    }
+}
