@@ -114,7 +114,7 @@ fn workload<'a>(blueprint: &Blueprint, plan: &RegionPlan<'_>, component: &'a Com
     Some(match component.id.kind {
         Kind::Service => {
             let service = blueprint.service(component.item())?;
-let (spec, pods) = (&service.spec, running(service, plan.region));
+            let (spec, pods) = (&service.spec, running(service, plan.region));
             let zones = if spec.spread.zone == SpreadMode::Hard { Zones::Even } else { Zones::Any };
             let plain = new(spec.tier.as_ref(), zones, Request::new(spec.resources.cpu(), spec.resources.memory()));
             Workload { pods, apart: spec.spread.node == SpreadMode::Hard, budget: spec.disruption.into(), ..plain }

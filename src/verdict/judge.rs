@@ -118,6 +118,7 @@ pub fn assess(blueprint: &Blueprint, failures: &[Failure]) -> Assessment {
         Assessment {
             schema: SCHEMA,
             availability: Vec::new(),
+            state: None,
             system: blueprint.name.clone(),
             environment: blueprint.environment.clone(),
             items: stores.chain(system.services().map(|part| part.item)).collect(),

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::assess::levels::Level;
+use crate::assess::state::State;
 use crate::assess::time::{Bound, Millis, Time};
 use crate::assess::working::{Role, Term, Working};
 use crate::blueprint::raw::Basis;
@@ -25,6 +26,8 @@ pub struct Assessment {
     pub scenarios: Vec<Scenario>,
     /// Empty if only some scenarios were asked for.
     pub availability: Vec<Availability>,
+    /// The answer to `--lose` and `--load`. `scenarios` is empty then.
+    pub state: Option<State>,
 }
 
 /// One kind of failure.

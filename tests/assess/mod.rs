@@ -9,6 +9,7 @@ mod command;
 mod derivations;
 mod mends;
 mod sources;
+mod state;
 
 const LARGE: &str = include_str!("../../blueprints/agentic-platform.yaml");
 

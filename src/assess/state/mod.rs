@@ -12,7 +12,7 @@ mod site;
 mod span;
 mod stores;
 
-pub use model::{RegionState, State};
+pub use model::{Count, Limit, Measure, RegionState, Serving, State, Survival};
 pub use question::{Load, Loss};
 pub use room::Room;
 

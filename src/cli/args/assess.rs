@@ -3,6 +3,7 @@
 use clap::{Args, ValueEnum};
 
 use super::Blueprint;
+use crate::assess::state::{Load, Loss};
 
 /// What to assess, and how to show it.
 #[derive(Debug, Args)]
@@ -18,6 +19,12 @@ pub struct Assess {
     /// List the built-in constants, which `assessment.constants` can replace.
     #[arg(long, conflicts_with_all = ["explain", "solve"])]
     pub constants: bool,
+    /// Show the state after a loss: `zone=NAME`, `region=NAME`, `host=NAME`, or `node=ZONE` for one node there. Repeatable.
+    #[arg(long, value_name = "KIND=NAME", conflicts_with_all = ["explain", "solve", "constants"])]
+    pub lose: Vec<Loss>,
+    /// Show what breaks first at a multiple of the declared load, such as `10x`.
+    #[arg(long, value_name = "FACTOR", conflicts_with_all = ["explain", "solve", "constants"])]
+    pub load: Option<Load>,
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,

@@ -1,14 +1,14 @@
 //! `hagen assess`: the outage and the loss of data in each scenario, beside the targets.
 
 use super::rendering;
-use crate::assess::scenarios;
+use crate::assess::{self, scenarios};
 use crate::cli::args::assess::{Assess, Format};
 use crate::cli::output::Output;
 use crate::cli::{ExitStatus, Failure, inputs};
 use crate::diagnostics::nearest;
-use crate::plan::promised;
+use crate::plan::{Plan, promised};
 use crate::report::assess::blocks::{self, Block};
-use crate::report::assess::{availability, summary, working};
+use crate::report::assess::{availability, state, summary, working};
 use crate::verdict::model::Verdict;
 use crate::verdict::{self, mend};
 
@@ -45,16 +45,22 @@ pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitS
     }
     let of_availability = args.explain.as_ref().is_some_and(|name| name.eq_ignore_ascii_case("availability"));
     let asked = args.explain.as_deref().filter(|_| !of_availability).or(args.solve.as_deref());
-    let failures = chosen(asked.unwrap_or("all"))?;
+    let is_what_if = !args.lose.is_empty() || args.load.is_some();
+    let failures = if is_what_if { Vec::new() } else { chosen(asked.unwrap_or("all"))? };
     let loaded = rendering::loaded(inputs::read(&args.blueprint.files)?, args.blueprint.environment.as_deref())?;
     let Some(blueprint) = &loaded.blueprint else { return Ok(rendering::refuse(&loaded, output)) };
     let mut assessment = verdict::assess(blueprint, &failures);
-    if failures.len() == scenarios::ALL.len() {
+    if is_what_if {
+        assessment.state =
+            Some(assess::state::after(&Plan::new(blueprint), &args.lose, args.load).map_err(Failure::new)?);
+    } else if failures.len() == scenarios::ALL.len() {
         assessment.availability = verdict::availability::assess(blueprint, &assessment);
     }
     mend::search(blueprint, &mut assessment, args.solve.is_some());
     if args.format == Format::Json {
         output.result(&format!("{}\n", serde_json::to_string_pretty(&assessment).unwrap_or_default()));
+    } else if let Some(after) = &assessment.state {
+        print(&state::blocks(after, is_verbose), args.format, output);
     } else if assessment.scenarios.is_empty() {
         output.note(&format!("{} has nothing that can fail in this way", blueprint.name));
     } else if args.explain.is_some() {
@@ -67,5 +73,6 @@ pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitS
         print(&summary::blocks(&assessment, is_verbose), args.format, output);
         output.note("\nTargets are compared with the worst case. `--explain SCENARIO` shows the steps and guesses, and `--verbose` the second failures.");
     }
-    Ok(if assessment.verdict() > Verdict::Holds { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+    let stops = assessment.state.as_ref().is_some_and(assess::state::State::fails);
+    Ok(if stops || assessment.verdict() > Verdict::Holds { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
 }

@@ -2,6 +2,7 @@
 
 pub mod availability;
 pub mod blocks;
+pub mod state;
 pub mod summary;
 pub mod words;
 pub mod working;
