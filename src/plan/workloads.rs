@@ -150,15 +150,16 @@ fn workload<'a>(blueprint: &Blueprint, plan: &RegionPlan<'_>, component: &'a Com
     })
 }
 
-/// How many pods carry the declared load of a service.
-pub fn needed(service: &Service) -> u64 {
-    service.spec.load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1))
+/// How many pods carry the declared load. The blueprint does not say how much of it a secondary region gets.
+pub fn needed(service: &Service, region: &Region) -> u64 {
+    let load = service.spec.load.filter(|_| region.is_primary());
+    load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1))
 }
 
 /// How many pods of a service run: the minimum, or what the autoscaler starts for the declared load.
 pub fn running(service: &Service, region: &Region) -> u64 {
     let (min, max) = service.replicas(region);
-    if service.autoscaled(region) { needed(service).clamp(min.into(), max.into()) } else { min.into() }
+    if service.autoscaled(region) { needed(service, region).clamp(min.into(), max.into()) } else { min.into() }
 }
 
 /// The tier of the mesh's proxies: the one with the shortest RTO, if a service uses it.

@@ -10,7 +10,8 @@ use crate::assess::working::{Term, Working};
 use crate::blueprint::Service;
 use crate::blueprint::raw::{Ingress, Probe, Provider, SpreadMode};
 use crate::blueprint::service::{LIVENESS, ProbeDefault, READINESS, START, seen};
-use crate::plan::edge;
+use crate::path;
+use crate::plan::{edge, workloads};
 
 type Pods<'a> = Part<'a, Service>;
 
@@ -31,16 +32,14 @@ fn start(pods: &Pods<'_>, what: &str, rounds: u32) -> Term {
     if pods.spec.start.is_none() { term.guessed("the default") } else { term }
 }
 
-/// How many pods carry the declared load. The blueprint does not say how much of it a secondary region gets.
+/// How many pods carry the declared load.
 pub fn needed(pods: &Pods<'_>) -> usize {
-    let load = pods.spec.load.as_ref().filter(|_| pods.region.is_primary());
-    load.map_or(1, |load| load.base.per_minute().div_ceil(load.per_pod.per_minute().max(1)).max(1) as usize)
+    workloads::needed(pods, pods.region) as usize
 }
 
 /// How many pods run: the minimum, or what the autoscaler starts for the declared load.
 fn running(pods: &Pods<'_>) -> usize {
-    let least = pods.replicas(pods.region).0 as usize;
-    if pods.spec.autoscale.is_some() { needed(pods).clamp(least, pods.max() as usize) } else { least }
+    workloads::running(pods, pods.region) as usize
 }
 
 /// The return of lost pods counts as outage only if the others cannot carry the load.
@@ -136,6 +135,26 @@ pub fn hang(system: &System<'_>) -> Vec<Case> {
     vec![Case::new("one pod of a service hangs", lost(1)), Case::second("a second pod hangs", lost(2))]
 }
 
+/// The start of the replacements, with a note if the scheduler decides whether they fit.
+fn replaced(pods: &Pods<'_>, hit: Hit<'_>, left: usize) -> (Term, Option<String>) {
+    let (started, region) = (start(pods, "new pods start", 1), pods.region);
+    let Some(nodes) = region.spec.nodes.filter(|_| left < needed(pods)) else { return (started, None) };
+    let all = match hit {
+        Hit::Zones(lost) => &pods.system.room(region).zones[usize::from(lost.len() > 1)],
+        Hit::Nodes(count) | Hit::Primaries(count) => &pods.system.room(region).nodes[usize::from(count > 1)],
+    };
+    let shortages = all.get(&pods.name).into_iter().flatten().filter(|it| it.pods < workloads::needed(pods, region));
+    let at = path!["regions", &region.name, "nodes"];
+    match shortages.map(|it| it.is_certain).max() {
+        Some(true) => {
+            let waits = Term::unbounded("place", format!("new pods find no place on `{at}`"), "X-K8-13");
+            (waits.field(&at.key("count"), nodes.count), None)
+        }
+        Some(false) => (started, Some(format!("New pods may not fit on `{at}`; `--lose` shows the range."))),
+        None => (started, None),
+    }
+}
+
 /// The loss of nodes or zones.
 pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
     if let Some(effect) = provided(pods) {
@@ -163,8 +182,10 @@ pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
         Some(pods.toleration),
         "X-K8-5",
     );
-    let back = toleration.then(start(pods, "new pods start", 1));
+    let (started, doubt) = replaced(pods, hit, left);
+    let back = toleration.then(started);
     let mut effect = with_return(pods, left, node_detection(pods).into(), back);
+    effect.notes.extend(doubt);
     let ingress = edge::ingress(pods.blueprint);
     let is_checked =
         ingress == Ingress::Alb || (ingress == Ingress::GatewayApi && region.spec.provider == Provider::Aws);

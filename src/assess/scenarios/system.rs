@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
+use std::sync::OnceLock;
 
 use super::case::Effect;
 use crate::assess::constants::{Constant, REPAIR};
 use crate::assess::people::{self, Alarm};
+use crate::assess::state::Room;
 use crate::assess::working::{Term, Working};
 use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, Service};
 use crate::document::Path;
@@ -28,6 +30,7 @@ pub struct System<'a> {
     /// The recovery from the loss of a region. The procedure is built on this module, so the caller brings it.
     pub recovery: &'a (dyn Fn(&str) -> Recovery + Sync),
     callers: BTreeMap<&'a str, Vec<(&'a Service, &'a Need)>>,
+    room: OnceLock<BTreeMap<String, Room>>,
 }
 
 /// A service or store in its system.
@@ -56,7 +59,17 @@ impl<'a> System<'a> {
         for service in &blueprint.services {
             service.needs.iter().for_each(|need| callers.entry(&need.reference).or_default().push((service, need)));
         }
-        Self { blueprint, recovery, callers }
+        Self { blueprint, recovery, callers, room: OnceLock::new() }
+    }
+
+    /// The room that lost nodes or zones leave. It is derived when the first service waits for new pods.
+    pub fn room(&self, region: &Region) -> &Room {
+        let all = self.room.get().unwrap_or_else(|| {
+            // The plan is derived in parallel, and a worker that steals another scenario must not find the lock taken.
+            let room = Room::all(self.blueprint);
+            self.room.get_or_init(|| room)
+        });
+        &all[&region.name]
     }
 
     /// The services on any platform that need an item.

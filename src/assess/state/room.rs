@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::question::{Damage, Loss};
 use super::scheduler::schedule;
 use crate::blueprint::Blueprint;
-use crate::plan::{Kind, Plan, workloads};
+use crate::plan::{Kind, Plan, RegionPlan, workloads};
 
 /// What a service keeps in the worst case.
 #[derive(Clone, Copy)]
@@ -19,7 +19,7 @@ pub struct Shortage {
 /// The shortages of each service, one for each choice of zones.
 pub type Shortages = BTreeMap<String, Vec<Shortage>>;
 
-/// The shortages in the primary region after one loss, and after two.
+/// The shortages in one region after one loss, and after two.
 #[derive(Default)]
 pub struct Room {
     /// After the loss of nodes in one zone.
@@ -29,14 +29,17 @@ pub struct Room {
 }
 
 impl Room {
-    /// Derives them for all services at once. A region that does not declare its nodes has none.
-    pub fn of(blueprint: &Blueprint) -> Self {
-        let region = blueprint.primary();
+    /// Derives them for all regions, by name. A region that does not declare its nodes has none.
+    pub fn all(blueprint: &Blueprint) -> BTreeMap<String, Self> {
+        Plan::new(blueprint).regions.iter().map(|plan| (plan.region.name.clone(), Self::of(blueprint, plan))).collect()
+    }
+
+    fn of(blueprint: &Blueprint, plan: &RegionPlan<'_>) -> Self {
+        let (region, zones) = (plan.region, &plan.region.spec.zones);
         if region.spec.nodes.is_none() {
             return Self::default();
         }
-        let (plan, zones) = (Plan::new(blueprint), &region.spec.zones);
-        let workloads = workloads::all(blueprint, &plan.regions[0]);
+        let workloads = workloads::all(blueprint, plan);
         let after = |choices: &mut dyn Iterator<Item = Vec<Loss>>| {
             let mut all = Shortages::new();
             for losses in choices {
