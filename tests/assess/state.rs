@@ -107,6 +107,13 @@ fn postgres_follows_its_quorum_and_its_replication() {
 }
 
 #[test]
+fn a_service_on_another_platform_stops_with_its_database() {
+    let shell = shell(HOSTS, "services: {web: {platform: cloud-run, port: 80, needs: {postgres.main: {}}}}");
+    assert_eq!(item(&state(&shell, "--lose zone=rack-a"), "services.web")["outcome"], "fails");
+    assert_eq!(item(&state(&shell, "--lose zone=rack-b"), "services.web")["outcome"], "unknown");
+}
+
+#[test]
 fn sentinels_may_promote_any_replica_but_need_a_majority() {
     let shell = shell(SENTINEL, "regions: {home: {zones: [a, b, c]}}");
     let one = state(&shell, "--lose zone=a");

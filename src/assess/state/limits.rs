@@ -237,7 +237,7 @@ fn connections(sites: &[&Site<'_>], cluster: &Postgres, load: Load) -> Limit {
     let mut demand = Demand::new(format!("{pools} pools × {size} + Σ direct pods × poolSize + {RESERVED} reserved"));
     demand.fixed = pools * size.into() + Span::exact(RESERVED);
     for site in sites {
-        demand.connect(site, cluster, |it| !is_pooled(it) && !reads_copy(site, it));
+        demand.connect(site, cluster, |it| !is_pooled(it) && !reads_copy(site, &it.need));
     }
     let field = format!("postgres.{}.parameters.max_connections", cluster.name);
     // A provider has its own default.

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::model::{Serving, Survival};
-use super::site::{Site, Tally};
+use super::site::Site;
 use super::stores;
 use crate::blueprint::raw::ReadFrom;
-use crate::blueprint::{NeedTarget, Region};
-use crate::plan::connections::Connection;
-use crate::plan::{Kind, Plan};
+use crate::blueprint::{Need, NeedTarget, Postgres, Region};
+use crate::plan::{Kind, Plan, calls};
 
 /// The items of one region, by name.
 type Items = BTreeMap<String, Serving>;
@@ -40,49 +39,49 @@ pub fn items(site: &Site<'_>, writers: &[Serving]) -> Vec<Serving> {
 
 /// Passes each failure on to the callers. Outcomes only get worse, so this ends even if services call each other.
 fn pass_on(site: &Site<'_>, writers: &[Serving], items: &mut Items) {
-    let clients: BTreeMap<_, _> = site.plan.clients.iter().map(|it| (&it.service.name, it)).collect();
-    let mut waiting: Vec<_> = site.plan.clients.iter().collect();
-    while let Some(client) = waiting.pop() {
-        let of = |reference: &str| {
-            let connection = client.connections.iter().find(|it| it.need.reference == reference)?;
-            Some(reach(site, writers, items, connection))
-        };
-        let outcomes = client.service.needs.iter().filter_map(|need| {
-            let fallback = need.spec.fallback.as_ref().and_then(|other| of(other.as_str()));
-            of(&need.reference).into_iter().chain(fallback).min_by_key(|(outcome, _)| *outcome)
+    let services: Vec<_> = site.blueprint.services.iter().map(|service| (service, calls::needs(service))).collect();
+    let mut callers: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    for caller in &services {
+        caller.1.iter().for_each(|need| callers.entry(&need.reference).or_default().push(caller));
+    }
+    let mut waiting: Vec<_> = services.iter().collect();
+    while let Some((service, called)) = waiting.pop() {
+        let outcomes = service.needs.iter().filter_map(|need| {
+            let spare = need.spec.fallback.iter().filter_map(|it| called.iter().find(|to| to.reference == it.as_str()));
+            [need].into_iter().chain(spare).map(|it| reach(site, writers, items, it)).min_by_key(|link| link.0)
         });
         let Some((outcome, what)) = outcomes.max() else { continue };
-        let name = format!("services.{}", client.service.name);
+        let name = format!("services.{}", service.name);
         let Some(item) = items.get_mut(&name).filter(|item| item.outcome < outcome) else { continue };
         item.limit(outcome, format!("it needs {what}"));
-        let callers = site.blueprint.callers.get(&name).into_iter().flatten();
-        waiting.extend(callers.filter_map(|at| clients.get(&site.blueprint.services[*at].name).copied()));
+        waiting.extend(callers.get(name.as_str()).into_iter().flatten().copied());
     }
 }
 
 /// Whether a connection to PostgreSQL ends at the copy in its own region, not at the writer.
-pub fn reads_copy(site: &Site<'_>, connection: &Connection) -> bool {
-    let (need, region) = (&connection.need, site.plan.region);
+pub fn reads_copy(site: &Site<'_>, need: &Need) -> bool {
+    let region = site.plan.region;
     let has_copy = || site.blueprint.postgres(&need.name).is_some_and(|cluster| cluster.role(region).is_some());
     !region.is_primary() && need.spec.read == Some(ReadFrom::Local) && has_copy()
 }
 
 /// The weakest link of a connection.
-fn reach(site: &Site<'_>, writers: &[Serving], items: &Items, connection: &Connection) -> (Survival, String) {
-    let need = &connection.need;
+fn reach(site: &Site<'_>, writers: &[Serving], items: &Items, need: &Need) -> (Survival, String) {
+    let is_remote = !site.plan.region.is_primary() && !reads_copy(site, need);
     let here = |name: &str| (items.get(name).map_or(Survival::Holds, |item| item.outcome), name.to_owned());
     let end = match need.target {
-        NeedTarget::Postgres if !site.plan.region.is_primary() && !reads_copy(site, connection) => {
+        NeedTarget::Postgres if is_remote => {
             let outcome = writers.iter().find(|it| it.name == need.reference).map_or(Survival::Fails, |it| it.outcome);
             (outcome, format!("{} in {}", need.reference, site.blueprint.primary().name))
         }
         NeedTarget::Service => here(&need.reference).max(here("edge.mesh")),
         _ => here(&need.reference),
     };
-    match (&connection.entry, site.tally(Kind::Pool, &need.name)) {
-        (Some((Kind::Pool, _)), Some(Tally { running, .. })) if Survival::of(running, 1) > end.0 => {
-            (Survival::of(running, 1), format!("{}.pool", need.reference))
-        }
+    // Only a pool on Kubernetes leads to another region.
+    let leads = !is_remote || site.blueprint.postgres(&need.name).is_some_and(Postgres::on_kubernetes);
+    let pooled = need.target == NeedTarget::Postgres && calls::through_pool(site.blueprint, need) && leads;
+    match site.tally(Kind::Pool, &need.name).map(|pools| Survival::of(pools.running, 1)) {
+        Some(outcome) if pooled && outcome > end.0 => (outcome, format!("{}.pool", need.reference)),
         _ => end,
     }
 }

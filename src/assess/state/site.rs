@@ -83,6 +83,7 @@ impl<'a> Site<'a> {
         }
         let source = match self.schedule.nodes {
             _ if self.schedule.overfull => format!("{field} cannot run all pods even without a loss (R-K8-14)"),
+            _ if self.schedule.unplaced.most == 0 => "every pod runs in the end (X-K8-13)".to_owned(),
             Some(nodes) => format!("{nodes} of {field} are left (X-K8-13); pods with volumes do not move (F-K8-12)"),
             None => "pods with volumes do not move (F-K8-12)".to_owned(),
         };

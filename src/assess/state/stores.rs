@@ -39,6 +39,9 @@ fn postgres(site: &Site<'_>, cluster: &Postgres) -> Serving {
         return foreign(site, name, "manager");
     };
     let mut store = Serving::new(name, Survival::of(running, 1), format!("{running} of {before} members run"));
+    if !site.plan.region.is_primary() {
+        store.because += ", as a copy for reads";
+    }
     if let Some(etcd) = site.tally(Kind::Etcd, &cluster.name) {
         let quorum = vote(&mut store, "etcd members", etcd);
         let failsafe = if spec.failover.failsafe { Survival::of(running, before) } else { Survival::Fails };
