@@ -48,7 +48,7 @@ fn services(count: u32, cores: u32, services: &[(&str, &str)]) -> Shell {
 
 #[test]
 fn the_large_blueprint_survives_one_zone_and_not_two() {
-    let shell = shell(LARGE, "");
+    let shell = shell(LARGE, "regions: {us-east-1: {nodes: null}}");
     let one = state(&shell, "--lose zone=us-east-1a");
     assert_eq!(part(&one, "services.l09-gateway", "left"), [3, 4]);
     assert_eq!(part(&one, "postgres.main", "running"), [2, 2]);

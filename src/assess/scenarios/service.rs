@@ -6,7 +6,7 @@ use super::system::{Part, System, each};
 use crate::assess::constants as constant;
 use crate::assess::people::Alarm;
 use crate::assess::time::{Bound, Time};
-use crate::assess::working::{Term, Working};
+use crate::assess::working::{Term, UNSET, Working};
 use crate::blueprint::Service;
 use crate::blueprint::raw::{Ingress, Probe, Provider, SpreadMode};
 use crate::blueprint::service::{LIVENESS, ProbeDefault, READINESS, START, seen};
@@ -155,6 +155,24 @@ fn replaced(pods: &Pods<'_>, hit: Hit<'_>, left: usize) -> (Term, Option<String>
     }
 }
 
+/// Kubernetes evicts the pods of one lost node every 10 s.
+fn queued(pods: &Pods<'_>, hit: Hit<'_>) -> Working {
+    let (region, at) = (&pods.region.spec, path!["regions", &pods.region.name, "nodes", "count"]);
+    let each = region.nodes.map_or(4, |nodes| u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64));
+    let time = Time::between(0, each.saturating_sub(1) * 10_000);
+    let term = Term::new(
+        "eviction",
+        "other lost nodes are evicted first",
+        time,
+        "10 s for each further node of the zone (F-K8-03)",
+    );
+    match (hit, region.nodes) {
+        (Hit::Zones(_), Some(nodes)) => term.field(&at, nodes.count).into(),
+        (Hit::Zones(_), None) => term.field(&at, UNSET).guessed("four nodes in each zone").into(),
+        _ => Working::default(),
+    }
+}
+
 /// The loss of nodes or zones.
 pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
     if let Some(effect) = provided(pods) {
@@ -183,7 +201,7 @@ pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
         "X-K8-5",
     );
     let (started, doubt) = replaced(pods, hit, left);
-    let back = toleration.then(started);
+    let back = toleration.then(queued(pods, hit)).then(started);
     let mut effect = with_return(pods, left, node_detection(pods).into(), back);
     effect.notes.extend(doubt);
     let ingress = edge::ingress(pods.blueprint);

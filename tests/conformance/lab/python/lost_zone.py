@@ -47,7 +47,7 @@ def main(tree, zone, cut, done):
         back = max(became(pod, "True") for pod in own if pod not in lost) - float(cut)
         derived = Scenario([file], "zone-loss", item)
         derived.outage(f"nodes not Ready (their pods {out - seen:.0f} s later)", seen, 1, stall.seconds, only=["node-detection"])
-        derived.outage("lost pods replaced", back, 1, stall.seconds, only=["node-detection", "toleration", "start"])
+        derived.outage("lost pods replaced", back, 1, stall.seconds, only=["node-detection", "toleration", "eviction", "start"])
 
 
 if __name__ == "__main__":
