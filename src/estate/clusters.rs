@@ -20,8 +20,8 @@ impl Estate {
         let mut found = Vec::new();
         let mut left = vec![self.with(self.files.clone())];
         while let Some(estate) = left.pop() {
-            let split = estate.split();
-            if split.is_empty() || found.len() + left.len() + split.len() > CLUSTERS {
+            let split = estate.split(CLUSTERS.saturating_sub(found.len() + left.len()));
+            if split.is_empty() {
                 found.push(estate);
             } else {
                 // Below each of them there may be others: a directory an environment, and in it one a region.
@@ -33,27 +33,34 @@ impl Estate {
 
     /// Some of the files, of the same sources.
     fn with(&self, files: Vec<Arc<File>>) -> Self {
-        Self { named: Arc::clone(&self.named), ..Self::of_files(Arc::clone(&self.sources), files) }
+        Self {
+            named: Arc::clone(&self.named),
+            shared: Arc::clone(&self.shared),
+            ..Self::of_files(Arc::clone(&self.sources), files)
+        }
     }
 
-    /// The files for each of the directories side by side; none where there are no such directories.
-    fn split(&self) -> Vec<Self> {
+    /// The files for each of the directories side by side; none where there are no such directories, or more than `room`.
+    fn split(&self, room: usize) -> Vec<Self> {
         let groups = self.side_by_side();
         let Some(first) = groups.values().min_by_key(|group| group.first().map_or(0, Vec::len)) else {
             return Vec::new();
         };
+        if first.len() > room {
+            return Vec::new();
+        }
+        let directories: Vec<Vec<&str>> = self.files.iter().map(|file| self.directory(file)).collect();
         let clusters = first.iter().map(|one| {
             let name = one.last();
-            let is_others = |file: &File| {
-                let directory = self.directory(file);
-                let mut groups =
-                    groups.values().filter(|group| *group == first || group.iter().any(|other| other.last() == name));
-                groups.any(|group| {
-                    let own = group.iter().find(|other| directory.starts_with(other.as_slice()));
-                    own.is_some_and(|own| own.last() != name)
-                })
-            };
-            let files = self.files.iter().filter(|file| !is_others(file)).cloned().collect();
+            let alike = groups.values().filter(|group| group.iter().any(|other| other.last() == name));
+            let others: BTreeSet<&[&str]> =
+                alike.flatten().filter(|other| other.last() != name).map(Vec::as_slice).collect();
+            let own = self
+                .files
+                .iter()
+                .zip(&directories)
+                .filter(|(_, path)| !(1..=path.len()).any(|depth| others.contains(&path[..depth])));
+            let files = own.map(|(file, _)| Arc::clone(file)).collect();
             self.with(files)
         });
         clusters.collect()

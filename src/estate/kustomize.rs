@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Estate;
-use super::objects::{Object, list_at, objects, text_at};
+use super::objects::{Object, list_at, of_kind, text_at};
 
 /// The files by their names, and the Kustomizations among them.
 pub struct Kustomize<'a> {
     estate: &'a Estate,
-    names: BTreeMap<String, u32>,
+    names: &'a BTreeMap<String, u32>,
     own: BTreeMap<u32, Vec<Object<'a>>>,
 }
 
@@ -16,11 +16,15 @@ impl<'a> Kustomize<'a> {
     /// Those of these files.
     pub fn of(estate: &'a Estate) -> Self {
         let mut own: BTreeMap<u32, Vec<Object<'_>>> = BTreeMap::new();
-        for object in objects(estate).filter(|object| is_kustomization(*object)) {
+        for object in of_kind(estate, "Kustomization")
+            .chain(of_kind(estate, "Component"))
+            .filter(|object| is_kustomization(*object))
+        {
             own.entry(object.node.span.file).or_default().push(object);
         }
-        let named = estate.sources.iter().zip(0u32..).filter(|_| !own.is_empty());
-        let names = named.map(|(source, index)| (plain(&source.name), index)).collect();
+        let named = estate.sources.iter().zip(0u32..);
+        let names =
+            estate.shared.paths.get_or_init(|| named.map(|(source, index)| (plain(&source.name), index)).collect());
         Self { estate, names, own }
     }
 

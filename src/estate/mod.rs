@@ -23,6 +23,7 @@ pub(crate) mod purpose;
 mod recognise;
 pub(crate) mod scalers;
 pub(crate) mod scripts;
+mod search;
 pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
@@ -70,6 +71,8 @@ pub struct Estate {
     whole: bool,
     /// How many directories at the front of each source's name somebody named; empty where nobody said so.
     named: Arc<Vec<usize>>,
+    /// What was derived from the sources so far.
+    shared: Arc<search::Shared>,
 }
 
 impl Estate {

@@ -1,6 +1,7 @@
 //! Which files may be for one cluster. A collection holds systems, or samples, that have nothing to do with each other.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::Estate;
 use super::kustomize::Kustomize;
@@ -10,7 +11,7 @@ use super::objects::{list_at, objects, text_at};
 #[derive(Debug, Default)]
 pub struct Places {
     /// The names of the directories that each file lies in.
-    directories: Vec<Vec<String>>,
+    directories: Arc<Vec<Vec<String>>>,
     /// What is built, by the numbers of the Kustomizations that lead to a file.
     built: BTreeMap<u32, BTreeSet<usize>>,
     /// What stands in a directory and below it.
@@ -71,7 +72,8 @@ impl Places {
             parts.pop();
             parts
         };
-        let directories: Vec<Vec<String>> = estate.sources.iter().map(|source| directory(&source.name)).collect();
+        let all = || Arc::new(estate.sources.iter().map(|source| directory(&source.name)).collect());
+        let directories = Arc::clone(estate.shared.directories.get_or_init(all));
         let mut below: BTreeMap<Vec<String>, Below> = BTreeMap::new();
         for object in objects(estate) {
             let runs = object.template().is_some_and(|template| {

@@ -202,8 +202,7 @@ impl<'a> Cluster<'a> {
             namespaces.entry(part.namespace()).or_default().open = true;
         }
         open |= relabels(estate, &patching);
-        let charts = estate.sources.iter().zip(0u32..).filter(|(source, _)| is_of_chart(&source.name));
-        let charts = charts.map(|(_, index)| index).collect();
+        let charts = estate.matching("charts", |source| is_of_chart(&source.name)).to_vec();
         Self { namespaces, labels, open, whole: estate.is_whole(), charts }
     }
 
@@ -370,9 +369,8 @@ pub fn has_pods_elsewhere(estate: &Estate, selector: Selector<'_>) -> bool {
         let mut pairs = text.lines().filter_map(|line| line.trim().split_once(": "));
         pairs.any(|(key, value)| requirement.holds(&BTreeMap::from([(key, value.trim_matches(['"', '\'']))])))
     };
-    let mut others = estate.sources.iter().zip(0u32..).filter(|(_, index)| !read.contains(index));
-    others
-        .any(|(source, _)| source.text.contains("containers:") && requirements.iter().all(|one| has(&source.text, one)))
+    let mut others = estate.containing("containers:").into_iter().filter(|(_, index)| !read.contains(index));
+    others.any(|(source, _)| requirements.iter().all(|one| has(&source.text, one)))
 }
 
 /// Whether a namespace holds pods of the cluster itself, such as those of its DNS server.

@@ -76,11 +76,11 @@ const EXPORTERS: [Exporter; 10] = [
 
 fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Its chart has an alert on every target that is down.
-    if estate.alerts().is_empty() || estate.sources.iter().any(|source| source.text.contains("kube-prometheus-stack")) {
+    if estate.alerts().is_empty() || estate.mentions(&["kube-prometheus-stack"]) {
         return;
     }
     let is_complete = estate.objects("Prometheus").next().is_some()
-        || estate.sources.iter().any(|source| source.text.contains("rule_files:"));
+        || estate.mentions(&["rule_files:"]);
     let alerts = estate.alerts();
     for exporter in &EXPORTERS {
         let of_it = |alert: &&Alert<'_>| alert.series().any(|series| series.name.starts_with(exporter.prefix));

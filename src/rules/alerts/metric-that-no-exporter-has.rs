@@ -106,7 +106,7 @@ fn instead(name: &str, known: &BTreeSet<&str>) -> String {
 /// What the metrics begin with that another exporter than the known one may have: several for PgBouncer use its name, unless
 /// the files run the known one; and kube-state-metrics had other names before its second release, where they run that.
 fn others(estate: &Estate) -> Vec<&'static str> {
-    let runs = |image: &str| estate.sources.iter().any(|source| source.text.contains(image));
+    let runs = |image: &str| estate.mentions(&[image]);
     let pools = !runs("prometheuscommunity/pgbouncer-exporter");
     let old = runs("kube-state-metrics:v1.") || runs("kube-state-metrics:1.");
     [("pgbouncer_", pools), ("kube_", old)].into_iter().filter_map(|(start, other)| other.then_some(start)).collect()

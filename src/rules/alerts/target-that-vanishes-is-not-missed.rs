@@ -46,11 +46,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     }
     let alerts = estate.alerts();
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
-    let scraping = estate
-        .sources
-        .iter()
-        .zip(0u32..)
-        .filter(|(source, _)| !source.name.ends_with(".md") && source.text.contains("scrape_configs:"));
+    let scraping = estate.containing("scrape_configs:").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
@@ -83,7 +79,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
 
 /// Whether every target is written down: none goes without somebody taking it out.
 fn is_fixed(estate: &Estate) -> bool {
-    let says = |word: &str| estate.sources.iter().any(|source| source.text.contains(word));
+    let says = |word: &str| estate.mentions(&[word]);
     says("static_configs:") && !says("_sd_configs:") && estate.objects("Prometheus").next().is_none()
 }
 
@@ -97,7 +93,7 @@ fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32)
 
 /// Whether the targets of a job are written down, wherever a job of this name is.
 fn is_fixed_job(estate: &Estate, name: &str) -> bool {
-    let jobs = estate.sources.iter().flat_map(|source| source.text.split("- job_name:").skip(1));
+    let jobs = estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
     let mut own = jobs
         .filter(|job| job.split_whitespace().next().is_some_and(|word| word.trim_matches(['"', '\'']) == name))
         .peekable();

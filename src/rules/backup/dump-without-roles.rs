@@ -69,7 +69,7 @@ fn find_dumps_without_roles(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let text = text.to_ascii_lowercase();
         makers.iter().any(|maker| text.contains(maker))
     };
-    if !found.is_empty() && !view.sources.iter().any(|source| creates(&source.text)) {
+    if !found.is_empty() && view.matching(&makers.join(","), |source| creates(&source.text)).is_empty() {
         findings.extend(found);
     }
 }

@@ -134,13 +134,23 @@ impl<'a> Traffic<'a> {
     /// What is sent from outside, each with the workloads that it may reach: routes that take everything of theirs to one
     /// Service, and Services with an external load balancer.
     pub fn ways<'w>(&self, workloads: &'w [Workload<'a>]) -> Vec<(Place, String, Vec<&'w Workload<'a>>)> {
+        let mut behind = BTreeMap::<(&str, &str), Vec<&'w Workload<'a>>>::new();
+        for workload in workloads {
+            let mut names = self.names(workload);
+            names.insert(workload.object.name());
+            for name in names {
+                behind.entry((workload.object.namespace(), name)).or_default().push(workload);
+            }
+        }
+        let candidates = |service: (&'a str, &'a str)| behind.get(&service).into_iter().flatten().copied();
         let mut ways = Vec::new();
         for route in self.routes.iter().filter(|route| route.is_whole) {
-            let reached: Vec<_> = workloads.iter().filter(|workload| self.reaches(route, workload)).collect();
+            let reached: Vec<_> = candidates(route.service).filter(|workload| self.reaches(route, workload)).collect();
             ways.push((route.place.clone(), route.says(), reached));
         }
         for service in self.services.values().flatten().filter(|service| service.kind() == Some("LoadBalancer")) {
-            let reached: Vec<_> = workloads.iter().filter(|workload| self.leads(service, workload)).collect();
+            let name = (service.object.namespace(), service.object.name());
+            let reached: Vec<_> = candidates(name).filter(|workload| self.leads(service, workload)).collect();
             ways.push((service.object.place(), taken(service.object), reached));
         }
         ways

@@ -155,10 +155,7 @@ fn is_set_later(server: Server<'_>, estate: &Estate) -> bool {
     if on && estate.sources.get(server.tree.span.file as usize).is_some_and(|source| is_pattern(&source.name)) {
         return true;
     }
-    let others = estate.sources.iter().enumerate().filter(|(at, _)| *at != server.tree.span.file as usize);
-    on && others
-        .map(|(_, source)| &source.text)
-        .any(|text| text.contains("archive_command") && text.contains("archive-push"))
+    on && estate.containing("archive-push").iter().any(|(source, file)| *file != server.tree.span.file && source.text.contains("archive_command"))
 }
 
 /// Whether nothing stands behind a parameter, with quotes or without.

@@ -36,11 +36,8 @@ pub static RULE: Rule = Rule {
 
 fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Where etcd is started is no file of its own: a unit, a script, Docker Compose.
-    let told = || {
-        estate.sources.iter().any(|source| ["ENABLE_V2", "--enable-v2"].iter().any(|word| source.text.contains(word)))
-    };
-    let is_old =
-        || estate.sources.iter().any(|source| !source.name.ends_with(".md") && source.text.lines().any(pins_old_etcd));
+    let told = || estate.mentions(&["ENABLE_V2", "--enable-v2"]);
+    let is_old = || !estate.matching("old etcd", |source| !source.name.ends_with(".md") && pins_old_etcd(&source.text)).is_empty();
     if estate.of(Kind::Patroni).all(|tree| tree.get("etcd").is_none()) || is_old() {
         return;
     }
@@ -58,9 +55,9 @@ fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Whether a line names a release of etcd that serves the v2 API by default: `etcd:v3.3.27`, `ETCD_VERSION=3.2.9`.
-fn pins_old_etcd(line: &str) -> bool {
-    line.to_ascii_lowercase().split("etcd").skip(1).any(|rest| {
+/// Whether a text names a release of etcd that serves the v2 API by default: `etcd:v3.3.27`, `ETCD_VERSION=3.2.9`.
+fn pins_old_etcd(text: &str) -> bool {
+    text.to_ascii_lowercase().split("etcd").skip(1).any(|rest| {
         let rest = rest.trim_start_matches('_').trim_start_matches("version").trim_start_matches("ver");
         let version = rest.trim_start_matches([':', '=', '-', ' ', '"', '\'', 'v']);
         ["2.3.", "3.0.", "3.1.", "3.2.", "3.3."].iter().any(|old| version.starts_with(old))

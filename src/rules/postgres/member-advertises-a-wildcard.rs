@@ -42,7 +42,7 @@ fn find_wildcard_addresses(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let is_host =
                 |host: &&str| text.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':'));
             if !["0.0.0.0", "[::]", "*"].iter().any(is_host)
-                || estate.sources.iter().any(|source| source.text.contains(&variable))
+                || estate.mentions(&[&variable])
             {
                 continue;
             }

@@ -98,7 +98,7 @@ fn leads(estate: &Estate) -> bool {
     };
     sections(estate).iter().any(|section| section.asks_for_primary().is_some() || may_ask(*section))
         || of_kind(estate, "Service").any(by_role)
-        || estate.sources.iter().any(|source| WORDS.iter().any(|word| source.text.contains(word)))
+        || estate.mentions(&WORDS)
 }
 
 /// Whether a section asks for `/` at Patroni's default port, or at servers that are filled into a template later.

@@ -104,7 +104,7 @@ fn find_unbounded_slots_in_files(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .fix("write `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well below the free space");
         if let Some(slot) = read.filter(|_| !server.patroni) {
             finding = finding.also(slot.place(), "a slot is used");
-        } else if !server.patroni && limit.is_none() && !estate.sources.iter().any(|source| creates_slot(&source.text))
+        } else if !server.patroni && limit.is_none() && !estate.mentions(&CREATES_SLOT)
         {
             lower(&mut finding, Level::Info, "no file creates or uses a slot");
         }
@@ -112,10 +112,8 @@ fn find_unbounded_slots_in_files(estate: &View<'_>, findings: &mut Vec<Diagnosti
     }
 }
 
-/// Whether a script or statement creates a replication slot.
-fn creates_slot(text: &str) -> bool {
-    ["_replication_slot(", "--slot", "--create-slot", "CREATE SUBSCRIPTION"].iter().any(|word| text.contains(word))
-}
+/// How a script or statement creates a replication slot.
+const CREATES_SLOT: [&str; 4] = ["_replication_slot(", "--slot", "--create-slot", "CREATE SUBSCRIPTION"];
 
 /// Where a server that says nothing of a limit shows that it has slots.
 fn keeps_slots(server: Server<'_>, read: Option<Setting<'_>>) -> Option<Place> {

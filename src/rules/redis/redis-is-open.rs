@@ -87,7 +87,7 @@ fn find_unprotected_redis_in_files(estate: &View<'_>, findings: &mut Vec<Diagnos
         }
         // What starts it may add the password: `--requirepass`, or a line at the end of a copy.
         let added = ["--requirepass", "requirepass $", "requirepass \\\"$"];
-        if estate.sources.iter().any(|source| added.iter().any(|word| source.text.contains(word))) {
+        if estate.mentions(&added) {
             continue;
         }
         let open = word(file, "protected-mode").filter(|(_, mode)| mode.eq_ignore_ascii_case("no"));
