@@ -118,7 +118,7 @@ fn a_volume_for_one_node_weighs_by_its_class_and_its_node() {
 fn a_retired_controller_is_one_warning() {
     let text =
         "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\nspec: {ingressClassName: nginx}\n";
-    assert_eq!(levels("K8031", &[("a.yaml", text), ("b.yaml", text)]), [Level::Warning, Level::Info]);
+    assert_eq!(levels("K8031", &[("prod/a.yaml", text), ("prod/b.yaml", text)]), [Level::Warning, Level::Info]);
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn a_redis_for_each_pod_may_be_meant() {
 fn two_tunnels_promise_nothing_of_what_lies_behind() {
     let one = web(1, "resources: {requests: {cpu: 1}}", "");
     for (name, level) in [("api", Level::Warning), ("cloudflared", Level::Info)] {
-        assert_eq!(levels("K8024", &[("a.yaml", &one), ("b.yaml", &web(2, "", "").replace("web", name))]), [level]);
+        assert_eq!(levels("K8024", &[("prod.yaml", &one), ("b.yaml", &web(2, "", "").replace("web", name))]), [level]);
     }
 }
 

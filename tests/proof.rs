@@ -178,3 +178,84 @@ fn branches_of_a_template_and_alerts_without_jobs_are_no_faults() {
         assert_eq!(levels("AL007", &[("a.yaml", &rules)]).len(), found, "{query}");
     }
 }
+
+#[test]
+fn an_image_may_write_the_host_rules() {
+    let patroni = ("patroni.yml", "scope: a\nbootstrap: {}\npostgresql: {}\n");
+    for (text, level) in [("RUN cat rules >> /data/pg_hba.conf\n", Info), ("# pg_hba.conf\n", Warning)] {
+        assert_eq!(levels("PG017", &[patroni, ("Dockerfile", text)]), [level]);
+    }
+}
+
+#[test]
+fn the_title_names_the_parameter_that_is_lost() {
+    for (kept, name, level) in [("1GB", "`wal_keep_size`", Warning), ("64", "`wal_level`", Info)] {
+        let text = format!("scope: a\npostgresql: {{parameters: {{wal_level: replica, wal_keep_size: {kept}}}}}\n");
+        let all = hagen::rules::check_files(&Estate::read([("patroni.yml".to_owned(), text)]));
+        let found = all.iter().find(|found| found.id == "PG003").unwrap();
+        assert_eq!((found.title.split(' ').next(), found.level), (Some(name), level));
+    }
+}
+
+#[test]
+fn a_placeholder_counts_only_if_it_reaches_the_program() {
+    for (head, value, key, level) in [
+        ("", "change_me", "other", Warning),
+        ("", "change_me", "bucket", Info),
+        ("# A template for each site.\n", "change_me", "other", Info),
+        ("", r#""a\n# change_me""#, "other", Info),
+    ] {
+        let text = format!("{head}apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata: {{bucket: {value}}}\n");
+        let overlay = format!(
+            "resources: [../base]\npatches: [{{target: {{name: a}}, patch: '[{{op: add, path: /data/{key}, value: b}}]'}}]\n"
+        );
+        assert_eq!(
+            levels("RD003", &[("base/a.yaml", &text), ("live/kustomization.yaml", &overlay)]),
+            [level],
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn alerts_in_the_values_of_a_chart_count() {
+    let rules = ("a.yaml", "groups: [{name: a, rules: [{alert: A, expr: up == 0}]}]\n");
+    let certificate = ("b.yaml", "apiVersion: cert-manager.io/v1\nkind: Certificate\nmetadata: {name: a}\n");
+    for (rest, count) in
+        [("expr: |\n        cert_expiry < 9", 0), ("expr: up\n      note: cert_expiry", 1), ("# expr: cert_expiry", 1)]
+    {
+        let release = format!(
+            "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nspec:\n  values:\n    rules:\n    - alert: B\n      {rest}\n"
+        );
+        assert_eq!(levels("AL011", &[rules, certificate, ("c.yaml", &release)]).len(), count, "{rest}");
+    }
+}
+
+#[test]
+fn equal_duplicates_block_only_strict_readers() {
+    for (text, level) in [
+        ("objects:\n- apiVersion: v1\n  kind: Pod\n  spec: {a: 1, a: 1}\n", Warning),
+        ("route: {receiver: a, receiver: a}\nreceivers: []\n", Error),
+    ] {
+        let estate = Estate::read([("./a.yaml".to_owned(), text.to_owned())]).below(&[".".to_owned()]);
+        assert_eq!(estate.problems[0].level, level, "{text}");
+    }
+}
+
+#[test]
+fn an_exported_workload_always_has_a_count() {
+    let scaler = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\n\
+                  spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
+    for (status, level) in [("{}", Error), ("{observedGeneration: 4}", Info)] {
+        let text = format!("status: {status}\n{}", web(3, "", ""));
+        assert_eq!(levels("K8010", &[("a.yaml", &text), ("b.yaml", scaler)]), [level]);
+    }
+}
+
+#[test]
+fn every_cluster_sees_a_script_that_all_share() {
+    let (pods, redis) = (web(2, "", ""), "port 6379\nprotected-mode no\n");
+    let start = ("start.sh", "redis-server --requirepass \"$1\"\n");
+    let files = [("a/w.yaml", &*pods), ("b/w.yaml", &*pods), ("a/redis.conf", redis), ("b/redis.conf", redis), start];
+    assert_eq!((levels("RD018", &files[..4]).len(), levels("RD018", &files).len()), (2, 0));
+}

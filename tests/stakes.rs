@@ -102,7 +102,7 @@ fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
     let long = format!("  a: 'one\n{}  end'\n", "  more\n".repeat(40));
     for (name, data, expected) in [
         ("a.yaml", &*long, None),
-        ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Warning)),
+        ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Info)),
         ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
         ("a.yaml", "  a: x\n  a: x\n", Some(Warning)),
         ("a.yaml", "kind: ConfigMap\n", Some(Error)),
@@ -208,4 +208,60 @@ fn advice_on_staying_up_is_a_warning_where_somebody_tries_to() {
     }
     assert_eq!(levels("K8103", &[("a.yaml", &web(2, "", ""))]), [Level::Warning]);
     assert_eq!(levels("K8103", &[("a.yaml", &web(1, "", ""))]), [Level::Info]);
+}
+
+#[test]
+fn old_files_and_copies_of_other_projects_block_nothing() {
+    use Level::{Error, Info, Warning};
+    let text = web(2, "", "") + "---\n" + OLD;
+    for (name, other, expected) in [
+        ("legacy_tools/production.yaml", "notes", [Info, Warning]),
+        ("legacy-api/a.yaml", "legacy-api/kustomization.yaml", [Warning, Error]),
+        ("prod/legacy-api/a.yaml", "notes", [Warning, Error]),
+        ("gold/a.yaml", "notes", [Warning, Error]),
+        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Warning]),
+        ("tool-0.8/deploy/a.yaml", "LICENSE", [Info, Error]),
+        ("patches/a.yaml", "notes", [Info, Error]),
+        ("dispatch/a.yaml", "notes", [Warning, Error]),
+    ] {
+        let files = [(name, &*text), (other, "resources: [a.yaml]\n")];
+        assert_eq!(["K8103", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {other}");
+    }
+    assert_eq!(levels("K8109", &[("tool-0.8/examples/a.yaml", OLD), ("tool-0.8/LICENSE", "")]), [Info]);
+}
+
+#[test]
+fn a_welcome_page_and_a_developer_need_no_advice() {
+    for (more, level) in [("", Level::Info), ("volumeMounts: [{name: site}]", Level::Warning)] {
+        assert_eq!(levels("K8103", &[("a.yaml", &web(2, more, "").replace("shop/web", "nginx"))]), [level]);
+    }
+    let database = web(1, "livenessProbe: {exec: {command: [ok]}}", "").replace("shop/web", "postgres");
+    assert_eq!(levels("K8017", &[("dev/a.yaml", &database)]), [Level::Info]);
+}
+
+#[test]
+fn vagrant_runs_a_demonstration_unless_there_is_an_inventory() {
+    let patroni = ("roles/db/templates/a.yml.j2", "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n");
+    let files = [patroni, ("Vagrantfile", "config.vm.define 'db1'\n"), ("inventory.ini", "db1\n")];
+    assert_eq!(levels("PG021", &files[..2]), [Level::Info]);
+    assert_eq!(levels("PG021", &files), [Level::Warning]);
+}
+
+#[test]
+fn a_retired_controller_and_a_single_pod_matter_in_service() {
+    for (more, level) in [
+        ("", Level::Info),
+        ("rules: [{host: shop.local}]", Level::Info),
+        ("rules: [{host: shop.org}]", Level::Warning),
+        ("tls: [{secretName: a}]", Level::Warning),
+    ] {
+        let text =
+            format!("apiVersion: networking.k8s.io/v1\nkind: Ingress\nspec: {{ingressClassName: nginx, {more}}}\n");
+        assert_eq!(levels("K8031", &[("a.yaml", &text)]), [level], "{more}");
+    }
+    let text = web(1, "resources: {requests: {cpu: 1}}", "") + "---\n" + &web(2, "", "").replace("web", "api");
+    assert_eq!(
+        ["a.yaml", "prod.yaml"].map(|name| levels("K8024", &[(name, &text)])),
+        [[Level::Info], [Level::Warning]]
+    );
 }

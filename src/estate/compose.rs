@@ -1,4 +1,4 @@
-//! Finds PostgreSQL clusters that Docker Compose runs on one machine. Such a cluster demonstrates failover and survives no lost host.
+//! Finds PostgreSQL clusters that Docker Compose or Vagrant runs on one machine. Such a cluster demonstrates failover and survives no lost host.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use super::objects::{at, text_at};
 use super::{Estate, Kind};
 use crate::document::{Node, Source, yaml};
 
-/// The Patroni and PostgreSQL files beside such a Compose file, or up to two directories below it.
+/// The Patroni and PostgreSQL files beside such a Compose file, or up to two directories below it; and those below such a Vagrantfile.
 pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
     let mut files: BTreeSet<u32> =
         estate.of(Kind::Patroni).chain(estate.of(Kind::Postgres)).map(|tree| tree.span.file).collect();
@@ -17,13 +17,23 @@ pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
         return files;
     }
     let directories: Vec<&str> = estate.sources.iter().filter_map(directory_of_cluster).collect();
+    let labs: Vec<&str> = estate.sources.iter().filter_map(|source| directory_of_lab(estate, source)).collect();
     files.retain(|file| {
         let name = estate.sources.get(*file as usize).map_or("", |source| &source.name);
         let mut below = directories.iter().filter_map(|directory| name.strip_prefix(directory));
         // Compose renders no Jinja templates.
         !name.ends_with(".j2") && below.any(|rest| rest.matches('/').count() <= 2)
+            || labs.iter().any(|lab| name.starts_with(lab))
     });
     files
+}
+
+/// The directory of a Vagrantfile that defines machines. An inventory or a published role shows that the files serve other hosts too.
+fn directory_of_lab<'a>(estate: &Estate, source: &'a Source) -> Option<&'a str> {
+    let directory = source.name.strip_suffix("Vagrantfile").filter(|_| source.text.contains("vm.define"))?;
+    let mut below = estate.sources.iter().filter_map(|other| other.name.strip_prefix(directory));
+    let is_for_others = |name: &str| ["hosts", "inventor", "meta/"].iter().any(|start| name.starts_with(start));
+    (!below.any(is_for_others)).then_some(directory)
 }
 
 /// The directory of a Compose file that runs a cluster, with its final `/`.

@@ -90,7 +90,29 @@ impl<'a> Written<'a> {
 pub fn says_nothing_of(estate: &Estate, words: &[&str]) -> bool {
     let alerting = rules(estate).any(|rule| rule.get("alert").is_some());
     let said = |rule: &Node| text_at(rule, &["expr"]).is_some_and(|text| words.iter().any(|word| text.contains(word)));
-    alerting && !rules(estate).any(said)
+    alerting
+        && !rules(estate).any(said)
+        && !in_chart_values(estate).any(|text| words.iter().any(|word| text.contains(word)))
+}
+
+/// The expressions of the alerts in the values of Helm charts. Each chart has its own keys for them, so they are found by text.
+fn in_chart_values(estate: &Estate) -> impl Iterator<Item = &str> {
+    let sources = estate.search("alerts in values", |source| {
+        let is_values = || {
+            source.name.contains("values") || [" values:", " valuesObject:"].iter().any(|key| source.text.contains(key))
+        };
+        !source.name.ends_with(".md") && source.text.contains(" alert:") && is_values()
+    });
+    sources.into_iter().flat_map(|(source, _)| {
+        let text = source.text.as_str();
+        text.match_indices(" expr:").filter_map(move |(start, _)| {
+            let before = text[..start].rsplit('\n').next().filter(|before| !before.contains('#'))?;
+            let mut lines = text[start..].split_inclusive('\n');
+            let first = lines.next()?;
+            let deeper = lines.take_while(|line| line.len() - line.trim_start().len() > before.len() + 1);
+            text.get(start..start + first.len() + deeper.map(str::len).sum::<usize>())
+        })
+    })
 }
 
 /// The level of advice on a configuration of Alertmanager. One in which no receiver sends anything is delivered to be filled in.

@@ -13,13 +13,19 @@ pub enum Purpose {
     Input,
     /// It was put aside.
     Retired,
+    /// A word in its path calls it old, and no Kustomization lists it. It may still run.
+    Legacy,
+    /// It is part of a copy of another project's whole tree, of which a team applies only some files.
+    Copied,
+    /// Its workloads only serve a web server's welcome page.
+    Welcome,
     /// It tells a person what to type, and quotes settings.
     Note,
     /// Its path calls it an example.
     Example,
     /// Its path calls it a test, or the workloads beside it are named like examples. It may still hold data.
     Trial,
-    /// It configures a cluster that Docker Compose runs on one machine.
+    /// It configures a cluster that Docker Compose or Vagrant runs on one machine.
     SingleHost,
     /// The title of a README above it calls it an example.
     Described,
@@ -33,16 +39,20 @@ pub enum Purpose {
 
 /// Words that mark an example, anywhere in a name or a title.
 const EXAMPLE: &str = "benchmark benchmarks chapter cka ckad \
-                       demo demos example examples exercise exercises lesson lessons playground poc quickstart \
+                       demo demos example examples exercise exercises homework lesson lessons playground poc quickstart \
                        sample samples tutorial tutorials workshop";
 /// Words that mark a developer's setup, anywhere in a name.
 const LOCAL: &str = "fake k3d minikube mock";
+/// Words that mark what something else has replaced, anywhere in a name.
+const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
     (Purpose::Retired, "archived attic deprecated obsolete old unused"),
     (Purpose::Development, "dev development doc docs hack kind local"),
-    (Purpose::Vendored, "third-party third_party upstream vendor"),
+    (Purpose::Vendored, VENDORED),
 ];
+/// Names of directories that hold other projects.
+const VENDORED: &str = "third-party third_party upstream vendor";
 /// One image in so many directories is a series of variations: few systems have as many environments.
 const VARIATIONS: usize = 5;
 /// Features of Kubernetes that a course has a directory for.
@@ -75,6 +85,9 @@ pub struct Purposes<'a> {
     exercises: BTreeSet<u32>,
     single_host: BTreeSet<u32>,
     notes: BTreeSet<u32>,
+    welcome: BTreeSet<u32>,
+    /// The directories of unpacked releases that have their own licence, each with its final `/`.
+    copies: Vec<&'a str>,
 }
 
 impl<'a> Purposes<'a> {
@@ -103,6 +116,8 @@ impl<'a> Purposes<'a> {
             exercises,
             single_host: compose::single_host_files(estate),
             notes: notes(estate),
+            welcome: welcome_pages(estate),
+            copies: copies(estate, places),
         }
     }
 
@@ -122,10 +137,19 @@ impl<'a> Purposes<'a> {
                 Some(Purpose::Retired)
             }
             () if self.notes.contains(&file) || is_raw_text(name) && marked.is_some() => Some(Purpose::Note),
+            () if says(LEGACY)
+                && !self.places.is_built(file)
+                && !self.places.is_sample(file)
+                && !directories.iter().any(|own| names_production(own)) =>
+            {
+                Some(Purpose::Legacy)
+            }
             () if says(PRODUCTION) => None,
+            () if self.copies.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Copied),
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
             () if self.exercises.contains(&file) => Some(Purpose::Exercise),
+            () if self.welcome.contains(&file) => Some(Purpose::Welcome),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
             () if says(LOCAL) || name.contains("-kind.") => Some(Purpose::Development),
@@ -153,6 +177,11 @@ pub fn is_production(estate: &Estate, object: Object<'_>) -> bool {
 /// Whether a path mentions production.
 pub fn names_production(path: &str) -> bool {
     has_word(path, PRODUCTION)
+}
+
+/// Whether the name of a file or of its directory calls it a patch.
+pub fn names_patch(path: &str) -> bool {
+    path.rsplit('/').take(2).any(|name| has_word(name, "patch patches"))
 }
 
 /// Why a finding in a file of [`is_raw_text`] is lowered.
@@ -193,6 +222,31 @@ fn notes(estate: &Estate) -> BTreeSet<u32> {
 fn is_unpacked_release(name: &str) -> bool {
     let version = name.rsplit_once('-').map_or("", |(_, last)| last.trim_start_matches('v'));
     version.contains('.') && version.split('.').all(|part| part.parse::<u32>().is_ok())
+}
+
+/// The directories below what was named that hold another project's release with its licence.
+fn copies<'a>(estate: &'a Estate, places: &Places) -> Vec<&'a str> {
+    let licences = estate.search("licences", |source| split(&source.name).1.starts_with("LICENSE")).into_iter();
+    let is_foreign = |name: &String| is_unpacked_release(name) || is_among(name, VENDORED);
+    licences
+        .filter(|(_, file)| places.own(*file).iter().any(is_foreign))
+        .map(|(source, _)| split(&source.name).0)
+        .collect()
+}
+
+/// The files whose workloads all run a stock web server without content, configuration or command.
+fn welcome_pages(estate: &Estate) -> BTreeSet<u32> {
+    let mut files = BTreeMap::new();
+    for object in objects(estate) {
+        for container in object.template().into_iter().flat_map(|pod| list_at(pod, &["spec", "containers"])) {
+            let image = text_at(container, &["image"]).and_then(|image| image.split([':', '@']).next());
+            *files.entry(object.node.span.file).or_insert(true) &= matches!(image, Some("httpd" | "nginx"))
+                && ["args", "command", "env", "envFrom", "volumeMounts"].iter().all(|key| container.get(key).is_none())
+                && object.namespace() == "default"
+                && !is_production(estate, object);
+        }
+    }
+    files.into_iter().filter_map(|(file, is_stock)| is_stock.then_some(file)).collect()
 }
 
 /// Whether the first lines forbid edits. A rendered tree is the user's own, and is judged in full.

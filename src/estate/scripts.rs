@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::diagnostics::Place;
 use crate::document::{Node, Span};
@@ -62,7 +63,7 @@ pub struct Script<'a> {
     pub home: Option<Home<'a>>,
     /// Whether it is a line of cron.
     pub is_line: bool,
-    list: List,
+    list: Arc<List>,
     options: Options,
     offsets: Offsets,
     file: u32,
@@ -79,7 +80,7 @@ pub fn scripts(estate: &Estate) -> Vec<Script<'_>> {
     for file in estate.files.iter().filter(|file| matches!(file.kind, Kind::Shell | Kind::Crontab)) {
         let Some(span) = file.documents.first().map(|document| document.span) else { continue };
         let source = estate.sources.get(span.file as usize).map_or("", |source| source.text.as_str());
-        let Some(text) = source.get(span.start as usize..span.end as usize).filter(|text| speaks(text)) else {
+        let Some(text) = source.get(span.start as usize..span.end as usize) else {
             continue;
         };
         if file.kind == Kind::Crontab {
@@ -91,9 +92,9 @@ pub fn scripts(estate: &Estate) -> Vec<Script<'_>> {
             }));
             continue;
         }
-        let Some(mut script) = Script::read(Cow::Borrowed(text), Offsets::Plain(span.start), span.file) else {
-            continue;
-        };
+        let parse = || speaks(text).then(|| shell::read(text)).flatten().map(Arc::new);
+        let Some(list) = estate.shared.scripts.get((span.file, span.start), parse) else { continue };
+        let mut script = Script::of(Cow::Borrowed(text), list, Offsets::Plain(span.start), span.file);
         let first = text.lines().next().unwrap_or_default();
         if let Some(line) = first.strip_prefix("#!") {
             script.shell = if line.contains("bash") { Shell::Bash } else { Shell::Unknown };
@@ -214,7 +215,12 @@ pub fn mounted<'a>(container: &'a Node, volume: &'a str) -> impl Iterator<Item =
 
 impl<'a> Script<'a> {
     fn read(text: Cow<'a, str>, offsets: Offsets, file: u32) -> Option<Self> {
-        let list = shell::read(&text)?;
+        let list = Arc::new(shell::read(&text)?);
+        Some(Self::of(text, list, offsets, file))
+    }
+
+    /// A script whose commands are parsed already.
+    fn of(text: Cow<'a, str>, list: Arc<List>, offsets: Offsets, file: u32) -> Self {
         let mut variables = BTreeMap::new();
         for run in shell::runs(&text, &list, Options::default()) {
             // `export NAME=value` sets one as well.
@@ -225,7 +231,7 @@ impl<'a> Script<'a> {
             }
         }
         let options = Options::default();
-        Some(Self { text, shell: Shell::Unknown, home: None, is_line: false, list, options, offsets, file, variables })
+        Self { text, shell: Shell::Unknown, home: None, is_line: false, list, options, offsets, file, variables }
     }
 
     /// Takes what the container says of it.

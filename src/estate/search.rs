@@ -4,15 +4,30 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::Estate;
+use super::shell::List;
 use crate::document::Source;
 
 /// The indices of the sources that pass a test, in ascending order.
 type Matches = Arc<[u32]>;
 
+/// Values that are computed once for each key.
+#[derive(Debug, Default)]
+pub(super) struct Memo<K, V>(Mutex<BTreeMap<K, Arc<OnceLock<V>>>>);
+
+impl<K: Ord, V: Clone> Memo<K, V> {
+    /// The value of a key. Only threads that ask for the same key wait for it.
+    pub fn get(&self, key: K, compute: impl FnOnce() -> V) -> V {
+        let cell = Arc::clone(self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default());
+        cell.get_or_init(compute).clone()
+    }
+}
+
 /// What follows from the sources alone. The clusters of an estate share it.
 #[derive(Debug, Default)]
 pub(super) struct Shared {
-    searches: Mutex<BTreeMap<String, Arc<OnceLock<Matches>>>>,
+    searches: Memo<String, Matches>,
+    /// The commands of each backup script, by its file and its start.
+    pub scripts: Memo<(u32, u32), Option<Arc<List>>>,
     /// The sources by their paths, without `.` and `..`.
     pub paths: OnceLock<BTreeMap<String, u32>>,
     /// The names of the directories of each source.
@@ -22,11 +37,8 @@ pub(super) struct Shared {
 impl Estate {
     /// The indices of the sources that pass a test, in ascending order. The result is kept under `key`, so one key needs one test.
     pub(crate) fn matching(&self, key: &str, test: impl Fn(&Source) -> bool) -> Matches {
-        let mut searches = self.shared.searches.lock().unwrap_or_else(PoisonError::into_inner);
-        let search = Arc::clone(searches.entry(key.to_owned()).or_default());
-        drop(searches);
         let passing = self.sources.iter().zip(0u32..).filter(|(source, _)| test(source));
-        Arc::clone(search.get_or_init(|| passing.map(|(_, index)| index).collect()))
+        self.shared.searches.get(key.to_owned(), || passing.map(|(_, index)| index).collect())
     }
 
     /// The sources that [`Self::matching`] finds, each with its index.

@@ -19,8 +19,9 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let places = Places::of(estate);
     let purposes = Purposes::of(estate, &places);
     // Kustomize, Prometheus and Alertmanager reject every duplicate key.
-    let lenient = estate.of(Kind::Kubernetes).chain(estate.of(Kind::Patroni)).map(|tree| tree.span.file);
-    let lenient: BTreeSet<u32> = lenient.filter(|file| !places.is_built(*file)).collect();
+    let strict = estate.of(Kind::PrometheusRules).chain(estate.of(Kind::Alertmanager)).map(|tree| tree.span.file);
+    let mut strict: BTreeSet<u32> = strict.collect();
+    strict.extend(estate.containing("\nscrape_configs:").into_iter().map(|(_, file)| file));
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
@@ -36,14 +37,14 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {
             (Level::Info, "the value is redacted, so nobody applies the file as it is")
-        } else if problem.primary.text == SAME_VALUE && lenient.contains(&span.file) {
+        } else if problem.primary.text == SAME_VALUE && !strict.contains(&span.file) && !places.is_built(span.file) {
             (Level::Warning, "both values are equal; a strict reader still rejects the file")
         } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
             && !["nest", "limit"].iter().any(|word| fault.contains(word))
             && libyaml_accepts(&source.text)
         {
             problem.title = format!("this document and the rest of the file are not checked: {fault}");
-            (Level::Warning, "libyaml accepts the file")
+            (Level::Info, "libyaml accepts the file")
         } else {
             continue;
         };

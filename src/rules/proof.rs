@@ -6,7 +6,7 @@ use crate::document::Span;
 use crate::estate::Estate;
 use crate::estate::objects::{at, list_at};
 use crate::estate::places::Places;
-use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
+use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
 const UNPROVEN: [(&str, &str); 14] = [
@@ -29,6 +29,9 @@ const UNPROVEN: [(&str, &str); 14] = [
 /// Rules whose fault arises only if all the objects of a finding are applied together.
 const COMBINED: [&str; 6] = ["K8003", "K8008", "K8010", "K8011", "K8102", "K8106"];
 
+/// Rules that report a missing field, which a patch has no need to repeat.
+const MISSING: [&str; 7] = ["K8007", "K8011", "K8020", "K8038", "K8101", "K8103", "K8104"];
+
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
     let derived = derived(estate);
@@ -40,6 +43,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
         if derived.iter().any(|object| object.file == span.file && (object.start..object.end).contains(&span.start)) {
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
+        } else if MISSING.contains(&&*found.id) && names_patch(name(span)) && !places.is_built(span.file) {
+            lower(found, Level::Info, "the path marks the file as a patch, so it shows only a part of the object");
         } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {

@@ -8,10 +8,10 @@ use crate::estate::places::Places;
 use crate::estate::purpose::{Purpose, Purposes};
 
 /// Rules that ask for a precaution. The file works without it.
-const ADVICE: [&str; 30] = [
-    "AL001", "AL002", "AL003", "AL009", "AL010", "AL011", "AL012", "AL018", "AL021", "BK017", "K8002", "K8007",
-    "K8015", "K8016", "K8020", "K8021", "K8024", "K8031", "K8032", "K8033", "K8103", "K8104", "K8105", "K8108",
-    "LB004", "LB006", "LB008", "PG024", "PG040", "RD003",
+const ADVICE: [&str; 36] = [
+    "AL001", "AL002", "AL003", "AL009", "AL010", "AL011", "AL012", "AL018", "AL021", "BK017", "K8002", "K8005",
+    "K8007", "K8012", "K8015", "K8016", "K8017", "K8020", "K8021", "K8024", "K8025", "K8031", "K8032", "K8033",
+    "K8103", "K8104", "K8105", "K8108", "LB003", "LB004", "LB006", "LB008", "PG024", "PG039", "PG040", "RD003",
 ];
 
 /// Rules about load, data and access, which an example does not have to protect.
@@ -27,7 +27,10 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         if let Place::Span(span) = found.primary.place
             && let Some(purpose) = purposes.get(span.file)
         {
-            lower(found, highest(&found.id, found.level, purpose), reason(purpose));
+            // Nobody applies the examples that come with another project.
+            let is_unused = purpose == Purpose::Copied && places.is_sample(span.file);
+            let level = if is_unused { Level::Info } else { highest(&found.id, found.level, purpose) };
+            lower(found, level, reason(purpose));
         }
     }
 }
@@ -50,10 +53,11 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         _ if id == "PG022" => Level::Error,
         Purpose::Input | Purpose::Retired | Purpose::Note => Level::Info,
         // Nobody edits the text of another project's alert.
-        Purpose::Vendored if id == "AL017" => Level::Info,
+        Purpose::Vendored | Purpose::Copied if id == "AL017" => Level::Info,
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
+        Purpose::Legacy | Purpose::Copied => Level::Warning,
         Purpose::Example | Purpose::Described | Purpose::Exercise
             if RISKS.contains(&id) || OPERATIONS.contains(&id) =>
         {
@@ -69,10 +73,13 @@ const fn reason(purpose: Purpose) -> &'static str {
     match purpose {
         Purpose::Input => "the file is test data",
         Purpose::Retired => "the path marks the file as no longer used",
+        Purpose::Legacy => "the path marks the file as old, and no Kustomization lists it",
+        Purpose::Copied => "the file is part of a copy of another project",
+        Purpose::Welcome => "the workload only serves a web server's welcome page",
         Purpose::Note => "the file looks like a note",
         Purpose::Example => "the path marks the file as an example",
         Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",
-        Purpose::SingleHost => "a Compose file runs several members of the cluster on one machine",
+        Purpose::SingleHost => "Compose or Vagrant runs several members of the cluster on one machine",
         Purpose::Described => "the title of a README marks the directory as an example",
         Purpose::Exercise => "the files look like a collection of exercises",
         Purpose::Development => "the path marks the file as one for development or documentation",

@@ -6,7 +6,7 @@
 //! on Kubernetes behind a Gateway or nginx, and data stores with `tls`. Hosts need blackbox_exporter, because cert-manager does
 //! not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an override that disables one of
 //! the alerts. In files: there is an Ingress with `tls` or a cert-manager Certificate, and there are alerting rules, but none
-//! monitors certificate expiry.
+//! monitors certificate expiry. Alerts in the values of a Helm chart count.
 //!
 //! # Why it matters
 //! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a data store, an expired

@@ -79,8 +79,7 @@ fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
     if estate.alerts().is_empty() || estate.mentions(&["kube-prometheus-stack"]) {
         return;
     }
-    let is_complete = estate.objects("Prometheus").next().is_some()
-        || estate.mentions(&["rule_files:"]);
+    let is_complete = estate.objects("Prometheus").next().is_some() || estate.mentions(&["rule_files:"]);
     let alerts = estate.alerts();
     for exporter in &EXPORTERS {
         let of_it = |alert: &&Alert<'_>| alert.series().any(|series| series.name.starts_with(exporter.prefix));

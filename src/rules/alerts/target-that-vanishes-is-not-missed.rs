@@ -93,7 +93,8 @@ fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32)
 
 /// Whether the targets of a job are written down, wherever a job of this name is.
 fn is_fixed_job(estate: &Estate, name: &str) -> bool {
-    let jobs = estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
+    let jobs =
+        estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
     let mut own = jobs
         .filter(|job| job.split_whitespace().next().is_some_and(|word| word.trim_matches(['"', '\'']) == name))
         .peekable();

@@ -8,6 +8,7 @@
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
 //! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
 //! It is also a warning if a Kustomization lists only one of the two objects.
+//! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
 //! # Why it matters
 //! A deployment at peak load scales the service back to the count in the manifest. The extra pods stop at once, and the
@@ -73,10 +74,12 @@ fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if let Some((most, place)) = scaler.most() {
             found = found.also(place, format!("the autoscaler may have started {most}"));
         }
-        findings.push(
-            found
-                .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
-                .fix("remove `replicas`"),
-        );
+        found = found
+            .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
+            .fix("remove `replicas`");
+        if at(workload.object.node, &["status", "observedGeneration"]).is_some() {
+            lower(&mut found, Level::Info, "the object was exported from a cluster, where it always has a count");
+        }
+        findings.push(found);
     }
 }

@@ -85,7 +85,9 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 /// The lines of scripts and pipelines that put a variable into an image, with `kubectl set image` or `sed`.
 fn image_commands(estate: &Estate) -> Vec<&str> {
     const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
-    let scripts = estate.search("scripts with images", |source| ENDS.iter().any(|end| source.name.ends_with(end)) && source.text.contains("image"));
+    let scripts = estate.search("scripts with images", |source| {
+        ENDS.iter().any(|end| source.name.ends_with(end)) && source.text.contains("image")
+    });
     let sets = |line: &&str| line.contains("set image ") || line.contains("sed ") && line.contains("image:");
     let pins = |line: &&str| line.contains(":$") && !line.trim_start().starts_with('#');
     scripts.into_iter().flat_map(|(source, _)| source.text.lines()).filter(pins).filter(sets).collect()

@@ -6,7 +6,7 @@
 //! an `nginx.org/` annotation. In a blueprint, validation warns (BP026).
 //!
 //! Replacing the controller is one decision. So the warning points at the controller if it is in the files, and otherwise at the
-//! first Ingress. The other Ingresses get infos.
+//! first Ingress that has TLS or a public host name, or that mentions production. The other Ingresses get infos.
 //!
 //! # Why it matters
 //! The project ended in March 2026. It gets no more releases or fixes, and the controller is exposed to the whole Internet.
@@ -24,7 +24,8 @@
 //! R-K8-31, F-LB-07: ingress-nginx, README.md.
 
 use super::ingress_nginx::{controllers, served};
-use super::objects::{Object, of_kind};
+use super::objects::{Object, list_at, of_kind, text_at};
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -48,7 +49,7 @@ fn find_ingress_nginx(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         findings.push(
             Diagnostic::new(
                 RULE.id,
-                std::mem::replace(&mut level, Level::Info),
+                if is_exposed(estate, ingress) { std::mem::replace(&mut level, Level::Info) } else { Level::Info },
                 Place::Span(span),
                 format!("`{}` is served by ingress-nginx, which is retired", ingress.name().escape_debug()),
             )
@@ -68,4 +69,14 @@ fn find_ingress_nginx(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .fix(FIX),
         );
     }
+}
+
+/// Whether an Ingress shows that it serves more than a developer's machine.
+fn is_exposed(estate: &Estate, ingress: Object<'_>) -> bool {
+    const LOCAL: [&str; 8] =
+        [".example", "example.com", ".invalid", ".local", ".localhost", ".localtest.me", ".nip.io", ".test"];
+    let mut hosts = list_at(ingress.node, &["spec", "rules"]).filter_map(|rule| text_at(rule, &["host"]));
+    hosts.any(|host| host.contains(['.', '$']) && !LOCAL.iter().any(|end| host.ends_with(end)))
+        || list_at(ingress.node, &["spec", "tls"]).next().is_some()
+        || is_production(estate, ingress)
 }

@@ -20,9 +20,10 @@
 //! images (Kibana, pgAdmin), are exempt. The rule skips examples, tests and fields that a kustomize patch in the files may
 //! change.
 //!
-//! In files the finding is a warning if another workload of the same system, other than a tunnel, always has two pods: the single
-//! pod is then the weak point. Otherwise it is an info, because nothing shows that the system must be highly available. For a
-//! workload with neither probes nor resources, the finding is an info: add those first (K8103, K8104).
+//! In files the finding is a warning if the path or metadata mentions production and another workload of the same system, other
+//! than a tunnel, always has two pods: the single pod is then the weak point.
+//! Otherwise it is an info, because nothing shows that the system must be highly available. For a workload with neither
+//! probes nor resources, the finding is an info: add those first (K8103, K8104).
 //!
 //! # Why it matters
 //! A single instance is down whenever its node, zone or process is down. Every rollout and node drain causes an outage.
@@ -49,6 +50,7 @@ use super::workloads::{Workload, containers, shown, workloads};
 use crate::blueprint::raw::{Manager, SpreadMode, Usage};
 use crate::blueprint::{NeedTarget, Postgres, Redis, Region, Service};
 use crate::document::Path;
+use crate::estate::purpose::is_production;
 use crate::plan::{Component, Kind as Part, Plan, RegionPlan};
 use crate::rules::prelude::*;
 
@@ -248,7 +250,8 @@ fn find_single_points_of_failure_in_files(estate: &View<'_>, findings: &mut Vec<
                 && !is_tunnel(other)
                 && !estate.places().are_apart(other.object.node.span.file, file)
         };
-        found.level = if !workload.is_bare() && all.iter().any(doubled) { Level::Warning } else { Level::Info };
+        let matters = !workload.is_bare() && (estate.is_whole() || is_production(estate, workload.object));
+        found.level = if matters && all.iter().any(doubled) { Level::Warning } else { Level::Info };
         findings.push(
             found
                 .because(

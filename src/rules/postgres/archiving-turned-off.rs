@@ -155,7 +155,10 @@ fn is_set_later(server: Server<'_>, estate: &Estate) -> bool {
     if on && estate.sources.get(server.tree.span.file as usize).is_some_and(|source| is_pattern(&source.name)) {
         return true;
     }
-    on && estate.containing("archive-push").iter().any(|(source, file)| *file != server.tree.span.file && source.text.contains("archive_command"))
+    on && estate
+        .containing("archive-push")
+        .iter()
+        .any(|(source, file)| *file != server.tree.span.file && source.text.contains("archive_command"))
 }
 
 /// Whether nothing stands behind a parameter, with quotes or without.

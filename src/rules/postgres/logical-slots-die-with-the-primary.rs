@@ -43,8 +43,7 @@ const SUBSCRIBERS: [&str; 6] = ["SUBSCRIPTION", "PUBLICATION", "pgoutput", "wal2
 
 fn find_undeclared_logical_slots(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // `logical` is often written by way of precaution.
-    let subscribed =
-        LazyCell::new(|| estate.mentions(&SUBSCRIBERS));
+    let subscribed = LazyCell::new(|| estate.mentions(&SUBSCRIBERS));
     for tree in estate.of(Kind::Patroni) {
         let level = Server { tree, patroni: true }.setting("wal_level").filter(|level| level.text == "logical");
         let (Some(level), Some(dcs)) = (level, dcs(tree)) else { continue };

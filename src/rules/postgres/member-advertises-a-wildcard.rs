@@ -41,9 +41,7 @@ fn find_wildcard_addresses(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let text = address.scalar().map_or("", |scalar| &scalar.text);
             let is_host =
                 |host: &&str| text.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':'));
-            if !["0.0.0.0", "[::]", "*"].iter().any(is_host)
-                || estate.mentions(&[&variable])
-            {
+            if !["0.0.0.0", "[::]", "*"].iter().any(is_host) || estate.mentions(&[&variable]) {
                 continue;
             }
             findings.push(

@@ -11,8 +11,8 @@
 //! `track_commit_timestamp`, `max_wal_senders`, `max_replication_slots`, `wal_keep_size`, `wal_log_hints`) or one that Patroni
 //! sets itself (`listen_addresses`, `port`, `cluster_name`, `hot_standby`). There is one finding per file. The rule also reports
 //! a number below the minimum in `bootstrap.dcs.postgresql.parameters`.
-//! The finding is an info if every ignored parameter already has that value, or asks for fewer senders or slots than the server
-//! has.
+//! The finding is an info if every ignored parameter already has that value, or asks for fewer senders, fewer slots or less
+//! kept WAL than the server has.
 //!
 //! # Why it matters
 //! Patroni passes these parameters on the server's command line, which overrides every file. The server uses a different value
@@ -120,9 +120,16 @@ fn find_ignored_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         let local = at(tree, &["postgresql", "parameters"]).and_then(Node::map).unwrap_or_default();
         let ignored = |entry: &&Entry| DYNAMIC.contains(&&*entry.key) || OWN.contains(&&*entry.key);
         let mut ignored = local.iter().filter(ignored);
+        let lost = ignored.clone().find(|entry| !is_met(tree, entry));
         if let Some(first) = ignored.next() {
+            // Waivers and baselines name the first parameter, so the finding stays there even if only a later value is lost.
+            let name = first.key.escape_debug();
+            let title = lost.filter(|lost| lost.key != first.key).map_or_else(
+                || format!("`{name}` has no effect here"),
+                |lost| format!("`{}` has no effect here, and `{name}` is redundant", lost.key.escape_debug()),
+            );
             let mut finding = RULE
-                .finding(Place::Span(first.key_span), format!("`{}` has no effect here", first.key.escape_debug()))
+                .finding(Place::Span(first.key_span), title)
                 .label("Patroni ignores it")
                 .because(
                     "Patroni takes it from the dynamic configuration or sets it itself, and passes it on the command line, \
@@ -131,7 +138,7 @@ fn find_ignored_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
                 .fix(
                     "move it to `bootstrap.dcs.postgresql.parameters`; for an existing cluster, use `patronictl edit-config`",
                 );
-            if ignored.clone().chain([first]).all(|entry| is_met(tree, entry)) {
+            if lost.is_none() {
                 lower(&mut finding, Level::Info, "the server's values already meet these settings");
             }
             findings.push(ignored.fold(finding, |finding, entry| {
@@ -176,6 +183,10 @@ fn is_met(tree: &Node, entry: &Entry) -> bool {
         "wal_level" if matches!(asked, "hot_standby" | "replica") => true,
         "max_replication_slots" | "max_wal_senders" => {
             number(asked).is_some_and(|asked| Some(asked) <= actual.and_then(number))
+        }
+        "wal_keep_size" => {
+            let bytes = |text: &str| size(text, 1 << 20)?.ok();
+            bytes(asked).is_some_and(|asked| Some(asked) <= bytes(actual.unwrap_or("128MB")))
         }
         _ => !OWN.contains(&name) && actual == Some(asked),
     }

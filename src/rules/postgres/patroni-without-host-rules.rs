@@ -5,6 +5,7 @@
 //! configuration, with no `hba_file` and with no pg_hba.conf among the files. A rewind account is not required: without
 //! `authentication.rewind` Patroni uses the superuser.
 //! In hand-written files the finding is at most a warning, because an image or a playbook may supply pg_hba.conf.
+//! It is an info if a Dockerfile, a script or a playbook names that file.
 //!
 //! # Why it matters
 //! The default rules from initdb reject all remote logins. Standbys cannot replicate, and clients cannot connect.
@@ -50,14 +51,27 @@ fn find_missing_hba_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let ruled = elsewhere || RULES.iter().any(|path| at(tree, path).is_some());
         // A part that others add to, such as an image does to what it is told, has no `postgresql`.
         if tree.get("bootstrap").is_some() && tree.get("postgresql").is_some() && !ruled {
-            findings.push(
-                RULE.finding(key(tree, &["bootstrap"]), "no `pg_hba` entry lets standbys and clients log in")
-                    .label("no `pg_hba`, here or below `postgresql`")
-                    .because("the defaults from initdb reject all remote logins, including replication (R-PG-17)")
-                    .fix(
-                        "write `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member",
-                    ),
-            );
+            let mut found = RULE
+                .finding(key(tree, &["bootstrap"]), "no `pg_hba` entry lets standbys and clients log in")
+                .label("no `pg_hba`, here or below `postgresql`")
+                .because("the defaults from initdb reject all remote logins, including replication (R-PG-17)")
+                .fix("write `pg_hba` below `bootstrap.dcs.postgresql`, with a line for replication from each member");
+            if let Some(misplaced) = tree.entry("pg_hba") {
+                found = found.also(Place::Span(misplaced.key_span), "Patroni does not read `pg_hba` at the top level");
+            }
+            if is_written_elsewhere(estate) {
+                lower(&mut found, Level::Info, "another file, such as a Dockerfile or a playbook, handles pg_hba.conf");
+            }
+            findings.push(found);
         }
     }
+}
+
+/// Whether a file names pg_hba.conf outside of comments and documentation.
+fn is_written_elsewhere(estate: &Estate) -> bool {
+    let names = |line: &str| line.split('#').next().is_some_and(|code| code.contains("pg_hba.conf"));
+    estate
+        .containing("pg_hba.conf")
+        .iter()
+        .any(|(source, _)| !source.name.ends_with(".md") && source.text.lines().any(names))
 }

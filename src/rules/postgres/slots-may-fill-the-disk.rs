@@ -104,8 +104,7 @@ fn find_unbounded_slots_in_files(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .fix("write `max_slot_wal_keep_size`: allow for the WAL written while you repair a standby, and stay well below the free space");
         if let Some(slot) = read.filter(|_| !server.patroni) {
             finding = finding.also(slot.place(), "a slot is used");
-        } else if !server.patroni && limit.is_none() && !estate.mentions(&CREATES_SLOT)
-        {
+        } else if !server.patroni && limit.is_none() && !estate.mentions(&CREATES_SLOT) {
             lower(&mut finding, Level::Info, "no file creates or uses a slot");
         }
         findings.push(finding);

@@ -9,7 +9,8 @@
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
-//! Kustomization applies.
+//! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
+//! stands in a multi-line text, where it may be a comment or an unused default.
 //!
 //! # Why it matters
 //! The file looks complete, but the server does not start, the record points nowhere, or the password is publicly known.
@@ -27,7 +28,7 @@
 
 use crate::document::{Node, NodeKind};
 use crate::estate::{File, is_pattern};
-use crate::rules::kubernetes::objects::{list_at, of_kind, text_at};
+use crate::rules::kubernetes::objects::{Object, list_at, of_kind, text_at};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -67,21 +68,35 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 _ => Brackets::Anywhere,
             };
             let mut found = Vec::new();
-            walk(document, brackets, &mut found);
+            walk(document, "", brackets, &mut found);
             if found.is_empty() || is_generated_anew(estate, document) {
                 continue;
             }
-            found.retain(|(node, _)| !is_replaced(node, &renamed));
+            found.retain(|(_, node, _)| !is_replaced(node, &renamed));
             let is_secret = text_at(document, &["kind"]) == Some("Secret") && !estate.places().is_built(file.index);
-            let is_form = found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager;
-            for (node, mut found) in found {
+            let is_form =
+                found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager || is_called_a_template(estate, file);
+            for (key, node, mut found) in found {
                 if is_form || addresses_the_reader(estate, node) {
                     lower(&mut found, Level::Info, "the value looks meant to be filled in at installation");
+                } else if text_at(node, &[]).is_some_and(|text| text.trim().contains('\n')) {
+                    lower(&mut found, Level::Info, "the word may be in a comment or an unused part of this text");
+                } else if file.kind == Kind::Kubernetes
+                    && estate.workloads().patches.may_write(Object { node: document }, &[key])
+                {
+                    lower(&mut found, Level::Info, "a patch may replace the value");
                 }
                 findings.push(found);
             }
         }
     }
+}
+
+/// Whether the comments at the top of a file call it a template. `helm template` only says where it came from.
+fn is_called_a_template(estate: &Estate, file: &File) -> bool {
+    let text = estate.sources.get(file.index as usize).map_or("", |source| &source.text);
+    let mut head = text.lines().take_while(|line| line.starts_with(['#', '-'])).map(str::to_ascii_lowercase);
+    head.any(|line| line.contains(" template") && !line.contains("helm "))
 }
 
 /// Whether every overlay puts a generated Secret or ConfigMap in place of this one.
@@ -119,19 +134,20 @@ enum Brackets {
     Never,
 }
 
-fn walk<'a>(node: &'a Node, brackets: Brackets, findings: &mut Vec<(&'a Node, Diagnostic)>) {
+fn walk<'a>(node: &'a Node, key: &'a str, brackets: Brackets, findings: &mut Vec<(&'a str, &'a Node, Diagnostic)>) {
     match &node.kind {
         NodeKind::Map(entries) => {
             // Prose may show what a value looks like.
             for entry in entries.iter().filter(|entry| !PROSE.iter().any(|prose| entry.key.eq_ignore_ascii_case(prose)))
             {
-                walk(&entry.value, brackets, findings);
+                walk(&entry.value, &entry.key, brackets, findings);
             }
         }
-        NodeKind::List(items) => items.iter().for_each(|item| walk(item, brackets, findings)),
+        NodeKind::List(items) => items.iter().for_each(|item| walk(item, key, brackets, findings)),
         NodeKind::Scalar(scalar) => {
             let Some(found) = placeholder(&scalar.text, brackets) else { return };
             findings.push((
+                key,
                 node,
                 RULE.finding(Place::Span(node.span), format!("`{}` was never filled in", found.escape_debug()))
                     .label("a placeholder")
@@ -153,9 +169,10 @@ fn placeholder(text: &str, brackets: Brackets) -> Option<&str> {
     if let Some(found) = bracketed(text).filter(counts_here) {
         return Some(found);
     }
-    let mut words = text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '_' | '-')));
-    words.find(|word| {
-        let x = word.len() >= 3 && word.bytes().all(|b| matches!(b, b'x' | b'X'));
+    let words = text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '_' | '-')));
+    // No placeholder is shorter than `xxx`. Each blank of an indented text makes an empty word.
+    words.filter(|word| word.len() >= 3).find(|word| {
+        let x = word.bytes().all(|b| matches!(b, b'x' | b'X'));
         let zone = word.strip_prefix('Z').is_some_and(|digits| digits.len() >= 5 && counts(digits));
         x || zone || *word == "123456789012" || WORDS.iter().any(|known| word.eq_ignore_ascii_case(known))
     })
@@ -198,6 +215,6 @@ fn addresses_the_reader(estate: &Estate, node: &Node) -> bool {
         estate.sources.get(node.span.file as usize).and_then(|source| source.text.get(node.span.end as usize..));
     let comment = behind.and_then(|text| text.trim_start_matches(' ').strip_prefix('#')?.lines().next());
     let comment = comment.unwrap_or_default().to_ascii_lowercase();
-    ["change", "replace", "update", "your"].iter().any(|word| comment.contains(word))
+    ["change", "patch", "replace", "update", "your"].iter().any(|word| comment.contains(word))
         || text_at(node, &[]).is_some_and(|text| text.to_ascii_lowercase().contains("<your"))
 }
