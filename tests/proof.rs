@@ -259,3 +259,37 @@ fn every_cluster_sees_a_script_that_all_share() {
     let files = [("a/w.yaml", &*pods), ("b/w.yaml", &*pods), ("a/redis.conf", redis), ("b/redis.conf", redis), start];
     assert_eq!((levels("RD018", &files[..4]).len(), levels("RD018", &files).len()), (2, 0));
 }
+
+#[test]
+fn a_variable_in_a_label_may_match_the_selector() {
+    let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web, lane: b}}\n";
+    for (lane, count) in [("$LANE", 0), ("a", 1)] {
+        let pods = web(2, "", "").replace("{labels: {", &format!("{{labels: {{lane: {lane}, "));
+        assert_eq!(levels("K8037", &[("a.yaml", &pods), ("b.yaml", service)]).len(), count, "{lane}");
+    }
+}
+
+#[test]
+fn critical_may_not_page_beside_a_severity_that_does() {
+    for (other, level) in [("page", Info), ("ticket", Warning)] {
+        let rules = "groups:\n- name: a\n  rules:\n  - {alert: RedisNodeDown, expr: redis_up == 0, labels: {severity: critical}}\n  \
+                     - {alert: Slow, expr: delay > 9, labels: {severity: OTHER}}\n";
+        assert_eq!(levels("AL002", &[("a.yaml", &rules.replace("OTHER", other))]), [level]);
+    }
+}
+
+#[test]
+fn a_vertical_autoscaler_keeps_its_kind() {
+    let text = "apiVersion: autoscaling/v1\nkind: VerticalPodAutoscaler\n";
+    let found = hagen::rules::check_files(&Estate::read([("a.yaml".to_owned(), text.to_owned())]));
+    assert!(format!("{found:?}").contains("write `apiVersion: autoscaling.k8s.io/v1`"), "{found:?}");
+}
+
+#[test]
+fn setups_for_tests_and_lessons_block_nothing() {
+    assert_eq!(levels("RD102", &[("sentinel.conf", "sentinel monitor shop 127.0.0.1 7000 2\n")]), [Warning]);
+    assert_eq!(levels("K8103", &[("e2e_suite/a.yaml", &web(2, "", ""))]), [Info]);
+    let scaler = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\n\
+                  spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
+    assert_eq!(levels("K8011", &[("tls-demo/a.yaml", &web(2, "", "")), ("b.yaml", scaler)]), [Info]);
+}

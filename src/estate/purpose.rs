@@ -42,7 +42,7 @@ const EXAMPLE: &str = "benchmark benchmarks chapter cka ckad \
                        demo demos example examples exercise exercises homework lesson lessons playground poc quickstart \
                        sample samples tutorial tutorials workshop";
 /// Words that mark a developer's setup, anywhere in a name.
-const LOCAL: &str = "fake k3d minikube mock";
+const LOCAL: &str = "e2e fake k3d minikube mock";
 /// Words that mark what something else has replaced, anywhere in a name.
 const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.

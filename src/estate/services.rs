@@ -266,9 +266,15 @@ impl<'a> Cluster<'a> {
         let holds = |pods: &&Pods<'_>| asked.iter().all(|requirement| requirement.holds(&pods.labels));
         let picked: Vec<&Pods<'_>> =
             self.numbered(namespace, |labelled| labelled.fulfilling(sure.clone())).filter(holds).collect();
+        // A label that is filled in later may get the value that is asked for.
+        let may_hold = |pods: &Pods<'_>| {
+            asked
+                .iter()
+                .all(|one| one.holds(&pods.labels) || pods.labels.get(one.key).is_some_and(|value| is_later(value)))
+        };
         match picked.is_empty() {
             false => Picked::Pods(picked),
-            true if self.knows(namespace) => Picked::Nobody,
+            true if self.knows(namespace) && !self.pods(namespace).iter().any(may_hold) => Picked::Nobody,
             true => Picked::Unknown,
         }
     }

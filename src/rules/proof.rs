@@ -9,7 +9,7 @@ use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
-const UNPROVEN: [(&str, &str); 14] = [
+const UNPROVEN: [(&str, &str); 15] = [
     ("DN001", "the hosted zone may already have a default record"),
     ("DN005", "the hosted zone may have more records"),
     ("DN019", "the setting may be deliberate"),
@@ -24,6 +24,7 @@ const UNPROVEN: [(&str, &str); 14] = [
     ("PG042", "the server may use another backup configuration"),
     ("PG109", "the cluster runs, and an old primary can be copied anew"),
     ("RD025", "more sentinels may run elsewhere"),
+    ("RD102", "all sentinels may run on one host"),
 ];
 
 /// Rules whose fault arises only if all the objects of a finding are applied together.

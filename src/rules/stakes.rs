@@ -15,7 +15,7 @@ const ADVICE: [&str; 36] = [
 ];
 
 /// Rules about load, data and access, which an example does not have to protect.
-const RISKS: [&str; 8] = ["K8008", "K8010", "K8101", "K8102", "PG101", "PG105", "RD018", "RD102"];
+const RISKS: [&str; 9] = ["K8008", "K8010", "K8011", "K8101", "K8102", "PG101", "PG105", "RD018", "RD102"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
 const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];

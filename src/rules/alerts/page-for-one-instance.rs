@@ -7,7 +7,7 @@
 //! with 0 for each instance, without an aggregation over them and without a matcher of one `instance`. This applies only if the
 //! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
 //! An alert on the plain `up` is an info unless it selects targets and its name calls them nodes, members or the like: a job may
-//! have one target, and unrelated targets do not replace each other.
+//! have one target, and unrelated targets do not replace each other. `critical` is an info too if other alerts have `page`.
 //!
 //! # Why it matters
 //! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
@@ -78,6 +78,9 @@ fn find_single_instance_pages(blueprint: &Blueprint, findings: &mut Vec<Diagnost
 }
 
 fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let says_page =
+        |alert: &Alert<'_>| alert.pages().and_then(|node| node.scalar()).is_some_and(|own| &*own.text == "page");
+    let has_page = estate.alerts().iter().any(says_page);
     for alert in estate.alerts() {
         let Some(severity) = alert.pages() else { continue };
         let Some(up) = each_instance(alert).filter(|up| is_one_of_several(alert, up, estate.alerts())) else {
@@ -93,6 +96,8 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
         .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective");
         if up == "up" && !is_of_a_pool(alert) {
             lower(&mut found, Level::Info, "the rules do not show that these targets replace each other");
+        } else if has_page && !says_page(alert) {
+            lower(&mut found, Level::Info, "other alerts have the severity `page`, so this one may page nobody");
         }
         findings.push(found);
     }

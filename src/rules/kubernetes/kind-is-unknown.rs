@@ -64,7 +64,7 @@ fn fault(object: Object<'_>) -> Option<Diagnostic> {
     let same = kinds.iter().copied().find(|known| known.eq_ignore_ascii_case(kind));
     // Of the first API other programs use the name as well: there only capitals tell for sure.
     let near = same.or_else(|| nearest(kind, kinds.iter().copied().filter(|_| *version != "v1")));
-    if let Some(home) = home(kind) {
+    if let Some(home) = home(kind).or((kind == "VerticalPodAutoscaler").then_some("autoscaling.k8s.io/v1")) {
         let label = format!("{kind} belongs to `{home}`");
         return Some(finding(place("apiVersion")?, label, format!("write `apiVersion: {home}`")));
     }

@@ -3,6 +3,7 @@
 //! # What it finds
 //! `sentinel monitor` has a loopback address and a quorum above 1. The rule skips the example file that ships with Redis. It also
 //! skips several sentinels with different ports, which are a test setup on one host.
+//! In hand-written files the finding is at most a warning, because they do not show where the sentinels run.
 //!
 //! # Why it matters
 //! Sentinels announce the configured address of the primary to each other and to clients. On another host, a loopback address
