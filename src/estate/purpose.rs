@@ -43,7 +43,7 @@ const EXAMPLE: &str = "benchmark benchmarks chapter cka ckad \
                        sample samples tutorial tutorials workshop";
 /// Words that mark a developer's setup, anywhere in a name.
 const LOCAL: &str = "e2e fake k3d minikube mock";
-/// Words that mark what something else has replaced, anywhere in a name.
+/// Words that mark what something else has replaced, anywhere in a directory's name.
 const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
@@ -137,7 +137,7 @@ impl<'a> Purposes<'a> {
                 Some(Purpose::Retired)
             }
             () if self.notes.contains(&file) || is_raw_text(name) && marked.is_some() => Some(Purpose::Note),
-            () if says(LEGACY)
+            () if directories.iter().any(|own| has_word(own, LEGACY))
                 && !self.places.is_built(file)
                 && !self.places.is_sample(file)
                 && !directories.iter().any(|own| names_production(own)) =>
