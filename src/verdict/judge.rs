@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use super::model::{self, Assessment, Figure, Row, SCHEMA, Target};
-use crate::assess::scenarios::{Case, Failure, Impact, Recovery, System, impacts};
+use crate::assess::scenarios::{Case, Effect, Failure, Impact, Recovery, System, impacts};
 use crate::assess::time::Millis;
 use crate::assess::working::Term;
 use crate::blueprint::Blueprint;
@@ -66,13 +66,17 @@ fn row(case: &Case, item: String, impact: &Impact<'_>, [rto, rpo]: [Option<Targe
     // The notes of a shorter outage, such as that only some requests fail, would mislead.
     let longest =
         impact.causes.iter().rev().max_by_key(|(_, outage)| outage.time).map(|(cause, _)| &case.effects[*cause]);
+    let is_own = |effect: &Effect| impact.own.is_some_and(|own| std::ptr::eq(own, effect));
     Row {
         of: case.of.clone(),
         fault: case.fault.clone(),
         outage: Figure::new(impact.working(), rto),
         loss: impact.own.and_then(|own| own.loss.clone()).map(|loss| Figure::new(loss.of(&item), rpo)),
         degraded: effects().all(|effect| effect.is_degraded),
-        notes: longest.map(|effect| effect.notes.clone()).unwrap_or_default(),
+        notes: longest
+            .filter(|effect| is_own(effect) || effect.of_callers.is_none())
+            .map(|effect| effect.notes.clone())
+            .unwrap_or_default(),
         items: vec![item],
     }
 }

@@ -11,7 +11,6 @@ use crate::assess::working::{Term, Working};
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{ConsensusKind, Manager, Replication, Watchdog};
 use crate::blueprint::service::START;
-use crate::blueprint::units::Duration;
 use crate::plan::router;
 
 type Cluster<'a> = Part<'a, Postgres>;
