@@ -32,7 +32,7 @@
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
 //! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify` |
 //! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `assess`, `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
-//! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `rules`, `verdict` |
+//! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `plan`, `rules`, `verdict` |
 //! | [`mod@env`] | touches the output directory and the clock, starts programs, and limits long work | nothing |
 //! | [`cli`] | parses arguments, reads the named files and sets the exit status | everything |
 //!

@@ -6,6 +6,7 @@ use crate::cli::Shell;
 
 mod availability;
 mod command;
+mod page;
 mod derivations;
 mod mends;
 mod sources;

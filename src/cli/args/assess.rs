@@ -1,5 +1,7 @@
 //! The arguments of `hagen assess`.
 
+use std::path::PathBuf;
+
 use clap::{Args, ValueEnum};
 
 use super::Blueprint;
@@ -28,6 +30,9 @@ pub struct Assess {
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
+    /// Also write a page with pictures of the system and of each scenario. It is one file and needs no network.
+    #[arg(long, value_name = "FILE", conflicts_with = "constants")]
+    pub html: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]

@@ -57,6 +57,8 @@ pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitS
         assessment.availability = verdict::availability::assess(blueprint, &assessment);
     }
     mend::search(blueprint, &mut assessment, args.solve.is_some());
+    let only = asked.filter(|_| failures.len() < scenarios::ALL.len());
+    super::page::write(args, &loaded.document, blueprint, &assessment, only)?;
     if args.format == Format::Json {
         output.result(&format!("{}\n", serde_json::to_string_pretty(&assessment).unwrap_or_default()));
     } else if let Some(after) = &assessment.state {

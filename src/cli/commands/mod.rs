@@ -14,6 +14,7 @@ mod mistaken;
 mod overwrites;
 #[cfg_attr(not(feature = "rego"), path = "own_absent.rs")]
 mod own;
+mod page;
 mod past;
 mod policy;
 mod recover;

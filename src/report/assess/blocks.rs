@@ -1,7 +1,8 @@
-//! Headings, tables and sentences, which a terminal and Markdown each print in their own way.
+//! Headings, tables and sentences, which a terminal, Markdown and the page each print in their own way.
 
 use crate::report::markdown;
 
+#[derive(PartialEq, Eq)]
 pub enum Block {
     Heading(String),
     Text(String),
@@ -15,7 +16,7 @@ impl Block {
         Self::Table([head.iter().map(ToString::to_string).collect()].into_iter().chain(rows).collect())
     }
 
-    fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         match self {
             Self::Heading(text) | Self::Text(text) => text.is_empty(),
             Self::List(items) => items.is_empty(),

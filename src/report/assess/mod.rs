@@ -3,6 +3,7 @@
 pub mod availability;
 pub mod blocks;
 pub mod state;
+pub mod html;
 pub mod summary;
 pub mod words;
 pub mod working;

@@ -1,0 +1,68 @@
+//! Text, blocks and data in the forms that HTML needs.
+
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use crate::report::assess::blocks::Block;
+use crate::report::one_line;
+
+/// A text as the content of an element.
+pub fn escaped(text: &str) -> String {
+    one_line(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
+/// An element with a text, in which a pair of backticks marks code.
+fn element(tag: &str, text: &str) -> String {
+    let last = text.matches('`').count();
+    let parts = text.split('`').map(escaped).enumerate().map(|(at, part)| match at % 2 {
+        0 => part,
+        _ if at < last => format!("<code>{part}</code>"),
+        _ => format!("`{part}"),
+    });
+    format!("<{tag}>{}</{tag}>", parts.collect::<String>())
+}
+
+fn elements(tag: &str, texts: &[String]) -> String {
+    texts.iter().map(|text| element(tag, text)).collect()
+}
+
+/// The HTML form of blocks.
+pub fn blocks(blocks: &[Block]) -> String {
+    let html = |block: &Block| match block {
+        Block::Heading(text) => element("h2", text),
+        Block::Text(text) => element("p", text),
+        Block::List(items) => format!("<ul>{}</ul>", elements("li", items)),
+        Block::Table(rows) => {
+            let body: Vec<_> = rows[1..].iter().map(|row| format!("<tr>{}</tr>", elements("td", row))).collect();
+            let (head, body) = (elements("th", &rows[0]), body.join("\n"));
+            format!(
+                "<div class=\"card scrolls\"><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table></div>"
+            )
+        }
+    };
+    blocks.iter().filter(|block| !block.is_empty()).map(html).collect::<Vec<_>>().join("\n")
+}
+
+fn show_control_characters(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = one_line(text),
+        Value::Array(all) => all.iter_mut().for_each(show_control_characters),
+        Value::Object(all) => all.values_mut().for_each(show_control_characters),
+        _ => {}
+    }
+}
+
+/// JSON for a `script` element. It has no `<`, so no text can end the element.
+pub fn data(mut value: Value) -> String {
+    show_control_characters(&mut value);
+    value.to_string().replace('<', "\\u003c")
+}
+
+/// The name by which a Content-Security-Policy allows one script or style sheet: its SHA-256 in Base64.
+pub fn hash(text: &str) -> String {
+    const DIGITS: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let digest = Sha256::digest(text.as_bytes()).to_vec();
+    let byte = |at: usize| usize::from(digest.get(at).copied().unwrap_or_default());
+    let digit = |bit: usize| char::from(DIGITS[((byte(bit / 8) * 256 + byte(bit / 8 + 1)) >> (10 - bit % 8)) % 64]);
+    format!("sha256-{}=", (0..256).step_by(6).map(digit).collect::<String>())
+}

@@ -1,0 +1,83 @@
+//! The system as the scripts read it: who needs whom, and where the copies run.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use crate::blueprint::{Blueprint, raw};
+use crate::document::Step;
+use crate::plan::{Component, Kind, Plan, RegionPlan, calls};
+
+/// The item and the part that a component is a copy of. Only what runs all the time has copies.
+fn part(component: &Component) -> Option<(String, &'static str)> {
+    let part = match component.id.kind {
+        Kind::Service => "",
+        Kind::Member => "members",
+        Kind::Etcd => "etcd",
+        Kind::Router => "routers",
+        Kind::Pool => "pools",
+        Kind::RedisNode => "nodes",
+        Kind::Sentinel => "sentinels",
+        Kind::Proxy => "proxies",
+        _ => return None,
+    };
+    let Step::Key(section) = component.origin.steps().first()? else { return None };
+    Some((format!("{section}.{}", component.item()), part))
+}
+
+/// The copies of one part in one region.
+#[derive(Default, serde::Serialize)]
+struct Copies {
+    /// How many the blueprint puts into each zone.
+    fixed: Vec<usize>,
+    /// How many the scheduler places.
+    scheduled: usize,
+    /// How many run on hosts whose zone the blueprint does not give.
+    unplaced: usize,
+    role: Option<&'static str>,
+}
+
+fn region(blueprint: &Blueprint, plan: &RegionPlan<'_>) -> Value {
+    let (region, zones) = (plan.region, &plan.region.spec.zones);
+    let mut all: BTreeMap<String, BTreeMap<&str, Copies>> = BTreeMap::new();
+    for component in &plan.components {
+        let Some((item, part)) = part(component) else { continue };
+        let copies = all.entry(item).or_default().entry(part).or_default();
+        copies.fixed.resize(zones.len(), 0);
+        match zones.iter().position(|zone| component.zones.contains(zone)) {
+            Some(_) if component.zones.len() > 1 => copies.scheduled += component.instances(),
+            Some(at) => copies.fixed[at] += component.instances(),
+            None => copies.unplaced += component.instances(),
+        }
+        if component.id.kind == Kind::Member {
+            copies.role = blueprint.postgres(component.item()).and_then(|cluster| Some(cluster.role(region)?.word()));
+        }
+    }
+    json!({"name": region.name, "role": region.spec.role, "zones": zones, "copies": all})
+}
+
+fn store<'a>(id: &str, backups: impl Iterator<Item = &'a raw::Reference>) -> Value {
+    json!({"id": id, "needs": [], "spares": backups.map(|to| format!("backup.{}", to.parts().1)).collect::<Vec<_>>()})
+}
+
+/// The services and stores. `spares` are what one needs only after a failure: fallbacks and backup stores.
+fn items(blueprint: &Blueprint) -> Vec<Value> {
+    let services = blueprint.services.iter().map(|service| {
+        let all = calls::needs(service).into_iter().map(|need| need.reference);
+        let (needs, spares): (Vec<_>, Vec<_>) =
+            all.partition(|to| service.needs.iter().any(|own| own.reference == *to));
+        let id = format!("services.{}", service.name);
+        json!({"id": id, "isPublic": service.is_public(), "needs": needs, "spares": spares})
+    });
+    let postgres = (blueprint.postgres.iter())
+        .map(|one| store(&format!("postgres.{}", one.name), one.spec.backup.iter().flat_map(|backup| &backup.to)));
+    let redis = (blueprint.redis.iter())
+        .map(|one| store(&format!("redis.{}", one.name), one.spec.backup.iter().flat_map(|backup| &backup.to)));
+    services.chain(postgres).chain(redis).collect()
+}
+
+/// The items, and the regions with their copies.
+pub fn picture(plan: &Plan<'_>) -> Value {
+    let regions: Vec<_> = plan.regions.iter().map(|one| region(plan.blueprint, one)).collect();
+    json!({"items": items(plan.blueprint), "regions": regions})
+}
