@@ -6,9 +6,9 @@ use crate::cli::Shell;
 
 mod availability;
 mod command;
-mod page;
 mod derivations;
 mod mends;
+mod page;
 mod sources;
 mod state;
 

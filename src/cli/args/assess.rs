@@ -31,7 +31,7 @@ pub struct Assess {
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
     /// Also write a page with pictures of the system and of each scenario. It is one file and needs no network.
-    #[arg(long, value_name = "FILE", conflicts_with = "constants")]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["constants", "lose", "load"])]
     pub html: Option<PathBuf>,
 }
 

@@ -2,8 +2,8 @@
 
 pub mod availability;
 pub mod blocks;
-pub mod state;
 pub mod html;
+pub mod state;
 pub mod summary;
 pub mod words;
 pub mod working;
