@@ -15,7 +15,7 @@ mod spread;
 mod system;
 mod upkeep;
 
-pub use case::Case;
+pub use case::{Case, Effect};
 pub use spread::{Impact, impacts, reached};
 pub use system::{Recovery, System};
 

@@ -58,10 +58,10 @@ done
 # Each experiment: drill, limit, address. For a store also its pods, their container, and a command that succeeds in the leader.
 case $name in
     pod-loss) set -- pod-loss '' '' ;;
-    zone-loss-zone-a) set -- zone-loss 60 '' ;;
-    zone-loss-zone-b) set -- zone-loss 60 '' ;;
-    zone-loss-zone-c) set -- zone-loss 60 '' ;;
-    primary-loss-redis-pages) set -- primary-loss 60 '' \
+    zone-loss-zone-a) set -- zone-loss 60 http://web.cache.svc.cluster.local:8080/ready ;;
+    zone-loss-zone-b) set -- zone-loss 60 http://web.cache.svc.cluster.local:8080/ready ;;
+    zone-loss-zone-c) set -- zone-loss 60 http://web.cache.svc.cluster.local:8080/ready ;;
+    primary-loss-redis-pages) set -- primary-loss 60 http://web.cache.svc.cluster.local:8080/ready \
         app.kubernetes.io/instance=redis-pages,app.kubernetes.io/component=cache,hagen.dev/shard=0 redis \
         'REDISCLI_AUTH=$(cat /run/secrets/redis/operator-password) timeout 3 redis-cli -p 6379 --user operator --tls --cacert /run/secrets/tls/ca.crt --cert /run/secrets/tls/tls.crt --key /run/secrets/tls/tls.key info replication | grep -q ^role:master' ;;
     *) misused "there is no experiment '$name'" ;;
@@ -70,7 +70,7 @@ drill=$1 limit=$2 url=$3 pods=${4:-} container=${5:-} question=${6:-}
 if [ "$name" = pod-loss ]; then
     # Each service: limit, port and path.
     case /$service in
-        /web) set -- 60 '' ;;
+        /web) set -- 60 8080/ready ;;
         *) misused "pod-loss needs a service that runs in $region" ;;
     esac
     limit=$1 pods=app.kubernetes.io/component=service,app.kubernetes.io/name=$service

@@ -147,7 +147,8 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 6
           readinessProbe:
-            tcpSocket:
+            httpGet:
+              path: /ready
               port: http
             periodSeconds: 10
             timeoutSeconds: 2

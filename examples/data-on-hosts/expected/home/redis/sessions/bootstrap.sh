@@ -273,18 +273,24 @@ done <"$work/owners"
 # --- 4. Introduce the nodes to each other
 hub=$(awk 'NR == 1 { print $1 }' "$work/layout")
 hub_id=$(awk -v name="$hub" '$1 == name { print $2 }' "$work/state")
-while read -r name id rest; do
-  [ "$name" != "$hub" ] || continue
-  if ! awk -v a="$hub" -v b="$id" -v c="$name" -v d="$hub_id" '
-    ($1 == a && $2 == b || $1 == c && $2 == d) && $3 !~ /handshake|noaddr/ { seen++ } END { exit seen != 2 }' "$work/views"; then
-    ip=$(address "$name")
-    [ -n "$ip" ] || fail "the name $(field "$name" 2) has no address"
-    change "$hub" cluster meet "$ip" "$(field "$name" 3)" "$(field "$name" 4)"
-  fi
-done <"$work/state"
+# introduce change|on: the hub meets every node, unless both already know each other.
+introduce() {
+  while read -r name id rest; do
+    [ "$name" != "$hub" ] || continue
+    if ! awk -v a="$hub" -v b="$id" -v c="$name" -v d="$hub_id" '
+      ($1 == a && $2 == b || $1 == c && $2 == d) && $3 !~ /handshake|noaddr/ { seen++ } END { exit seen != 2 }' "$work/views"; then
+      ip=$(address "$name")
+      [ -n "$ip" ] || { echo "the name $(field "$name" 2) has no address" >&2; return 1; }
+      "$1" "$hub" cluster meet "$ip" "$(field "$name" 3)" "$(field "$name" 4)" || return 1
+    fi
+  done <"$work/state"
+}
+introduce change || fail "not every node was introduced"
 
 acquainted() {
   look all || return 1
+  # Redis drops a handshake that takes longer than the node timeout, and may never try again. Meeting twice does no harm.
+  introduce on >/dev/null || return 1
   count=$(wc -l <"$work/state")
   awk -v count="$((count))" '
     FNR == NR { declared[$2] = 1; next }
