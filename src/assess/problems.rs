@@ -2,6 +2,7 @@
 
 use super::{constants, levels, scenarios};
 use crate::blueprint::Blueprint;
+use crate::blueprint::date::is_date;
 use crate::blueprint::units::Percent;
 use crate::diagnostics::{Diagnostic, Level, Place, nearest};
 use crate::document::Path;
@@ -105,6 +106,14 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         shares.push((at, level.share));
     }
     shares.extend(own.common_cause.as_ref().map(|cause| (path!["assessment", "commonCause"], cause.share)));
+    let dates = (own.constants.iter().map(|(key, own)| (constants::field(key), &own.date)))
+        .chain(own.frequency.iter().map(|(key, own)| (path!["assessment", "frequency", key], &own.date)))
+        .chain(own.service_levels.iter().map(|(key, own)| (path!["assessment", "serviceLevels", key], &own.date)))
+        .chain(own.common_cause.iter().map(|own| (path!["assessment", "commonCause"], &own.date)));
+    let wrong = dates.filter(|(_, date)| !is_date(date));
+    problems.extend(
+        wrong.map(|(at, _)| impossible(at.key("date"), "the calendar has no such day", "write year, month and day")),
+    );
     let too_large = shares.into_iter().filter(|(_, share)| *share > Percent::whole(100));
     problems.extend(
         too_large.map(|(at, _)| impossible(at.key("share"), "the share is above 100%", "write at most `100%`")),

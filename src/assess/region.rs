@@ -90,7 +90,10 @@ pub fn mounted_file() -> Estimate {
 /// The whole database is copied once.
 pub fn copy(cluster: &Postgres) -> Estimate {
     let (data, at) = (cluster.spec.data.as_ref(), path!["postgres", cluster.name, "data"]);
-    let (size, rate) = (data.and_then(|data| data.size), data.and_then(|data| data.restore_throughput));
+    let (size, rate) = (
+        data.and_then(|data| data.size),
+        data.and_then(|data| data.restore_throughput).filter(|rate| rate.per_second() > 0),
+    );
     let seconds = size.zip(rate).map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
     let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
     let term = Term::new("", "", time, "size / restoreThroughput (X-PG-3)");

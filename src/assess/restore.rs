@@ -22,7 +22,10 @@ fn base_interval(backup: &PostgresBackup) -> Duration {
 fn replay(cluster: &Postgres, backup: &PostgresBackup, period: Duration) -> Term {
     let at = |section: &str, key: &str| path!["postgres", cluster.name, section, key];
     let data = cluster.spec.data.as_ref();
-    let (wal, rate) = (data.and_then(|data| data.wal_per_hour), data.and_then(|data| data.replay_throughput));
+    let (wal, rate) = (
+        data.and_then(|data| data.wal_per_hour),
+        data.and_then(|data| data.replay_throughput).filter(|rate| rate.per_hour() > 0),
+    );
     let millis = wal.zip(rate).map_or(0, |(wal, rate)| {
         u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour().max(1))
     });

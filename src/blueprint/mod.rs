@@ -8,6 +8,7 @@ mod addresses;
 pub mod budget;
 pub mod credential;
 pub mod cron;
+pub(crate) mod date;
 pub mod dns;
 pub mod explain;
 pub mod load;

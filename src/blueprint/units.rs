@@ -254,8 +254,9 @@ fn bytes_of(text: &str) -> Result<u64, UnitError> {
         return error(format!("`{text}` is not a valid size"), FIX);
     };
     // Thousandths first, so that `1.5Gi` stays exact.
-    match decimal(digits, 1000).and_then(|n| n.checked_mul(*size)) {
-        Some(n) if n % 1000 == 0 => Ok(n / 1000),
+    match decimal(digits, 1000).map(|n| n.checked_mul(*size)) {
+        Some(Some(n)) if n % 1000 == 0 => Ok(n / 1000),
+        Some(None) => error(format!("`{text}` is too large"), FIX),
         _ => error(format!("`{text}` is not a whole number of bytes"), FIX),
     }
 }

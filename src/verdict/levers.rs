@@ -12,7 +12,10 @@ use crate::plan::alerts::time::longest_gap;
 const MEBIBYTE: u64 = 1 << 20;
 
 /// Schedules with their gaps in minutes.
-const SCHEDULES: [(&str, u64); 12] = [
+const SCHEDULES: [(&str, u64); 15] = [
+    ("* * * * *", 1),
+    ("*/2 * * * *", 2),
+    ("*/4 * * * *", 4),
     ("*/5 * * * *", 5),
     ("*/10 * * * *", 10),
     ("*/15 * * * *", 15),
@@ -123,7 +126,7 @@ impl Lever {
                 rising(
                     Unit::Schedule,
                     Effort::Setting,
-                    if key == "snapshot" { 0 } else { 4 },
+                    if key == "snapshot" { 0 } else { 7 },
                     now,
                     SCHEDULES.len() as u64 - 1,
                 )

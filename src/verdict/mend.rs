@@ -15,8 +15,11 @@ use crate::assess::time::{Bound, Millis, Time};
 use crate::assess::working::Input;
 use crate::blueprint::{Blueprint, raw, resolve};
 
-/// The search for mends starts on no further figure after so many services were resolved. A blueprint counts as 20 more.
+/// The search for mends starts on no further figure after so many services were resolved. A store counts as 20.
 const BUDGET: usize = 40_000;
+
+/// So many fields of one figure are tried, those of the longest steps first.
+const LEVERS: usize = 32;
 
 /// On a scale up to this length, every position is tried.
 const SHORT: u64 = 8;
@@ -36,7 +39,7 @@ struct Trials<'a> {
 impl Trials<'_> {
     fn run(&self, failure: &Failure, lever: &Lever, position: u64) -> Option<Times> {
         let spec = &self.blueprint.spec;
-        self.spent.set(self.spent.get() + spec.services.len() + 20);
+        self.spent.set(self.spent.get() + spec.services.len() + 20 * (spec.postgres.len() + spec.redis.len()).max(1));
         let mut written = self.written.get_or_init(|| serde_json::to_value(spec).unwrap_or_default()).clone();
         lever.set(position, &mut written);
         let spec =
@@ -109,8 +112,10 @@ impl Search<'_> {
 
     fn levers<'f>(&self, figure: &'f Figure) -> Vec<(&'f Input, Lever)> {
         let mut seen = BTreeSet::new();
-        let inputs = figure.working.counted().flat_map(|step| &step.inputs).filter(|input| seen.insert(&input.field));
-        inputs.filter_map(|input| Some((input, Lever::new(input, self.target)?))).collect()
+        let mut steps: Vec<_> = figure.working.counted().collect();
+        steps.sort_by_key(|step| std::cmp::Reverse(step.time));
+        let inputs = steps.into_iter().flat_map(|step| &step.inputs).filter(|input| seen.insert(&input.field));
+        inputs.filter_map(|input| Some((input, Lever::new(input, self.target)?))).take(LEVERS).collect()
     }
 
     fn mends(&self, figure: &Figure) -> Mends {

@@ -181,6 +181,8 @@ fn what_a_real_failure_would_break_does_not_hold() {
         ("services: {l09-gateway: {load: {base: 1000/s, perPod: 10/s}}}", "node-loss", "even all pods cannot carry"),
         ("postgres: {main: {members: 5}}", "zone-loss", "the standbys may lack the latest writes"),
         ("regions: {eu-west-1: {zones: [eu-west-1a, eu-west-1b]}}", "zone-loss", "one zone of eu-west-1 is lost"),
+        ("regions: {us-east-1: {nodes: {count: 1, cpu: 90, memory: 900Gi}}}", "node-loss", "no member is left"),
+        ("regions: {us-east-1: {nodes: {cpu: 100m}}}", "node-loss", "find no place"),
         (&unflushed, "postgres-process", "commits are not on disk yet"),
     ] {
         shell(LARGE, overlay)

@@ -91,6 +91,6 @@ fn no_mend_is_a_value_that_hagen_would_refuse() {
     shell
         .run("assess b.yaml o.yaml --explain redis-primary")
         .ends(1)
-        .says("No other value of one field is enough")
+        .says("hagen found no single change that is enough")
         .lacks("minReplicasToWrite: 1");
 }

@@ -10,15 +10,28 @@ use crate::assess::working::Term;
 use crate::blueprint::Region;
 use crate::blueprint::raw::{ConsensusKind, Strategy};
 
+/// A second failure is tried with the pairs of at most so many zones.
+const PAIRED: usize = 8;
+
 pub fn node(system: &System<'_>) -> Vec<Case> {
-    let effects = |hit| {
-        each(system.services(), move |pods| service::lost(pods, hit))
-            .chain(each(system.postgres(), move |cluster| postgres::lost(cluster, hit)))
-            .chain(each(system.redis(), move |store| redis::lost(store, hit)))
+    let home = system.blueprint.primary();
+    let zones: Vec<&str> = home.spec.zones.iter().map(String::as_str).collect();
+    // A node that is alone in its zone holds all pods of that zone.
+    let alone = home.spec.nodes.map(|nodes| nodes.count.max(1) as usize).filter(|count| *count <= zones.len());
+    let hit = |count: usize, in_pods: bool| match alone.filter(|_| in_pods) {
+        Some(nodes) => Hit::Zones(&zones[..(count * zones.len().div_ceil(nodes)).min(zones.len())]),
+        None => Hit::Nodes(count),
+    };
+    let effects = |count| {
+        each(system.services(), move |pods| service::lost(pods, hit(count, true)))
+            .chain(each(system.postgres(), move |cluster| postgres::lost(cluster, hit(count, cluster.on_kubernetes()))))
+            .chain(each(system.redis(), move |store| {
+                redis::lost(store, hit(count, store.on_kubernetes() && store.in_region(home)))
+            }))
     };
     vec![
-        Case::new("the machine that matters most is lost", effects(Hit::Nodes(1))),
-        Case::second("a second machine is lost", effects(Hit::Nodes(2))),
+        Case::new("the machine that matters most is lost", effects(1)),
+        Case::second("a second machine is lost", effects(2)),
     ]
 }
 
@@ -27,7 +40,10 @@ fn worst_zones(region: &Region, twice: bool, effect: impl Fn(Hit<'_>) -> Effect)
     let zones = || region.spec.zones.iter().map(String::as_str);
     let choices: Vec<Vec<&str>> = match twice && zones().len() > 1 {
         true => zones()
-            .flat_map(|first| zones().filter(move |next| *next != first).map(move |next| vec![first, next]))
+            .take(PAIRED)
+            .flat_map(|first| {
+                zones().take(PAIRED).filter(move |next| *next != first).map(move |next| vec![first, next])
+            })
             .collect(),
         false => zones().map(|zone| vec![zone]).collect(),
     };

@@ -55,7 +55,7 @@ fn with_return(pods: &Pods<'_>, left: usize, removed: Working, mut back: Working
         back.steps.push(last.field(&pods.field("replicas.min"), pods.spec.replicas.min));
     }
     let note = format!(
-        "{} keeps {left} of {} pods and needs {}, so it waits for new ones.",
+        "{} keeps at most {left} of {} pods and needs {}, so it waits for new ones.",
         pods.item,
         running(pods),
         needed(pods)
@@ -138,7 +138,7 @@ pub fn hang(system: &System<'_>) -> Vec<Case> {
 /// The start of the replacements, with a note if the scheduler decides whether they fit.
 fn replaced(pods: &Pods<'_>, hit: Hit<'_>, left: usize) -> (Term, Option<String>) {
     let (started, region) = (start(pods, "new pods start", 1), pods.region);
-    let Some(nodes) = region.spec.nodes.filter(|_| left < needed(pods)) else { return (started, None) };
+    let Some(nodes) = region.spec.nodes else { return (started, None) };
     let all = match hit {
         Hit::Zones(lost) => &pods.system.room(region).zones[usize::from(lost.len() > 1)],
         Hit::Nodes(count) | Hit::Primaries(count) => &pods.system.room(region).nodes[usize::from(count > 1)],
@@ -150,8 +150,10 @@ fn replaced(pods: &Pods<'_>, hit: Hit<'_>, left: usize) -> (Term, Option<String>
             let waits = Term::unbounded("place", format!("new pods find no place on `{at}`"), "X-K8-13");
             (waits.field(&at.key("count"), nodes.count), None)
         }
-        Some(false) => (started, Some(format!("New pods may not fit on `{at}`; `--lose` shows the range."))),
-        None => (started, None),
+        Some(false) if left < needed(pods) => {
+            (started, Some(format!("New pods may not fit on `{at}`; `--lose` shows the range.")))
+        }
+        _ => (started, None),
     }
 }
 
@@ -201,6 +203,8 @@ pub fn lost(pods: &Pods<'_>, hit: Hit<'_>) -> Effect {
         "X-K8-5",
     );
     let (started, doubt) = replaced(pods, hit, left);
+    // Pods that never had a place are not left over either.
+    let left = if started.time.bound == Bound::Unbounded { left.min(needed(pods) - 1) } else { left };
     let back = toleration.then(queued(pods, hit)).then(started);
     let mut effect = with_return(pods, left, node_detection(pods).into(), back);
     effect.notes.extend(doubt);

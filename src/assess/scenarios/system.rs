@@ -62,7 +62,7 @@ impl<'a> System<'a> {
         Self { blueprint, recovery, callers, room: OnceLock::new() }
     }
 
-    /// The room that lost nodes or zones leave. It is derived when the first service waits for new pods.
+    /// The room that lost nodes or zones leave. It is derived only for a blueprint that declares its nodes.
     pub fn room(&self, region: &Region) -> &Room {
         let all = self.room.get().unwrap_or_else(|| {
             // The plan is derived in parallel, and a worker that steals another scenario must not find the lock taken.

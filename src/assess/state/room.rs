@@ -54,7 +54,8 @@ impl Room {
             all
         };
         let lost = || zones.iter().cloned().map(Loss::Zone);
-        let mut pairs = lost().enumerate().flat_map(|(at, one)| lost().take(at).map(move |two| vec![one.clone(), two]));
+        let mut pairs =
+            lost().enumerate().flat_map(|(at, one)| lost().take(at.min(8)).map(move |two| vec![one.clone(), two]));
         Self {
             nodes: [1, 2].map(|count| after(&mut zones.iter().map(|zone| vec![Loss::Node(zone.clone()); count]))),
             zones: [after(&mut lost().map(|one| vec![one])), after(&mut pairs)],

@@ -1,7 +1,10 @@
 //! `hagen assess`: the outage and the loss of data in each scenario, beside the targets.
 
 use super::rendering;
+use crate::assess::constants;
 use crate::assess::{self, scenarios};
+use crate::blueprint::Blueprint;
+use crate::blueprint::load::Loaded;
 use crate::cli::args::assess::{Assess, Format};
 use crate::cli::output::Output;
 use crate::cli::{ExitStatus, Failure, inputs};
@@ -9,7 +12,7 @@ use crate::diagnostics::nearest;
 use crate::plan::{Plan, promised};
 use crate::report::assess::blocks::{self, Block};
 use crate::report::assess::{availability, state, summary, working};
-use crate::verdict::model::Verdict;
+use crate::verdict::model::{Assessment, Verdict};
 use crate::verdict::{self, mend};
 
 /// The scenarios that a name means: an id, a title of the table, or a key of `objectives.scenarios`.
@@ -34,6 +37,23 @@ fn print(blocks: &[Block], format: Format, output: &mut Output) {
     output.result(&if format == Format::Markdown { blocks::markdown(blocks) } else { blocks::text(blocks) });
 }
 
+/// Says which figures of `assessment` have no effect, because a slip in a name could turn a verdict.
+fn name_unused(loaded: &Loaded, blueprint: &Blueprint, assessment: &Assessment, output: &mut Output) {
+    for problem in loaded.problems.iter().filter(|problem| problem.id == "BP320") {
+        output.note(&format!("warning[BP320]: {}, so its figure in `assessment` is ignored", problem.title));
+    }
+    let Some(region) = assessment.scenarios.iter().find(|scenario| scenario.id == "region-loss") else { return };
+    let is_used = |id: &str| region.rows.iter().flat_map(|row| &row.outage.working.steps).any(|step| step.id == id);
+    for id in
+        constants::written(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP)).filter(|id| !is_used(id))
+    {
+        output.note(&format!(
+            "no outage has the step `{}`, so its time counts only in `hagen recover`",
+            id.escape_debug()
+        ));
+    }
+}
+
 pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitStatus, Failure> {
     if args.constants {
         if args.format == Format::Json {
@@ -56,6 +76,7 @@ pub fn run(args: &Assess, is_verbose: bool, output: &mut Output) -> Result<ExitS
     } else if failures.len() == scenarios::ALL.len() {
         assessment.availability = verdict::availability::assess(blueprint, &assessment);
     }
+    name_unused(&loaded, blueprint, &assessment, output);
     mend::search(blueprint, &mut assessment, args.solve.is_some());
     let only = asked.filter(|_| failures.len() < scenarios::ALL.len());
     super::page::write(args, &loaded.document, blueprint, &assessment, only)?;

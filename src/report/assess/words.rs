@@ -88,7 +88,7 @@ fn mends(figure: &Figure) -> String {
     let smallest = mends
         .smallest
         .as_ref()
-        .map_or_else(|| "No other value of one field is enough.".to_owned(), |change| said(change, "mends it"));
+        .map_or_else(|| "hagen found no single change that is enough.".to_owned(), |change| said(change, "mends it"));
     match mends.gains_most.as_ref().filter(|change| mends.smallest.as_ref() != Some(*change)) {
         Some(change) => format!("{smallest} {}", said(change, "gains most")),
         None => smallest,
