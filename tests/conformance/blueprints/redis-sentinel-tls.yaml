@@ -33,3 +33,15 @@ redis:
       q-3: {address: 127.0.0.76, zone: rack-c, directories: {data: /tmp/hagen-redis-sentinel-tls/q-3/data, config: /tmp/hagen-redis-sentinel-tls/q-3/config}}
 backup:
   local: {kind: directory, path: /tmp/hagen-redis-sentinel-tls/backup, encryption: none}
+# The run reads the dashboard. It starts no Alertmanager.
+monitoring:
+  prometheus: {flavour: files}
+  interval: 5s
+  dashboards: true
+  runbooks: https://runbooks.example.com
+  exporters: {pushgateway: "127.0.0.84:9091", alertmanagers: ["127.0.0.85:9093"]}
+operations:
+  contacts: {on-call: {email: on-call@example.com}}
+  escalation: [on-call]
+  channels: {incidents: "#incidents"}
+  slack: {urlFile: /tmp/hagen-redis-sentinel-tls/slack-url}

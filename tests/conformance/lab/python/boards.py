@@ -62,6 +62,16 @@ class Boards:
             return True
         wait(what, 60, probe)
 
+    def shows(self, title, value, colour):
+        """Waits until the one tile whose title starts so has exactly this value and colour."""
+        tile, = (tile for tile in self.tiles if tile.title.startswith(title))
+
+        def faults():
+            values = [float(one["value"][1]) for one in tile.result()]
+            found = [(one, tile.colour(one)) for one in values]
+            return found != [(value, colour)] and f"it shows {found}"
+        self.until(f"{tile.title} shows {value} in {colour}", faults)
+
     def healthy(self, but=(), empty=()):
         """Every query has data, except for the titles in `empty`. Every tile is good, except for those in `but`."""
         asked = [panel for panel in self.panels if not panel.title.startswith(empty)]

@@ -32,6 +32,7 @@ class Cluster:
 
     def __init__(self, region):
         self.region, self.writes, self.zones, self.cut_off = region, region.name == PRIMARY, 3, False
+        self.pushed, self.backup_age = True, 1800
         self.services = json.loads((region / "dashboards/services.json").read_text())["templating"]["list"][1]["query"].split(",")
         self.redis = json.loads((region / "redis/sessions/roles.json").read_text())["nodes"]
         self.namespace = documents(region / "kubernetes/00-namespace.yaml")[0]["metadata"]["name"]
@@ -50,6 +51,7 @@ class Cluster:
                 yield from (("kube_pod_info", {**copy, "pod": pod}, 1) for pod in pods)
         if self.zones:
             yield from self.requests()
+        if self.zones and self.pushed:
             yield from self.jobs()
 
     def member(self, at):
@@ -60,6 +62,9 @@ class Cluster:
                    "xlog_received_location": 0, "xlog_replayed_location": 0}
         yield from ((f"patroni_{name}", {"scope": "patroni-main"}, value) for name, value in patroni.items())
         yield from (("pg_up", {}, 1), ("pg_replication_is_replica", {}, not primary), ("pg_replication_lag_seconds", {}, 0))
+        # Each member's exporter reads the repository at another time. Another stanza's backup must not count.
+        for stanza, kind, age in (("main", "full", 80000), ("main", "incr", self.backup_age), ("other", "full", 60)):
+            yield "pgbackrest_backup_since_last_completion_seconds", {"stanza": stanza, "backup_type": kind, "block_incr": "y"}, age + at
         if primary:
             yield "pg_stat_archiver_last_archive_age", {}, 20
         if leads:
@@ -149,8 +154,17 @@ ZONE_LOST = {
     "Leaders": {"green"}, "Servers up": {"orange"}, "Zones in use": {"orange"}, "Standbys streaming": {"orange"}, "Primaries": {"red"},
     "Copies per zone": {"green", "red"}, "Ready nodes per zone": {"green", "red"}, "All slots served": {"red"},
     "Replicas per shard": {"purple"}, "Last good snapshot": {"purple"}, "Full backup per repository": {"green", "purple"},
-    "Pods missing": {"orange"}, "Burn rate": {"red"}, "Budget left": {"red"}, "Services with alerts": {"red"},
+    "Pods missing": {"orange"}, "Burn rate": {"red"}, "Budget left": {"red"}, "Services with alerts": {"red"}, "Last good backup": {"green"},
 }
+
+
+def without_pushgateway(cluster, boards):
+    """The age of the last backup then comes from pgbackrest_exporter."""
+    cluster.pushed, fresh = False, cluster.backup_age
+    boards.shows("Last good backup", fresh, "green")
+    cluster.backup_age = 4 * 3600
+    boards.shows("Last good backup", cluster.backup_age, "red")
+    cluster.pushed, cluster.backup_age = True, fresh
 
 
 def prove(cluster, prometheus, results):
@@ -168,6 +182,7 @@ def prove(cluster, prometheus, results):
     other = Boards(cluster.region.with_name(STANDBY if cluster.writes else PRIMARY), prometheus)
     boards.until("the other region's dashboards show nothing", lambda: [panel.title for panel in other.panels if panel.result()])
     if cluster.writes:
+        without_pushgateway(cluster, boards)
         cluster.zones = 2
         boards.until("a lost zone shows", lambda: [(title, found) for title, wanted in ZONE_LOST.items() if (found := colours(title)) != wanted])
         keep("zone-lost")
