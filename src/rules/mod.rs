@@ -38,7 +38,6 @@ use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::places::Places;
 use crate::estate::{Estate, Kind, has_conditions};
-use crate::plan::promised;
 
 /// The rules of a family, by id.
 const fn of(group: Group) -> &'static [&'static Rule] {

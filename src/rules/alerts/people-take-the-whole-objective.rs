@@ -31,7 +31,7 @@ use crate::blueprint::units::Duration;
 use crate::document::Path;
 use crate::plan::alerts::time::page_latency;
 use crate::rules::prelude::*;
-use crate::rules::promised::{self, Item, Written};
+use crate::plan::promised::{self, Item, Written};
 
 pub static RULE: Rule = Rule {
     id: "AL014",

@@ -30,7 +30,7 @@ use crate::blueprint::Region;
 use crate::blueprint::raw::{DestinationKind, Reference, Scenario, Usage};
 use crate::document::Path;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Item, Objective, Promise, promise};
+use crate::plan::promised::{Item, Objective, Promise, promise};
 
 pub static RULE: Rule = Rule {
     id: "BK004",

@@ -25,7 +25,7 @@
 
 use crate::blueprint::raw::Scenario;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, promise};
+use crate::plan::promised::{Objective, promise};
 
 pub static RULE: Rule = Rule {
     id: "BK016",
@@ -63,7 +63,7 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let base = backup.incremental.as_ref().or(backup.differential.as_ref()).unwrap_or(&backup.full);
         findings.push(
             RULE.finding(place, format!("the restore time of `{}` is unknown", cluster.name))
-                .also(Place::Value(promise.at), format!("{} for {}", promise.time, crate::rules::promised::name(promise.scenario)))
+                .also(Place::Value(promise.at), format!("{} for {}", promise.time, crate::plan::promised::name(promise.scenario)))
                 .because(format!(
                     "a restore takes size / restoreThroughput + the WAL since the last backup (`{base}`) / replayThroughput, \
                      and {} of the figures {} missing (X-PG-3)",

@@ -28,7 +28,7 @@
 use crate::blueprint::raw::{Scenario, Tier, Usage};
 use crate::document::Path;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, Promise, promise};
+use crate::plan::promised::{Objective, Promise, promise};
 
 pub static RULE: Rule = Rule {
     id: "BK025",

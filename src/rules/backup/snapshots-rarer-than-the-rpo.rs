@@ -30,7 +30,7 @@ use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::{Scenario, Usage};
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, name, strictest};
+use crate::plan::promised::{Objective, name, strictest};
 
 pub static RULE: Rule = Rule {
     id: "BK003",

@@ -29,7 +29,7 @@ use crate::blueprint::dns::{Record, records};
 use crate::blueprint::raw::{DnsFailover, Scenario};
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised::{self, Item, Written};
+use crate::plan::promised::{self, Item, Written};
 
 pub static RULE: Rule = Rule {
     id: "DN009",

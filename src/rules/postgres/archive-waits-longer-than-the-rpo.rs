@@ -33,7 +33,7 @@ use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::estate::is_sample;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, name, strictest};
+use crate::plan::promised::{Objective, name, strictest};
 use crate::rules::settings::boolean;
 use crate::rules::settings::{Archiver, archiver, parameter, place, time};
 

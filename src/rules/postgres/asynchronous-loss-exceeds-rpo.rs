@@ -29,7 +29,7 @@
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::{Bytes, Duration};
 use crate::rules::prelude::*;
-use crate::rules::promised::{FAILOVER, Objective, name, strictest};
+use crate::plan::promised::{FAILOVER, Objective, name, strictest};
 
 pub static RULE: Rule = Rule {
     id: "PG013",

@@ -36,7 +36,7 @@ use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
 use crate::estate::prometheus::says_nothing_of;
 use crate::rules::prelude::*;
-use crate::rules::promised::{FAILOVER, Objective, name, strictest};
+use crate::plan::promised::{FAILOVER, Objective, name, strictest};
 
 pub static RULE: Rule = Rule {
     id: "PG007",

@@ -24,7 +24,7 @@
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised::{FAILOVER, Objective, name, strictest};
+use crate::plan::promised::{FAILOVER, Objective, name, strictest};
 
 pub static RULE: Rule = Rule {
     id: "PG006",

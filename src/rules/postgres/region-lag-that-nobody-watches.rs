@@ -29,7 +29,7 @@ use crate::blueprint::units::Duration;
 use crate::document::Path;
 use crate::plan::alerts::time::{lag_threshold, page_latency};
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, promise};
+use crate::plan::promised::{Objective, promise};
 
 pub static RULE: Rule = Rule {
     id: "PG033",

@@ -24,7 +24,7 @@
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised::{Objective, promise};
+use crate::plan::promised::{Objective, promise};
 
 pub static RULE: Rule = Rule {
     id: "PG035",

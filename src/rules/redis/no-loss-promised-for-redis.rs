@@ -26,7 +26,7 @@
 use super::contents::{item, kept};
 use crate::blueprint::raw::{Scenario, StorePlatform};
 use crate::rules::prelude::*;
-use crate::rules::promised;
+use crate::plan::promised;
 
 pub static RULE: Rule = Rule {
     id: "RD010",

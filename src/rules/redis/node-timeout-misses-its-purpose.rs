@@ -32,7 +32,7 @@ use crate::blueprint::Redis;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised;
+use crate::plan::promised;
 
 pub static RULE: Rule = Rule {
     id: "RD011",

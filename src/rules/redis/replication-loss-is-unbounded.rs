@@ -28,7 +28,7 @@
 use super::contents::{item, kept};
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
-use crate::rules::promised;
+use crate::plan::promised;
 
 pub static RULE: Rule = Rule {
     id: "RD009",

@@ -30,7 +30,7 @@ use super::contents::{item, kept};
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::Scenario;
 use crate::rules::prelude::*;
-use crate::rules::promised;
+use crate::plan::promised;
 
 pub static RULE: Rule = Rule {
     id: "RD020",

@@ -30,7 +30,7 @@ use crate::blueprint::names::record_host;
 use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario};
 use crate::document::Path;
 use crate::rules::prelude::*;
-use crate::rules::promised::{self, Item, Written};
+use crate::plan::promised::{self, Item, Written};
 
 pub static RULE: Rule = Rule {
     id: "RB001",

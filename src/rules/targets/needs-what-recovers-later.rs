@@ -25,7 +25,7 @@ use crate::blueprint::raw::Usage;
 use crate::blueprint::{Need, NeedTarget};
 use crate::document::Path;
 use crate::rules::prelude::*;
-use crate::rules::promised::{self, Item, Written};
+use crate::plan::promised::{self, Item, Written};
 
 pub static RULE: Rule = Rule {
     id: "TG010",
