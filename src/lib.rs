@@ -23,14 +23,14 @@
 //! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan` |
 //! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
 //! | `verdict` | compares the derived times with the targets, and finds what would mend them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
-//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict` |
 //! | [`estate`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
-//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render` |
+//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `estate`, `plan`, `render`, `verdict` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
 //! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `estate`, `rules` |
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
-//! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify` |
+//! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `state`, `verify`, `verdict` |
 //! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `assess`, `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
 //! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `plan`, `rules`, `verdict` |
 //! | [`mod@env`] | touches the output directory and the clock, starts programs, and limits long work | nothing |

@@ -110,7 +110,7 @@ fn an_id_without_a_rule_is_explained_and_listed() {
     for (id, words) in [
         ("PG031", ["language: hagen rejects a blueprint with this mistake", "R-PG-31"]),
         ("bk006", ["renderer: ", "One retention per tree"]),
-        ("R-TG-01", ["assessment: ", "recovery time must not exceed its target"]),
+        ("R-LB-02", ["assessment: ", "must detect a failed target"]),
     ] {
         let said = shell.run(&format!("explain {id}")).ends(0).out;
         assert!(words.iter().all(|words| said.contains(words)), "{id}: {said}");

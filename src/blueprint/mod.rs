@@ -16,6 +16,7 @@ pub mod names;
 pub mod parameters;
 pub mod placement;
 pub(crate) mod programs;
+pub(crate) mod quantities;
 pub mod raw;
 pub mod resolve;
 pub mod resolved;

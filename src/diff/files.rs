@@ -14,10 +14,15 @@ use crate::render::{Artifact, ArtifactKind, ArtifactSet, Selection};
 use crate::state::ObjectId as Id;
 use crate::state::{LockedFile, Tree, Written};
 
-/// Compares each file with that of the tree, except chaos experiments, which are never deployed.
+/// Chaos experiments are never deployed, and recovery times have a comparison of their own.
+fn is_compared(path: &str) -> bool {
+    !is_chaos(path) && path != crate::verdict::times::PATH
+}
+
+/// Compares each file with that of the tree.
 pub fn compare(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<Comparison, String> {
     let mut all = Comparison::default();
-    for artifact in set.values().filter(|artifact| !is_chaos(&artifact.path)) {
+    for artifact in set.values().filter(|artifact| is_compared(&artifact.path)) {
         match tree.files.get(&artifact.path) {
             Some((_, text)) if *text == artifact.text => all.same += 1,
             Some((_, text)) if artifact.kind == ArtifactKind::Kubernetes => all.add(objects(artifact, text)?),
@@ -39,7 +44,7 @@ pub fn compare(set: &ArtifactSet, selection: &Selection, tree: &Tree) -> Result<
     }
     // What was not asked for was not rendered, and is not left over.
     let asked = |file: &LockedFile| file.family().is_none_or(|family| selection.picks(family, file.region.as_deref()));
-    let is_left = |path: &str| !set.contains_key(path) && !is_chaos(path);
+    let is_left = |path: &str| !set.contains_key(path) && is_compared(path);
     for (path, (file, text)) in tree.files.iter().filter(|(path, (file, _))| is_left(path) && asked(file)) {
         if file.kind == ArtifactKind::Kubernetes.name() {
             all.differences.extend(gone(path, file, text)?);

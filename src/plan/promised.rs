@@ -110,26 +110,37 @@ fn targets(
     item: &Item<'_>,
     objective: Objective,
     scenario: Option<Scenario>,
-) -> impl Iterator<Item = Written> + use<> {
+) -> impl Iterator<Item = Written> {
+    enum Owner {
+        Item,
+        Tier,
+        System,
+    }
     let all = &blueprint.spec.objectives;
-    let (own_at, all_at) = (item.at.key("objectives"), path!["objectives"]);
-    let tier = item.tier.and_then(|name| Some((all_at.key("tiers").key(name), all.tiers.get(name)?)));
+    let tier = item.tier.and_then(|name| all.tiers.get(name));
     let of = |rto, rpo| if objective == Objective::Rto { rto } else { rpo };
-    let in_scenario = |targets: &BTreeMap<Scenario, Target>, at: &Path| {
-        let scenario = scenario?;
-        let target = targets.get(&scenario)?;
-        Some((of(target.rto, target.rpo), at.key("scenarios").key(name(scenario))))
-    };
+    let in_scenario =
+        |targets: &BTreeMap<Scenario, Target>| targets.get(&scenario?).and_then(|own| of(own.rto, own.rpo));
     let chain = [
-        item.own.and_then(|own| in_scenario(&own.scenarios, &own_at)),
-        item.own.map(|own| (of(own.rto, own.rpo), own_at.clone())),
-        tier.as_ref().and_then(|(at, tier)| in_scenario(&tier.scenarios, at)),
-        in_scenario(&all.scenarios, &all_at),
-        tier.as_ref().map(|(at, tier)| (of(tier.rto, tier.rpo), at.clone())),
-        Some((of(all.rto, all.rpo), all_at.clone())),
+        (item.own.and_then(|own| in_scenario(&own.scenarios)), Owner::Item, scenario),
+        (item.own.and_then(|own| of(own.rto, own.rpo)), Owner::Item, None),
+        (tier.and_then(|tier| in_scenario(&tier.scenarios)), Owner::Tier, scenario),
+        (in_scenario(&all.scenarios), Owner::System, scenario),
+        (tier.and_then(|tier| of(tier.rto, tier.rpo)), Owner::Tier, None),
+        (of(all.rto, all.rpo), Owner::System, None),
     ];
     let field = if objective == Objective::Rto { "rto" } else { "rpo" };
-    chain.into_iter().flatten().filter_map(move |(value, at)| Some(Written { value: value?, at: at.key(field) }))
+    // The assessment asks for every service in every scenario, so only a target that is taken gets its path.
+    chain.into_iter().filter_map(move |(value, owner, scenario)| {
+        let value = value?;
+        let at = match owner {
+            Owner::Item => item.at.key("objectives"),
+            Owner::Tier => path!["objectives", "tiers"].key(item.tier?),
+            Owner::System => path!["objectives"],
+        };
+        let at = scenario.into_iter().fold(at, |at, scenario| at.key("scenarios").key(name(scenario)));
+        Some(Written { value, at: at.key(field) })
+    })
 }
 
 /// The target of a store in a scenario.

@@ -23,6 +23,8 @@ mod redis;
 mod runbooks;
 mod selection;
 
+use std::sync::OnceLock;
+
 use rayon::prelude::*;
 
 pub use crate::plan::problems;
@@ -33,6 +35,7 @@ pub use selection::Selection;
 
 use crate::blueprint::Blueprint;
 use crate::plan::Plan;
+use crate::verdict::model::Assessment;
 
 /// What pushes the files of a family.
 type Target = fn(&Plan<'_>, &mut Jobs<'_>);
@@ -42,6 +45,16 @@ pub fn render(
     blueprint: &Blueprint,
     engine: &Engine,
     selection: &Selection,
+) -> Result<ArtifactSet, Vec<TemplateError>> {
+    render_assessed(blueprint, engine, selection, &OnceLock::new())
+}
+
+/// The same for a caller that needs the assessment too. It is left in the cell if a file needed it.
+pub(crate) fn render_assessed(
+    blueprint: &Blueprint,
+    engine: &Engine,
+    selection: &Selection,
+    assessment: &OnceLock<Assessment>,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
     let targets: [(Family, Target); 8] = [
         (Family::Docs, runbooks::jobs),
@@ -55,15 +68,14 @@ pub fn render(
     ];
     let plan = Plan::new(blueprint);
     let renderer = Renderer { engine, selection };
-    let of_families: Vec<Vec<Job>> = targets
-        .into_par_iter()
-        .map(|(family, target)| {
-            let mut of_family = Jobs::new(family, renderer);
-            target(&plan, &mut of_family);
-            of_family.done()
-        })
-        .collect();
-    let mut jobs: Vec<Job> = of_families.into_iter().flatten().collect();
+    let of_families = targets.into_par_iter().map(|(family, target)| {
+        let mut of_family = Jobs::new(family, renderer);
+        target(&plan, &mut of_family);
+        of_family.done()
+    });
+    let (times, of_families) =
+        rayon::join(|| docs::times(blueprint, renderer, assessment), || of_families.collect::<Vec<_>>());
+    let mut jobs: Vec<Job> = of_families.into_iter().flatten().chain(times).collect();
     docs::kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
     docs::readme(&plan, renderer, &mut jobs);

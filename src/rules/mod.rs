@@ -31,6 +31,7 @@ pub use rule::{Check, Group, HEADINGS, Rule};
 pub(crate) use view::View;
 
 use std::collections::HashSet;
+use std::sync::OnceLock;
 
 use rayon::prelude::*;
 
@@ -38,6 +39,8 @@ use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::places::Places;
 use crate::estate::{Estate, Kind, has_conditions};
+use crate::verdict::first_failures;
+use crate::verdict::model::Assessment;
 
 /// The rules of a family, by id.
 const fn of(group: Group) -> &'static [&'static Rule] {
@@ -67,17 +70,32 @@ pub fn find(id: &str) -> Option<&'static Rule> {
 
 /// What the rules find in a blueprint, in the order of the rules.
 pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    check_assessed(blueprint, &OnceLock::new())
+}
+
+/// The same with the assessment in a cell, which the renderer may have filled. The verdicts are judged last, because they leave
+/// out what the other rules report.
+pub(crate) fn check_assessed(blueprint: &Blueprint, assessment: &OnceLock<Assessment>) -> Vec<Diagnostic> {
     let rules: Vec<&Rule> = all().collect();
-    let found: Vec<Vec<Diagnostic>> = rules
+    let mut found: Vec<Vec<Diagnostic>> = rules
         .par_iter()
         .map(|rule| {
             let mut findings = Vec::new();
-            if let Check::Blueprint(check) | Check::Both(check, _) = rule.check {
+            if let Check::Blueprint(check) | Check::Both(check, _) = rule.check
+                && !targets::is_verdict(rule)
+            {
                 check(blueprint, &mut findings);
             }
             findings
         })
         .collect();
+    let assessment = assessment.get_or_init(|| first_failures(blueprint));
+    let verdicts = targets::verdicts(blueprint, assessment, found.iter().flatten());
+    for verdict in verdicts {
+        if let Some(at) = rules.iter().position(|rule| verdict.id == rule.id) {
+            found[at].push(verdict);
+        }
+    }
     found.into_iter().flatten().collect()
 }
 

@@ -48,7 +48,8 @@ fn is_covered(blueprint: &Blueprint, scenario: Scenario) -> bool {
     }
 }
 
-fn target(blueprint: &Blueprint, item: &str, objective: Objective, scenario: Scenario) -> Option<Target> {
+/// The target that covers an item, such as `postgres.main`, in a scenario.
+pub fn target(blueprint: &Blueprint, item: &str, objective: Objective, scenario: Scenario) -> Option<Target> {
     let item: Item<'_> = match item.split_once('.')? {
         ("services", name) => blueprint.service(name)?.into(),
         ("postgres", name) => blueprint.postgres(name)?.into(),
@@ -103,11 +104,20 @@ fn rows(system: &System<'_>, scenario: Scenario, case: &Case) -> Vec<Row> {
 
 /// Assesses a blueprint in some scenarios. Those that cannot happen to it are left out.
 pub fn assess(blueprint: &Blueprint, failures: &[Failure]) -> Assessment {
+    assess_cases(blueprint, failures, true)
+}
+
+/// All scenarios without their second failures, which have no targets.
+pub fn first_failures(blueprint: &Blueprint) -> Assessment {
+    assess_cases(blueprint, crate::assess::scenarios::ALL, false)
+}
+
+fn assess_cases(blueprint: &Blueprint, failures: &[Failure], with_second: bool) -> Assessment {
     with_system(blueprint, |system| {
         let scenario = |failure: &Failure| {
             let cases = (failure.cases)(system);
             let [first, second] = [false, true].map(|is_second| {
-                let cases = cases.iter().filter(|case| case.is_second == is_second);
+                let cases = cases.iter().filter(|case| case.is_second == is_second && (with_second || !is_second));
                 cases.flat_map(|case| rows(system, failure.targets, case)).collect()
             });
             model::Scenario {

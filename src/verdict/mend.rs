@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::judge::with_system;
 use super::levers::{Effort, Lever};
-use super::model::{Assessment, Change, Figure, Mends, Range, Verdict};
+use super::model::{Assessment, Change, Figure, Mends, Range, Scenario, Verdict};
 use crate::assess::scenarios::{self, Failure, impacts};
 use crate::assess::time::{Bound, Millis, Time};
 use crate::assess::working::Input;
@@ -167,8 +167,13 @@ impl Search<'_> {
 
 /// Adds the mends of each target that fails. `solves` also adds the ranges of every target, and lifts the limit on the search.
 pub fn search(blueprint: &Blueprint, assessment: &mut Assessment, solves: bool) {
+    search_within(blueprint, &mut assessment.scenarios, solves, BUDGET);
+}
+
+/// The same for some rows, with another limit.
+pub fn search_within(blueprint: &Blueprint, some: &mut [Scenario], solves: bool, budget: usize) {
     let trials = Trials { blueprint, written: OnceCell::new(), known: RefCell::default(), spent: Cell::new(0) };
-    for scenario in &mut assessment.scenarios {
+    for scenario in some {
         let Some(failure) = scenarios::ALL.iter().find(|failure| failure.id == scenario.id) else { continue };
         for row in &mut scenario.rows {
             let now = [row.outage.working.time, row.loss.as_ref().map(|loss| loss.working.time).unwrap_or_default()];
@@ -182,7 +187,7 @@ pub fn search(blueprint: &Blueprint, assessment: &mut Assessment, solves: bool) 
                     now,
                     target,
                 };
-                if figure.verdict == Verdict::Fails && (solves || trials.spent.get() < BUDGET) {
+                if figure.verdict == Verdict::Fails && (solves || trials.spent.get() < budget) {
                     figure.mends = Some(search.mends(figure));
                 }
                 if solves && figure.verdict != Verdict::Unknown {

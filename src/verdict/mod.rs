@@ -3,8 +3,9 @@
 pub mod availability;
 pub mod mend;
 pub mod model;
+pub mod times;
 
 mod judge;
 mod levers;
 
-pub use judge::assess;
+pub use judge::{assess, first_failures, target};

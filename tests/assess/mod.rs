@@ -7,6 +7,7 @@ use crate::cli::Shell;
 mod availability;
 mod command;
 mod derivations;
+mod findings;
 mod mends;
 mod page;
 mod sources;

@@ -146,3 +146,7 @@ operations:
   slack: {urlFile: /etc/alertmanager/secrets/slack/url}
   deadMan: {urlFile: /etc/alertmanager/secrets/dead-man/url}
   drills: {region-failover: quarterly, restore: monthly}
+assessment:
+  constants:
+    bucket-replication: {worst: 15m, basis: guess, date: 2026-01-15}
+    redis-lag: {worst: 1m, basis: guess, date: 2026-01-15}

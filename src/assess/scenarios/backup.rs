@@ -6,8 +6,10 @@ use crate::assess::constants as constant;
 use crate::assess::restore;
 use crate::assess::time::{Bound, Time};
 use crate::assess::working::{Term, Working};
-use crate::blueprint::raw::{Manager, Reference, Usage};
-use crate::blueprint::{Postgres, Redis, Region};
+use crate::blueprint::raw::{Manager, PostgresBackup, Reference, Usage};
+use crate::blueprint::units::Duration;
+use crate::blueprint::{Postgres, Redis, Region, quantities};
+use crate::document::Path;
 use crate::path;
 use crate::plan::alerts::time::longest_gap;
 
@@ -16,15 +18,24 @@ fn no_backup<T>(part: &Part<'_, T>) -> Working {
         .into()
 }
 
+/// The timeout that PostgreSQL gets, and its field. The parameter takes precedence.
+pub fn archive_timeout(cluster: &Part<'_, Postgres>, backup: &PostgresBackup) -> (Path, Duration) {
+    let parameter = cluster.spec.parameters.iter().find(|(name, _)| name.as_str() == "archive_timeout");
+    match parameter.and_then(|(_, value)| quantities::time(value.0.trim(), 1000)?.ok()) {
+        Some(timeout) => (cluster.field("parameters.archive_timeout"), timeout),
+        None => (cluster.field("backup.archiveTimeout"), backup.archive_timeout),
+    }
+}
+
 /// What a restore from the archive loses.
 pub fn archive_loss(cluster: &Part<'_, Postgres>) -> Working {
     match (cluster.spec.manager, &cluster.spec.backup) {
         (Manager::Patroni, None) => no_backup(cluster),
         (Manager::Patroni, Some(backup)) => {
-            let timeout = backup.archive_timeout;
+            let (at, timeout) = archive_timeout(cluster, backup);
             let time = if timeout.millis() == 0 { Time::open(Bound::Unbounded) } else { Time::up_to(timeout) };
             Term::new("archive", "the current WAL segment is not archived yet", time, "archiveTimeout (X-PG-1)")
-                .field(&cluster.field("backup.archiveTimeout"), timeout)
+                .field(&at, timeout)
                 .then(cluster.constant(constant::WAL_UPLOAD))
         }
         (Manager::Supabase, _) => cluster.constant(constant::SUPABASE_BACKUP_AGE).into(),

@@ -2,6 +2,8 @@
 //!
 //! An outage lasts for as long as some requests fail.
 
+pub mod figures;
+
 mod backup;
 mod case;
 mod hit;

@@ -56,7 +56,7 @@ pub fn takeover(cluster: &Cluster<'_>, gone: usize) -> Working {
     cluster.constant(constant::ELECTION).then(cluster.constant(constant::PROMOTE)).then(last)
 }
 
-fn failover(cluster: &Cluster<'_>, gone: usize) -> Working {
+pub fn failover(cluster: &Cluster<'_>, gone: usize) -> Working {
     let (ttl, wait) = (cluster.spec.failover.ttl, cluster.spec.failover.loop_wait);
     let (late, source) = match cluster.spec.consensus.kind {
         ConsensusKind::Etcd => (0, "ttl − loopWait … ttl (X-PT-1)"),
@@ -83,7 +83,7 @@ fn local_commit(cluster: &Postgres) -> Option<String> {
 }
 
 /// What a failover to another member loses.
-fn failover_loss(cluster: &Cluster<'_>) -> Working {
+pub fn failover_loss(cluster: &Cluster<'_>) -> Working {
     if cluster.spec.replication.is_synchronous() && local_commit(cluster).is_none() {
         return Term::nothing("a connected standby has every acknowledged commit", "X-PT-11").into();
     }

@@ -26,7 +26,7 @@ pub fn home<'a>(store: &Store<'a>) -> &'a Region {
         .unwrap_or(store.blueprint.primary())
 }
 
-fn failover(store: &Store<'_>) -> Working {
+pub fn failover(store: &Store<'_>) -> Working {
     let (timeout, at) = (store.spec.node_timeout, store.field("nodeTimeout"));
     let marked = |best, worst, source| {
         Term::new("node-timeout", "the primary is marked as failed", Time::between(best, worst), source)
@@ -56,7 +56,7 @@ fn failover(store: &Store<'_>) -> Working {
 }
 
 /// What a failover loses: the lag of the replica.
-fn failover_loss(store: &Store<'_>) -> Option<Working> {
+pub fn failover_loss(store: &Store<'_>) -> Option<Working> {
     let (least, at) = (store.spec.min_replicas_to_write, store.field("minReplicasToWrite"));
     let lag = store.constant(constant::REDIS_LAG).field(&at, least);
     backup::keeps_data(store).then(|| {

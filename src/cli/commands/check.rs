@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::path::Path;
+use std::sync::OnceLock;
 
 use super::checked::{Checked, Run};
 use super::own::Rules;
@@ -16,7 +17,7 @@ use crate::cli::{ExitStatus, Failure, inputs, paths};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Document;
 use crate::env::clock;
-use crate::render::{Engine, Selection, render};
+use crate::render::{Engine, Selection, render_assessed};
 use crate::report::{self, CheckFormat, Section};
 use crate::rules::policy::{self, Flags};
 use crate::rules::{about, rendered};
@@ -207,14 +208,16 @@ impl Judges<'_> {
         output: &mut Output,
     ) -> Result<Vec<Diagnostic>, Failure> {
         let all = Selection::default();
-        let set = render(blueprint, &self.engine, &all).map_err(|errors| templates::failure(&errors))?;
+        let assessment = OnceLock::new();
+        let set = render_assessed(blueprint, &self.engine, &all, &assessment)
+            .map_err(|errors| templates::failure(&errors))?;
         if self.foreign {
             let verified = verify(blueprint, &set, &all);
             if !verified.problems.is_empty() {
                 return Err(templates::refused(&verified.problems));
             }
         }
-        let mut found = rules::check(blueprint);
+        let mut found = rules::check_assessed(blueprint, &assessment);
         let shown = rendered::check(blueprint, document, &set, &found, self.foreign);
         found.extend(shown);
         if let Some(own) = &self.own {

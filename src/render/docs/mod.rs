@@ -3,10 +3,12 @@
 mod readme;
 mod secrets;
 mod steps;
+mod times;
 
 use serde::Serialize;
 
 pub use readme::readme;
+pub use times::times;
 
 use super::{ArtifactKind, Family, File, Job, Jobs, Renderer};
 use crate::blueprint::Blueprint;

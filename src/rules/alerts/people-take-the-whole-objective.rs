@@ -3,9 +3,9 @@
 //! # What it finds
 //! A recovery needs an operator, and `page + respondWithin + decision ≥ RTO`, which leaves no time for the work (X-HU-3). The
 //! rule checks the loss of a region if a standby must be promoted manually or a record is gated. It also checks data corruption,
-//! which needs a restore from a backup. It uses the first contact of the escalation. Paging takes two intervals, two minutes of
-//! `for`, 10 s of grouping and 30 s of delivery. No alert detects data corruption, so its paging time counts as 0. The rule
-//! reports nothing if one of the times is not set (RB001).
+//! which needs a restore from a backup. It uses the first contact of the escalation. The time until somebody
+//! responds is that of `hagen assess`. TG001 reports an RTO that is used up only by a slower page: one for data corruption, or one
+//! with a longer `for` than the default. The rule reports nothing if one of the times is not set (RB001).
 //!
 //! # Why it matters
 //! The objective is missed before the operator types the first command. No configuration can compensate for that.
@@ -24,6 +24,9 @@
 //! # Source
 //! X-HU-1, X-HU-3, X-PR-1.
 
+use crate::assess::scenarios::figures;
+use crate::assess::region::notice;
+use crate::assess::working::Working;
 use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;
 use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario, Severity};
@@ -62,13 +65,14 @@ fn find_response_times_above_rto(blueprint: &Blueprint, findings: &mut Vec<Diagn
         && let Some(monitoring) = &blueprint.spec.monitoring
     {
         let page = page_latency(monitoring.interval, Duration::from_secs(120), Severity::Critical);
-        findings.extend(judge("the loss of a region", page, &respond, (decide, decision.key("regionFailover")), rto));
+        let called = notice(blueprint, &blueprint.primary().name).working;
+        findings.extend(judge("the loss of a region", (page, &called), &respond, (decide, decision.key("regionFailover")), rto));
     }
     if let Some(decide) = operations.decision.restore
-        && let Some(rto) = tightest(corruption(blueprint))
+        && let Some((rto, called)) = corruption(blueprint)
     {
         let none = Duration::from_secs(0);
-        findings.extend(judge("data corruption", none, &respond, (decide, decision.key("restore")), rto));
+        findings.extend(judge("data corruption", (none, &called), &respond, (decide, decision.key("restore")), rto));
     }
 }
 
@@ -96,21 +100,27 @@ fn region_loss(blueprint: &Blueprint) -> impl Iterator<Item = Timed> {
         .chain(system)
 }
 
-/// The objectives of what is restored from backups.
-fn corruption(blueprint: &Blueprint) -> impl Iterator<Item = Timed> {
-    let scenario = Some(Scenario::DataCorruption);
-    let postgres = blueprint.postgres.iter().filter(|cluster| cluster.spec.backup.is_some());
-    let redis = blueprint.redis.iter().filter(|redis| redis.spec.backup.is_some());
-    let postgres =
-        postgres.filter_map(move |cluster| promised::rto(blueprint, &cluster.into(), scenario).map(Written::pair));
-    postgres.chain(redis.filter_map(move |redis| promised::rto(blueprint, &redis.into(), scenario).map(Written::pair)))
+/// The tightest objective of what is restored from backups, and the time until somebody works on that store.
+fn corruption(blueprint: &Blueprint) -> Option<(Timed, Working)> {
+    let system = figures::system(blueprint);
+    let rto = |item: Item<'_>| promised::rto(blueprint, &item, Some(Scenario::DataCorruption)).map(Written::pair);
+    let postgres = system.postgres().filter(|cluster| cluster.spec.backup.is_some());
+    let redis = system.redis().filter(|redis| redis.spec.backup.is_some() && figures::snapshot_loss(redis).is_some());
+    postgres
+        .filter_map(|cluster| Some((rto(Item::from(&*cluster))?, cluster.called(cluster.symptom()))))
+        .chain(redis.filter_map(|redis| Some((rto(Item::from(&*redis))?, redis.called(redis.symptom())))))
+        .min_by_key(|((rto, _), _)| *rto)
 }
 
-fn judge(what: &str, page: Duration, respond: &Timed, decide: Timed, rto: Timed) -> Option<Diagnostic> {
-    let sum = Duration::from_millis(page.millis() + respond.0.millis() + decide.0.millis());
-    if sum < rto.0 {
+/// `most` is the longest paging time that counts towards an error.
+fn judge(what: &str, (most, called): (Duration, &Working), respond: &Timed, decide: Timed, rto: Timed) -> Option<Diagnostic> {
+    let waited = called.worst();
+    if waited.millis().min(most.millis() + respond.0.millis()) + decide.0.millis() < rto.0.millis() {
         return None;
     }
+    let sum = Duration::from_millis(waited.millis() + decide.0.millis());
+    let responds = called.worst_of("respond");
+    let page = Duration::from_millis(waited.millis() - responds.millis());
     let paged = if page.millis() > 0 { format!("{page} until the page + ") } else { String::new() };
     Some(
         RULE.finding(
@@ -122,7 +132,7 @@ fn judge(what: &str, page: Duration, respond: &Timed, decide: Timed, rto: Timed)
         .also(Place::Value(rto.1), format!("the objective: {}", rto.0))
         .because(format!(
             "{paged}{} to respond + {} to decide = {sum} ≥ {}: no time is left for the recovery itself (X-HU-3)",
-            respond.0, decide.0, rto.0
+            responds, decide.0, rto.0
         ))
         .fix(format!(
             "declare an RTO above {sum} for it in `objectives.scenarios`, including the recovery work; or decide sooner"

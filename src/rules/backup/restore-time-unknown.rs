@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A cluster with a backup and a recovery time objective for data corruption, in whose `data` at least one of `size`,
-//! `restoreThroughput`, `walPerHour` and `replayThroughput` is missing.
+//! `restoreThroughput`, `walPerHour` and `replayThroughput` is missing. The constant `restore` replaces all four.
 //!
 //! # Why it matters
 //! A restore copies the data and then replays the WAL since the backup, and the second part is often the longer one. Without
@@ -23,6 +23,7 @@
 //! # Source
 //! X-PG-3, F-PG-17 (replay is single-threaded).
 
+use crate::assess::restore;
 use crate::blueprint::raw::Scenario;
 use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
@@ -48,13 +49,9 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let Some(backup) = &cluster.spec.backup else { continue };
         let Some(promise) = promise(blueprint, cluster, Objective::Rto, Scenario::DataCorruption) else { continue };
         let data = cluster.spec.data.as_ref();
-        let missing = [
-            ("size", data.is_none_or(|data| data.size.is_none())),
-            ("restoreThroughput", data.is_none_or(|data| data.restore_throughput.is_none())),
-            ("walPerHour", data.is_none_or(|data| data.wal_per_hour.is_none())),
-            ("replayThroughput", data.is_none_or(|data| data.replay_throughput.is_none())),
-        ];
-        let missing: Vec<&str> = missing.into_iter().filter(|(_, missing)| *missing).map(|(name, _)| name).collect();
+        let (restore, prefix) = (restore::time(blueprint, cluster, false).unwrap_or_default(), format!("{}.", path!["postgres", cluster.name, "data"]));
+        let missing = restore.counted().flat_map(|step| &step.missing);
+        let missing: Vec<&str> = missing.filter_map(|field| field.strip_prefix(prefix.as_str())).collect();
         if missing.is_empty() {
             continue;
         }

@@ -5,7 +5,8 @@
 //! corruption or for the loss of a region. A snapshot takes extra time, so an equal interval is also too long.
 //!
 //! The rule skips caches and pub/sub. If there are several regions and only the objective for the loss of a region is missed,
-//! RD020 reports it. For PostgreSQL, the loss depends on the WAL archive (PG015).
+//! RD020 reports it. For PostgreSQL, the loss depends on the WAL archive (PG015). With one region, the general RPO does not cover
+//! its loss.
 //!
 //! # Why it matters
 //! A snapshot holds the data from the moment it started. A failure just before the next one completes loses the whole interval
@@ -26,8 +27,9 @@
 //! # Source
 //! X-PG-2 (arithmetic), F-RD-13.
 
-use crate::blueprint::cron::Schedule;
-use crate::blueprint::raw::{Scenario, Usage};
+use crate::verdict;
+use crate::assess::scenarios::figures;
+use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, name, strictest};
@@ -43,19 +45,17 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
-        let Some(backup) = &redis.spec.backup else { continue };
-        if !matches!(redis.spec.usage, Usage::Sessions | Usage::Queue) {
-            continue;
-        }
-        let gap = Schedule::parse(backup.snapshot.as_str()).ok().and_then(|schedule| schedule.longest_gap());
-        let scenarios = [Scenario::DataCorruption, Scenario::RegionLoss];
-        let promise = strictest(blueprint, redis, Objective::Rpo, &scenarios);
-        let (Some(gap), Some(promise)) = (gap, promise) else { continue };
+    let system = figures::system(blueprint);
+    for redis in system.redis().filter(|redis| redis.is_rendered()) {
+        let Some(loss) = figures::snapshot_loss(&redis).filter(|_| redis.spec.backup.is_some()) else { continue };
+        let (gap, lost) = (loss.worst_of("snapshot"), loss.worst());
+        let mut scenarios = vec![Scenario::DataCorruption, Scenario::RegionLoss];
+        scenarios.retain(|scenario| verdict::target(blueprint, &redis.item, Objective::Rpo, *scenario).is_some());
+        let Some(promise) = strictest(blueprint, &*redis, Objective::Rpo, &scenarios) else { continue };
         let elsewhere = promise.scenario == Scenario::RegionLoss && promise.time > Duration::from_secs(0);
-        let damaged = strictest(blueprint, redis, Objective::Rpo, &scenarios[..1]);
-        let region_only = damaged.is_none_or(|damaged| gap < damaged.time);
-        if gap < promise.time || elsewhere && region_only && blueprint.regions.len() > 1 {
+        let damaged = strictest(blueprint, &*redis, Objective::Rpo, &[Scenario::DataCorruption]);
+        let region_only = damaged.is_none_or(|damaged| !loss.exceeds_by("snapshot", damaged.time));
+        if !loss.exceeds_by("snapshot", promise.time) || elsewhere && region_only && blueprint.regions.len() > 1 {
             continue;
         }
         let fix = often(promise.time).map_or_else(
@@ -63,7 +63,7 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
                     .to_owned()
             },
-            |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis above {gap}"),
+            |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis of {lost} or more"),
         );
         findings.push(
             RULE.finding(
@@ -72,7 +72,7 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("up to {gap} apart"))
             .also(Place::Value(promise.at), format!("{} for {}", promise.time, name(promise.scenario)))
-            .because(format!("{gap} between two snapshots + the duration of a snapshot > {} (X-PG-2)", promise.time))
+            .because(format!("{gap} between two snapshots + the duration of a snapshot = {lost} > {} (X-PG-2)", promise.time))
             .fix(fix),
         );
     }

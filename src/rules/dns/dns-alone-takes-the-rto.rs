@@ -25,9 +25,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::assess::constants::DNS_TTL;
+use crate::assess::region::{CHECK_TIMEOUT, record_failover};
 use crate::blueprint::dns::{Record, records};
 use crate::blueprint::raw::{DnsFailover, Scenario};
-use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
 use crate::plan::promised::{self, Item, Written};
 
@@ -46,13 +47,6 @@ pub static RULE: Rule = Rule {
     check: Check::Blueprint(find_slow_dns_failover),
 };
 
-/// Four seconds for the connection, two for the answer (F-DN-02).
-const ANSWER: u64 = 6;
-/// What resolvers keep of an alias to a load balancer (F-DN-08).
-const TTL: u64 = 60;
-/// Detection and TTL with three failures, 10 s apart.
-const USUAL: u64 = 3 * 10 + ANSWER + TTL;
-
 fn find_slow_dns_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let records = records(&blueprint.spec, &blueprint.regions);
     if records.iter().all(|record| record.failover == DnsFailover::None) {
@@ -62,7 +56,7 @@ fn find_slow_dns_failover(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
     let all = promised::rto(blueprint, &Item::system(), Some(Scenario::RegionLoss));
     for record in records.iter().filter(|record| record.failover != DnsFailover::None) {
         let rto = strictest.get(record.host.as_str()).or(all.as_ref());
-        findings.extend(rto.and_then(|rto| finding(record, rto)));
+        findings.extend(rto.and_then(|rto| finding(blueprint, record, rto)));
     }
 }
 
@@ -79,18 +73,19 @@ fn strictest(blueprint: &Blueprint) -> BTreeMap<&str, Written> {
     by_host
 }
 
-fn finding(record: &Record<'_>, rto: &Written) -> Option<Diagnostic> {
+fn finding(blueprint: &Blueprint, record: &Record<'_>, rto: &Written) -> Option<Diagnostic> {
     let health = &record.spec.health;
-    let detection = u64::from(health.failures) * health.interval.secs() + ANSWER;
-    let takes = Duration::from_secs(detection + TTL);
+    let failover = record_failover(blueprint, record.label, health);
+    let (takes, ttl) = (failover.worst(), failover.worst_of(DNS_TTL.name).secs());
+    let usual = 3 * 10 + CHECK_TIMEOUT + ttl;
     if takes <= rto.value {
         return None;
     }
     let at = path!["dns", "records", record.label, "health"];
-    let fix = if rto.value.secs() >= USUAL {
-        format!("write `interval: 10s, failures: 3`: 3 × 10s + {ANSWER}s + {TTL}s = {USUAL}s")
+    let fix = if rto.value.secs() >= usual {
+        format!("write `interval: 10s, failures: 3`: 3 × 10s + {CHECK_TIMEOUT}s + {ttl}s = {usual}s")
     } else {
-        format!("even `interval: 10s, failures: 1` takes {}s: raise the RTO for region loss", 10 + ANSWER + TTL)
+        format!("even `interval: 10s, failures: 1` takes {}s: raise the RTO for region loss", 10 + CHECK_TIMEOUT + ttl)
     };
     Some(
         RULE.finding(
@@ -101,7 +96,7 @@ fn finding(record: &Record<'_>, rto: &Written) -> Option<Diagnostic> {
         .also(Place::Value(at.key("failures")), format!("{} in a row", health.failures))
         .also(Place::Value(rto.at.clone()), format!("{} at most", rto.value))
         .because(format!(
-            "{} × {} + {ANSWER}s for the last answer + {TTL}s TTL of an alias = {takes} (X-DN-1, X-DN-2)",
+            "{} × {} + {CHECK_TIMEOUT}s for the last answer + {ttl}s TTL of an alias = {takes} (X-DN-1, X-DN-2)",
             health.failures, health.interval
         ))
         .fix(fix),

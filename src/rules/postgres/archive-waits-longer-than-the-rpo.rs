@@ -4,7 +4,7 @@
 //! The `archiveTimeout` of a backup is 0, or is not below the recovery point objective that depends on the archive. The parameter
 //! `archive_timeout` takes precedence. The objective for data corruption depends on the archive. So does the objective for the
 //! loss of a region, if no other region has a copy. The upload takes extra time, so an equal timeout is also too long. The
-//! finding is an error if a declared objective cannot be met.
+//! finding is an error if a declared objective cannot be met. With one region, the general RPO does not cover its loss.
 //!
 //! In files: a patroni.yml or postgresql.conf has `archive_mode: on`, and `archive_timeout` is 0, or is unset in a file that
 //! includes no other. Files declare no objective, so the finding is a warning.
@@ -29,13 +29,15 @@
 //! X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
 
 use super::configured::{Server, servers};
+use crate::verdict;
+use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::estate::is_sample;
 use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, name, strictest};
 use crate::rules::settings::boolean;
-use crate::rules::settings::{Archiver, archiver, parameter, place, time};
+use crate::rules::settings::{Archiver, archiver, time};
 
 pub static RULE: Rule = Rule {
     id: "PG015",
@@ -48,16 +50,14 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
+    let system = figures::system(blueprint);
+    for cluster in system.postgres().filter(|cluster| cluster.is_rendered()) {
         let Some(backup) = &cluster.spec.backup else { continue };
-        let (at, timeout) = match parameter(cluster, "archive_timeout") {
-            Some(text) => (place(cluster, "archive_timeout"), time(text, 1000).and_then(Result::ok)),
-            None => (path!["postgres", cluster.name, "backup", "archiveTimeout"], Some(backup.archive_timeout)),
-        };
-        let Some(timeout) = timeout else { continue };
-        let region = cluster.spec.cross_region.is_none().then_some(Scenario::RegionLoss);
+        let ((at, timeout), loss) = (figures::archive_timeout(&cluster, backup), figures::archive_loss(&cluster));
+        let is_judged = verdict::target(blueprint, &cluster.item, Objective::Rpo, Scenario::RegionLoss).is_some();
+        let region = (is_judged && cluster.spec.cross_region.is_none()).then_some(Scenario::RegionLoss);
         let scenarios: Vec<Scenario> = [Some(Scenario::DataCorruption), region].into_iter().flatten().collect();
-        let promise = strictest(blueprint, cluster, Objective::Rpo, &scenarios);
+        let promise = strictest(blueprint, &*cluster, Objective::Rpo, &scenarios);
         if timeout == Duration::from_secs(0) {
             let mut finding = RULE
                 .finding(Place::Value(at), format!("WAL of `{}` may stay unarchived indefinitely", cluster.name))
@@ -73,7 +73,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(finding);
             continue;
         }
-        let Some(promise) = promise.filter(|promise| promise.time <= timeout) else { continue };
+        let Some(promise) = promise.filter(|promise| loss.exceeds_by("archive", promise.time)) else { continue };
         let (title, fix) = if promise.time == Duration::from_secs(0) {
             let none = format!("a restore of `{}` loses unarchived WAL, but the RPO is 0", cluster.name);
             let loss = name(promise.scenario);
@@ -92,7 +92,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             RULE.finding_as(Level::Error, Place::Value(at), title)
                 .label(format!("{timeout} until a segment is closed"))
                 .also(Place::Value(promise.at), format!("{} for {}", promise.time, name(promise.scenario)))
-                .because(format!("{timeout} + the upload of a segment > {} (X-PG-1)", promise.time))
+                .because(format!("{timeout} + the upload of a segment = {} > {} (X-PG-1)", loss.worst(), promise.time))
                 .fix(fix),
         );
     }

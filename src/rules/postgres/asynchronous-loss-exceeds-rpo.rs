@@ -26,6 +26,7 @@
 //! # Source
 //! X-PT-10: Patroni, docs/replication_modes.rst.
 
+use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::{Bytes, Duration};
 use crate::rules::prelude::*;
@@ -48,18 +49,18 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
+    let system = figures::system(blueprint);
+    for cluster in system.postgres().filter(|cluster| cluster.is_rendered()) {
         if cluster.spec.replication != Replication::Asynchronous || cluster.member_count(blueprint.primary()) < 2 {
             continue;
         }
-        let promise = strictest(blueprint, cluster, Objective::Rpo, &FAILOVER);
+        let promise = strictest(blueprint, &*cluster, Objective::Rpo, &FAILOVER);
         let Some(promise) = promise.filter(|promise| promise.time > Duration::from_secs(0)) else { continue };
         let (ttl, guard) = (cluster.spec.failover.ttl, cluster.spec.failover.maximum_lag);
         let rate = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).filter(|wal| wal.get() > 0);
-        let behind = rate.map_or(0, |wal| {
-            u64::try_from(u128::from(guard.get()) * 3_600_000 / u128::from(wal.get())).unwrap_or(u64::MAX / 4)
-        });
-        let loss = Duration::from_millis(ttl.millis() + behind);
+        let working = figures::postgres_failover_loss(&cluster);
+        let behind = working.worst_of("lag").millis();
+        let loss = if rate.is_some() { working.worst() } else { working.worst_of("unpublished") };
         if loss <= promise.time {
             continue;
         }

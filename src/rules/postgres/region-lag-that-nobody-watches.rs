@@ -24,10 +24,12 @@
 //! # Source
 //! F-PT-17, X-PR-1, R-AL-05.
 
+use crate::assess::people::Alarm;
+use crate::assess::constants::PAGE_DELIVERY;
 use crate::blueprint::raw::{Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
-use crate::plan::alerts::time::{lag_threshold, page_latency};
+use crate::plan::alerts::time::{DELIVERY, lag_threshold, page_latency};
 use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
 
@@ -55,7 +57,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 "there is no `monitoring`, and so no alert".to_owned(),
                 "write `monitoring`".to_owned(),
             )),
-            Some(monitoring) => late(monitoring, promise.time),
+            Some(monitoring) => late(blueprint, monitoring, promise.time),
         };
         let Some((at, why, fix)) = fault else { continue };
         findings.push(
@@ -71,7 +73,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
 }
 
 /// Where the alert fails an objective, why, and what to write.
-fn late(monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)> {
+fn late(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)> {
     let at = path!["monitoring", "alerts", ALERT];
     let own = monitoring.alerts.get(ALERT);
     if own.is_some_and(|own| own.enabled == Some(false)) {
@@ -82,9 +84,13 @@ fn late(monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)
         return Some((at.key("severity"), why, "leave `severity` out, or write `critical`".to_owned()));
     }
     let hold = own.and_then(|own| own.hold).unwrap_or(Duration::from_secs(60));
-    let latency = page_latency(monitoring.interval, hold, Severity::Critical);
+    let (latency, delivery) = match Alarm::new(ALERT, 1).page(blueprint) {
+        Some(page) => (page.worst(), page.worst_of(PAGE_DELIVERY.name)),
+        // No contact gets the page (AL018), and the alert may be late as well.
+        None => (page_latency(monitoring.interval, hold, Severity::Critical), DELIVERY),
+    };
     let (threshold, in_time) = lag_threshold(rpo, latency);
-    let parts = parts(monitoring.interval, hold);
+    let parts = parts(monitoring.interval, hold, delivery);
     if !in_time {
         let why = format!("paging alone takes {parts} = {latency}, not less than {rpo} (X-PR-1)");
         let field =
@@ -103,7 +109,7 @@ fn late(monitoring: &Monitoring, rpo: Duration) -> Option<(Path, String, String)
 }
 
 /// What the way of a page consists of.
-fn parts(interval: Duration, hold: Duration) -> String {
+fn parts(interval: Duration, hold: Duration, delivery: Duration) -> String {
     // What is held is looked at once an interval: whole ones count.
     let step = interval.millis().max(1);
     let whole = Duration::from_millis(hold.millis().div_ceil(step).saturating_mul(step));
@@ -112,7 +118,7 @@ fn parts(interval: Duration, hold: Duration) -> String {
     } else {
         format!("{whole} pending ({hold}, evaluated every {interval})")
     };
-    format!("2 × {interval} + {held} + 10 s group wait + 30 s delivery")
+    format!("2 × {interval} + {held} + 10 s group wait + {} s delivery", delivery.secs())
 }
 
 #[cfg(test)]
@@ -122,9 +128,9 @@ mod tests {
     #[test]
     fn the_parts_are_what_is_added() {
         let (minute, longer) = (Duration::from_secs(60), Duration::from_secs(90));
-        assert_eq!(parts(Duration::from_secs(30), minute), "2 × 30s + 1m pending + 10 s group wait + 30 s delivery");
+        assert_eq!(parts(Duration::from_secs(30), minute, DELIVERY), "2 × 30s + 1m pending + 10 s group wait + 30 s delivery");
         assert_eq!(
-            parts(longer, minute),
+            parts(longer, minute, DELIVERY),
             "2 × 1m30s + 1m30s pending (1m, evaluated every 1m30s) + 10 s group wait + 30 s delivery"
         );
         assert_eq!(page_latency(longer, minute, Severity::Critical), Duration::from_secs(310));

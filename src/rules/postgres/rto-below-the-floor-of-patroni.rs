@@ -16,11 +16,12 @@
 //! ```
 //!
 //! # Fix
-//! Declare an objective of 30 s or more. With the shortest settings (`ttl` 20 s, router every 2 s) a failover takes 17 to 29 s.
+//! Declare an objective that covers the times of `hagen assess --explain primary-loss`.
 //!
 //! # Source
 //! F-PT-01, X-PT-1, X-PT-7 (measured 15.9 to 20.0 s with `ttl` 20 s).
 
+use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
@@ -39,12 +40,13 @@ pub static RULE: Rule = Rule {
 const FLOOR: u64 = 20_000;
 
 fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
-        let spec = &cluster.spec;
+    let system = figures::system(blueprint);
+    for cluster in system.postgres().filter(|cluster| cluster.is_rendered()) {
+        let failover = figures::postgres_failover(&cluster, 1);
         // Without a router the Services follow the label that the new primary writes.
-        let router = if cluster.has_router() { spec.router.interval.millis() } else { 0 };
+        let router = failover.worst_of("router").min(cluster.spec.router.interval).millis();
         let floor = Duration::from_millis(FLOOR + router);
-        let Some(promise) = promise(blueprint, cluster, Objective::Rto, Scenario::PrimaryLoss) else { continue };
+        let Some(promise) = promise(blueprint, &*cluster, Objective::Rto, Scenario::PrimaryLoss) else { continue };
         if cluster.member_count(blueprint.primary()) < 2 || promise.time >= floor {
             continue;
         }
@@ -59,7 +61,8 @@ fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diag
                 "the leader key lives up to 20 s, the shortest `ttl` that Patroni accepts, + {router} until the router has \
                  seen two successful checks = {floor} (F-PT-01, X-PT-7)"
             ))
-            .fix("write 30 s or more, under `scenarios: {primary-loss: {rto: 30s}}` to keep the other objectives"),
+            .fix(format!(
+"a failover with these settings takes {}: write a longer RTO under `scenarios: {{primary-loss: …}}` to keep the other objectives", failover.time)),
         );
     }
 }

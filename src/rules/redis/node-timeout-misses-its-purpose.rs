@@ -3,7 +3,7 @@
 //! # What it finds
 //! `nodeTimeout` below one second (below 500 ms it is refused, BP111), or `2 × nodeTimeout + 2 s` above the RTO for the loss of a
 //! node, a zone or a primary; under Sentinel `nodeTimeout + 7 s`. Without an RTO or without replicas, the rule checks only the
-//! lower limit.
+//! lower limit. In a cluster, each replica of a shard after the first adds a second.
 //!
 //! In redis.conf: `cluster-node-timeout` below 1000, in milliseconds, with `cluster-enabled yes`.
 //!
@@ -28,6 +28,7 @@
 
 use super::configured::{is_on, word};
 use super::contents::item;
+use crate::assess::scenarios::figures;
 use crate::blueprint::Redis;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
@@ -48,11 +49,12 @@ pub static RULE: Rule = Rule {
 const LEAST: Duration = Duration::from_secs(1);
 
 fn find_unsuitable_node_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
+    let system = figures::system(blueprint);
+    for redis in system.redis().filter(|redis| redis.is_rendered()) {
         if redis.spec.node_timeout < LEAST {
-            findings.push(short(redis));
+            findings.push(short(&redis));
         } else if redis.spec.replicas_per_shard > 0 {
-            findings.extend(long(blueprint, redis));
+            findings.extend(long(blueprint, &redis));
         }
     }
 }
@@ -66,7 +68,7 @@ fn short(redis: &Redis) -> Diagnostic {
         .fix("write `nodeTimeout: 2s` or more: a failover then takes 6 s at most")
 }
 
-fn long(blueprint: &Blueprint, redis: &Redis) -> Option<Diagnostic> {
+fn long(blueprint: &Blueprint, redis: &figures::Part<'_, Redis>) -> Option<Diagnostic> {
     let item = item(redis);
     let scenarios = [Scenario::NodeLoss, Scenario::PrimaryLoss, Scenario::ZoneLoss];
     let targets = scenarios.into_iter().filter_map(|scenario| promised::rto(blueprint, &item, Some(scenario)));
@@ -74,13 +76,15 @@ fn long(blueprint: &Blueprint, redis: &Redis) -> Option<Diagnostic> {
     let timeout = redis.spec.node_timeout;
     // Under Sentinel: until every sentinel names the new primary.
     let sentinel = redis.spec.is_sentinel();
-    let twice = Duration::from_millis(timeout.millis().saturating_mul(2).saturating_add(2000));
-    let takes = if sentinel { redis.failover_bound() } else { twice };
+    let failover = figures::redis_failover(redis);
+    let elected = failover.worst_of("node-timeout").millis() + failover.worst_of("redis-election").millis();
+    let (takes, timeouts) = if sentinel { (Duration::from_millis(elected), 1) } else { (failover.worst(), 2) };
     if takes <= rto.value {
         return None;
     }
-    let left = |own: u64| rto.value.millis().saturating_sub(own);
-    let (most, least) = if sentinel { (left(7000), "8s") } else { (left(2000) / 2, "4s") };
+    let rest = Duration::from_millis(takes.millis().saturating_sub(timeouts * timeout.millis()));
+    let most = rto.value.millis().saturating_sub(rest.millis()) / timeouts;
+    let least = Duration::from_millis(timeouts * LEAST.millis() + rest.millis());
     let fix = if most < LEAST.millis() {
         format!("increase the RTO: with the shortest sensible timeout of 1s a failover takes up to {least}")
     } else {
@@ -90,14 +94,14 @@ fn long(blueprint: &Blueprint, redis: &Redis) -> Option<Diagnostic> {
     Some(
         RULE.finding(
             Place::Value(at),
-            format!("a failover of `{}` may take {takes}, but its RTO is {}", redis.name, rto.value),
+            format!("a failover of `{}` may take {}, but its RTO is {}", redis.name, failover.worst(), rto.value),
         )
         .label(format!("{timeout} until a node counts as failed"))
         .also(Place::Value(rto.at), format!("{} at most", rto.value))
         .because(if sentinel {
-            format!("{timeout} + 7s = {takes} from the loss of the primary until every sentinel reports the new one (X-RD-7)")
+            format!("{timeout} + {rest} = {takes} until every sentinel reports the new primary; a split vote and the clients add the rest (X-RD-7)")
         } else {
-            format!("2 × {timeout} + 2s = {takes} from the loss of a primary until a replica takes over (X-RD-2)")
+            format!("2 × {timeout} + {rest} = {takes} from the loss of a primary until a replica takes over (X-RD-2)")
         })
         .fix(fix),
     )

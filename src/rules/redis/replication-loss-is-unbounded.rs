@@ -4,6 +4,7 @@
 //! Sessions or queued work with an RPO below `11 × nodeTimeout`, two replicas per shard or more, and no `minReplicasToWrite`. The
 //! rule skips shards with one replica, where the setting stops writes after every failover (BP061). It also skips a longer RPO,
 //! because hagen then renders a `cluster-replica-validity-factor` that follows the RPO. RD010 covers an RPO of 0.
+//! The rule reports nothing if the constant `redis-lag` fits the RPO.
 //!
 //! # Why it matters
 //! Replication is asynchronous. A primary whose replicas have lost their link keeps acknowledging writes. A replica may still be
@@ -26,6 +27,8 @@
 //! X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
 
 use super::contents::{item, kept};
+use crate::blueprint::raw::Scenario;
+use crate::assess::scenarios::figures;
 use crate::blueprint::units::Duration;
 use crate::rules::prelude::*;
 use crate::plan::promised;
@@ -49,11 +52,15 @@ pub static RULE: Rule = Rule {
 const LAG: Duration = Duration::from_secs(10);
 
 fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && kept(redis).is_some()) {
+    let system = figures::system(blueprint);
+    for redis in system.redis().filter(|redis| redis.is_rendered() && kept(redis).is_some()) {
         if redis.spec.replicas_per_shard < 2 || redis.spec.min_replicas_to_write > 0 {
             continue;
         }
-        let Some(rpo) = promised::rpo(blueprint, &item(redis), None) else { continue };
+        let scenarios = [Scenario::PrimaryLoss, Scenario::NodeLoss, Scenario::ZoneLoss];
+        let targets = scenarios.into_iter().filter_map(|scenario| promised::rpo(blueprint, &item(&redis), Some(scenario)));
+        let Some(rpo) = targets.min_by_key(|rpo| rpo.value) else { continue };
+        let Some(loss) = figures::redis_failover_loss(&redis).filter(|loss| loss.exceeds(rpo.value)) else { continue };
         let timeout = redis.spec.node_timeout;
         let followed = timeout.millis().saturating_mul(11);
         if rpo.value.millis() == 0 || rpo.value.millis() >= followed {
@@ -74,7 +81,7 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
             .label("a primary without any replica keeps accepting writes")
             .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
             .because(format!(
-                "a replica may take over with data that is {timeout} × (10 + 1) + 10s = {oldest} old (F-RD-08, X-RD-4)"
+                "a replica may take over with data that is {timeout} × (10 + 1) + 10s = {oldest} old; the assessed loss is {} (F-RD-08, X-RD-4)", loss.time
             ))
             .fix(fix)
             .edit(at, 1),

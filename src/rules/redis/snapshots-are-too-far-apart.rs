@@ -27,7 +27,7 @@
 //! X-PG-2: a periodic copy can lose its interval plus the time to create and upload it.
 
 use super::contents::{item, kept};
-use crate::blueprint::cron::Schedule;
+use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::rules::prelude::*;
 use crate::plan::promised;
@@ -46,15 +46,14 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
     if blueprint.regions.len() < 2 {
         return;
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
-        let (Some(kept), Some(backup)) = (kept(redis), &redis.spec.backup) else { continue };
-        let Some(gap) = Schedule::parse(backup.snapshot.as_str()).ok().and_then(|times| times.longest_gap()) else {
-            continue;
-        };
-        let item = item(redis);
+    let system = figures::system(blueprint);
+    for redis in system.redis().filter(|redis| redis.is_rendered()) {
+        let loss = figures::snapshot_loss(&redis).filter(|_| redis.spec.backup.is_some());
+        let (Some(kept), Some(loss)) = (kept(&redis), loss) else { continue };
+        let (item, gap) = (item(&redis), loss.worst_of("snapshot"));
         let rpo = |scenario| promised::rpo(blueprint, &item, Some(scenario));
-        let damaged = rpo(Scenario::DataCorruption).is_some_and(|rpo| gap >= rpo.value);
-        let Some(rpo) = rpo(Scenario::RegionLoss).filter(|rpo| rpo.value.millis() > 0 && gap >= rpo.value) else {
+        let damaged = rpo(Scenario::DataCorruption).is_some_and(|rpo| loss.exceeds_by("snapshot", rpo.value));
+        let Some(rpo) = rpo(Scenario::RegionLoss).filter(|rpo| rpo.value.millis() > 0 && loss.exceeds_by("snapshot", rpo.value)) else {
             continue;
         };
         if damaged {
@@ -63,7 +62,7 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
-                format!("{gap} of {kept} may be lost, but the RPO of `{}` is {}", redis.name, rpo.value),
+                format!("{} of {kept} may be lost, but the RPO of `{}` is {}", loss.worst(), redis.name, rpo.value),
             )
             .label(format!("up to {gap} between snapshots"))
             .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
@@ -72,8 +71,8 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
                  region: {gap} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
-                "take snapshots less than {} apart, or write an RPO for the loss of a region above {gap}",
-                rpo.value
+                "take snapshots less than {} apart, or write an RPO for the loss of a region of {} or more",
+ rpo.value, loss.worst()
             )),
         );
     }

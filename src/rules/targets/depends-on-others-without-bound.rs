@@ -3,7 +3,7 @@
 //! # What it finds
 //! A service with an RTO needs a `critical` (the default) `external` service and has no `fallback` for it. You do not control how
 //! long that service is down, so the recovery time is unbounded. A promised `availability` does not limit the length of a single
-//! outage.
+//! outage. The constant `provider-repair` does, and TG001 then compares it with the RTO.
 //!
 //! # Why it matters
 //! "Depends on the provider" is not a recovery time. Either the service must work without the provider in a way that you can
@@ -25,6 +25,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::assess::constants::PROVIDER_REPAIR;
+use crate::assess::time::Bound;
 use crate::blueprint::NeedTarget;
 use crate::rules::prelude::*;
 
@@ -45,6 +47,10 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
         let Some(rto) = service.targets.rto else { continue };
         let needs = service.needs.iter().filter(|need| need.target == NeedTarget::External);
         for need in needs.filter(|need| need.spec.fallback.is_none()) {
+            // With a declared limit, TG001 compares it with the RTO.
+            if PROVIDER_REPAIR.of(blueprint, &need.reference).time.bound == Bound::Known {
+                continue;
+            }
             by.entry(&need.name).or_insert((&service.name, rto.to_string(), 0)).2 += 1;
         }
     }

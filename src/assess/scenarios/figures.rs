@@ -1,0 +1,43 @@
+//! Single figures of a store, for the rules that point at the field behind one.
+
+pub use super::backup::{archive_loss, archive_timeout, snapshot_loss};
+pub use super::postgres::{failover as postgres_failover, failover_loss as postgres_failover_loss};
+pub use super::redis::{failover as redis_failover, failover_loss as redis_failover_loss};
+pub use super::system::Part;
+
+use super::system::{Recovery, System};
+use crate::assess::time::Bound;
+use crate::assess::working::{Term, Working};
+use crate::blueprint::Blueprint;
+use crate::blueprint::units::Duration;
+
+/// A system without the plans for its regions, which none of these figures needs.
+pub fn system(blueprint: &Blueprint) -> System<'_> {
+    fn unplanned(_: &str) -> Recovery {
+        let open = Working::from(Term::unbounded("rebuild", "the recovery was not planned", "X-HU-2"));
+        Recovery { survivor: None, writes: open.clone(), serves: open }
+    }
+    System::new(blueprint, &unplanned)
+}
+
+impl Working {
+    /// The worst case of the known steps.
+    pub const fn worst(&self) -> Duration {
+        Duration::from_millis(self.time.worst.0)
+    }
+
+    /// The worst case of the step with this id, or zero if there is none.
+    pub fn worst_of(&self, id: &str) -> Duration {
+        Duration::from_millis(self.steps.iter().find(|step| step.id == id).map_or(0, |step| step.time.worst.0))
+    }
+
+    /// Whether the worst case misses a target.
+    pub fn exceeds(&self, target: Duration) -> bool {
+        self.time.bound == Bound::Unbounded || self.worst() > target
+    }
+
+    /// Whether it misses a target that one step alone uses up.
+    pub fn exceeds_by(&self, id: &str, target: Duration) -> bool {
+        self.exceeds(target) && self.worst_of(id) >= target
+    }
+}

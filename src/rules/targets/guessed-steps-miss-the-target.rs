@@ -1,0 +1,50 @@
+//! The steps of a recovery exceed its target only with hagen's own guesses.
+//!
+//! # What it finds
+//! A target fails in `hagen assess`, but it would hold if the steps that hagen guesses took no time. A time in
+//! `assessment.constants` is your own figure, whatever its `basis`, and counts for TG001. The rule groups and omits causes as TG001
+//! does.
+//!
+//! # Why it matters
+//! A target must cover all steps, including those that nobody has timed. Only a measurement shows whether this one does.
+//!
+//! # Example
+//! ```yaml
+//! objectives:
+//!   scenarios: {bad-deployment: {rto: 12m}}   # hagen guesses up to 5 min until people start the rollback
+//! ```
+//!
+//! # Fix
+//! Measure the steps in a drill, and write their times into the fields that the finding names.
+//!
+//! # Source
+//! R-TG-12, X-HU-2. `hagen assess --constants` lists the guesses.
+
+use std::cmp::Reverse;
+
+use super::misses::{self, Miss, own_guess, some_of};
+use crate::rules::prelude::*;
+
+pub static RULE: Rule = Rule {
+    id: "TG012",
+    name: "guessed-steps-miss-the-target",
+    group: Group::Targets,
+    level: Level::Info,
+    security: false,
+    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    check: Check::Blueprint(find_guessed_misses),
+};
+
+fn find_guessed_misses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    misses::of_rule(&RULE, blueprint, findings);
+}
+
+pub(super) fn finding(miss: &Miss<'_>) -> Diagnostic {
+    let steps = miss.worst.figure.working.counted();
+    let mut guesses: Vec<_> = steps.filter_map(|step| Some((Reverse(step.time.worst), &own_guess(step)?.field))).collect();
+    guesses.sort();
+    guesses.dedup();
+    let title = format!("with hagen's guesses, {}, which misses {}", miss.figure(), miss.target());
+    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)")
+        .fix(format!("measure and set {}; or {}", some_of(guesses.iter().map(|(_, field)| field)), miss.mend()))
+}

@@ -1,0 +1,51 @@
+//! A derived outage or loss exceeds its target.
+//!
+//! # What it finds
+//! The worst case of a scenario in `hagen assess` exceeds an RTO or RPO even without hagen's own guesses, or has no bound. The rule
+//! reports each target once for each cause, which is the longest step. It leaves out a cause that another rule finds, even if that
+//! finding is waived or turned off.
+//!
+//! # Why it matters
+//! Detection, people and the recovery itself add up. Each setting can look harmless while their sum misses the target.
+//!
+//! # Example
+//! ```yaml
+//! objectives: {rto: 30m}
+//! postgres:
+//!   main:
+//!     data: {size: 50Gi, restoreThroughput: 40MiB/s}   # 21 min to copy, after 19 min to page, respond and decide
+//! ```
+//!
+//! # Fix
+//! Make the change that the finding names, or declare a target for that scenario. `hagen assess --solve SCENARIO` prints the values
+//! with which the target holds.
+//!
+//! # Source
+//! R-TG-01. `hagen assess --explain SCENARIO` names the source of each step.
+
+use super::misses::{self, Miss};
+use crate::assess::time::Bound;
+use crate::rules::prelude::*;
+
+pub static RULE: Rule = Rule {
+    id: "TG001",
+    name: "recovery-misses-its-target",
+    group: Group::Targets,
+    level: Level::Warning,
+    security: false,
+    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    check: Check::Blueprint(find_missed_targets),
+};
+
+fn find_missed_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    misses::of_rule(&RULE, blueprint, findings);
+}
+
+pub(super) fn finding(miss: &Miss<'_>) -> Diagnostic {
+    let step = miss.cause;
+    let why = match step.time.bound {
+        Bound::Unbounded => format!("in `{}`, {} ({})", step.item, step.what, step.source),
+        _ => format!("the longest step takes up to {}: {}", step.time.worst, step.what),
+    };
+    miss.finding(&RULE, format!("{}, which misses {}", miss.figure(), miss.target()), &why).fix(miss.mend())
+}

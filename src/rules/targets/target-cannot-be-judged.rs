@@ -1,0 +1,44 @@
+//! A target cannot be judged, because a time is missing.
+//!
+//! # What it finds
+//! The known steps of a scenario fit an RTO or RPO, but another step needs a field that is not set. The rule reports each target
+//! once. It leaves out the fields that other rules ask for, such as BK016 and RB001.
+//!
+//! # Why it matters
+//! The missing step may be the longest one. hagen does not count it as zero.
+//!
+//! # Example
+//! ```yaml
+//! objectives: {rto: 30m}
+//! operations:
+//!   decision: {restore: null}   # nobody knows how long people take to decide
+//! ```
+//!
+//! # Fix
+//! Set the fields that the finding names. A constant needs `worst`, `basis` and `date`.
+//!
+//! # Source
+//! R-TG-01, X-HU-2.
+
+use super::misses::{self, Miss, some_of};
+use crate::rules::prelude::*;
+
+pub static RULE: Rule = Rule {
+    id: "TG101",
+    name: "target-cannot-be-judged",
+    group: Group::Targets,
+    level: Level::Info,
+    security: false,
+    fields: &["objectives.rto", "objectives.rpo", "objectives.scenarios", "objectives.tiers", "assessment.constants"],
+    check: Check::Blueprint(find_unjudged_targets),
+};
+
+fn find_unjudged_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    misses::of_rule(&RULE, blueprint, findings);
+}
+
+pub(super) fn finding(miss: &Miss<'_>) -> Diagnostic {
+    let title = format!("hagen cannot judge {} without {}", miss.target(), some_of(&miss.missing));
+    miss.finding(&RULE, title, "the known steps fit, but others have no time (R-TG-01)")
+        .fix(format!("set what is missing; `hagen assess --explain {}` shows the steps", miss.worst.scenario.id))
+}

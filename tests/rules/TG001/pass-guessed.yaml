@@ -1,0 +1,5 @@
+apiVersion: hagen.dev/v1
+kind: Overlay
+objectives:
+  scenarios:
+    bad-deployment: {rto: 12m}
