@@ -14,6 +14,7 @@ mod prometheus;
 mod reach;
 mod redis;
 mod route53;
+mod times;
 
 use std::collections::BTreeSet;
 
@@ -27,6 +28,7 @@ pub(crate) use kubernetes::{CLIENT_SIDE, GITOPS};
 pub use mask::Masks;
 pub use path::Step;
 pub use reach::{Reach, is_rendered, reach};
+pub use times::TimeChange;
 
 /// What is asked for.
 #[derive(Debug, Clone, Copy)]
@@ -56,6 +58,8 @@ pub struct Comparison {
     pub notes: Vec<String>,
     /// Whether the sources show that the tree is new: revisions from before it was added.
     pub is_first: bool,
+    /// What the change does to recovery times, if a source is a tree.
+    pub times: Vec<TimeChange>,
 }
 
 impl Comparison {
@@ -174,10 +178,12 @@ pub fn compare_as(
     if !rules.is_empty() {
         take(Ok(prometheus::compare(blueprint, set, &rules)));
     }
-    for deployed in &state.deployed {
-        if let Deployed::Tree(tree) = deployed {
-            all.add(files::origin(blueprint, tree));
-        }
+    let trees =
+        || state.deployed.iter().filter_map(|one| if let Deployed::Tree(tree) = one { Some(tree) } else { None });
+    trees().for_each(|tree| all.add(files::origin(blueprint, tree)));
+    match trees().next().or(previous).map_or(Ok(Vec::new()), |tree| times::compare(set, tree)) {
+        Ok(times) => all.times = times,
+        Err(why) => all.notes.push(why),
     }
     all.unknown.extend(previous.into_iter().flat_map(|tree| files::origin(blueprint, tree).unknown));
     let is_added = |deployed: &Deployed| matches!(deployed, Deployed::Tree(tree) if tree.written == Written::Later);

@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::cli::Shell;
 
 mod availability;
+mod changes;
 mod command;
 mod derivations;
 mod findings;

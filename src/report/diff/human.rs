@@ -6,7 +6,7 @@ use anstyle::{AnsiColor, Style};
 use serde_json::Value;
 use similar::TextDiff;
 
-use super::{Shown, sign, sign_of, was};
+use super::{Shown, sign, sign_of, times, was};
 use crate::diff::{CLIENT_SIDE, Change, Difference, GITOPS, Graded, Risk, What};
 use crate::report::place::{one_line, said};
 
@@ -59,6 +59,15 @@ pub fn human(shown: &Shown<'_>, unified: bool, color: bool) -> String {
             let from = shown.origin(difference).map(|(path, file, line)| format!(", from {path} ({file}:{line})"));
             let _ = writeln!(out, "      {}{}", one_line(&difference.artifact), one_line(&from.unwrap_or_default()));
             changes(difference, unified, paint, &mut out);
+        }
+        out.push('\n');
+    }
+    if !shown.comparison.times.is_empty() {
+        let _ = writeln!(out, "{}", paint.on(Style::new().bold(), "recovery times, in the worst case"));
+        for change in &shown.comparison.times {
+            let [scenario, time, whose, verdict] = times::cells(change).map(|cell| one_line(&cell).to_string());
+            let verdict = if change.turns() { paint.on(Style::new().bold(), &verdict) } else { verdict };
+            let _ = writeln!(out, "  {scenario}: {time}, {whose}; {verdict}");
         }
         out.push('\n');
     }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::Shown;
-use crate::diff::{Change, Difference, What};
+use crate::diff::{Change, Difference, TimeChange, What};
 use crate::report::place;
 
 /// What `hagen diff --format json` prints.
@@ -30,6 +30,8 @@ struct Report<'a> {
     over_budget: &'a [String],
     /// Notes that are not differences.
     notes: &'a [String],
+    /// What the change does to recovery times. Empty unless an earlier tree has them.
+    recovery_times: &'a [TimeChange],
 }
 
 /// An object, a rule or a file that is not deployed as rendered.
@@ -108,6 +110,7 @@ pub fn json(shown: &Shown<'_>) -> String {
         adopted: &comparison.adopted,
         over_budget: &comparison.over_budget,
         notes: &comparison.notes,
+        recovery_times: &comparison.times,
     };
     place::json(&serde_json::to_string_pretty(&report).unwrap_or_default()) + "\n"
 }

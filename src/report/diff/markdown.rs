@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::human::{Paint, changes};
-use super::{Shown, sign_of};
-use crate::diff::{Difference, Risk};
+use super::{Shown, sign_of, times};
+use crate::diff::{Difference, Risk, TimeChange};
 use crate::report::fit::{self, LIMIT};
 use crate::report::markdown::{code, html, text};
 
@@ -19,6 +19,7 @@ pub fn markdown_within(shown: &Shown<'_>, limit: usize) -> String {
     let mut out = format!("### hagen diff: {}\n", shown.summary());
     let notes: Vec<String> = shown.said().map(|said| format!("\n> {}\n", text(said))).collect();
     out += &fit::first(&notes, limit / 4, |at| format!("\n> {} more notes are in the log.\n", notes.len() - at));
+    out += &recovery_times(&shown.comparison.times, limit / 5);
     let mut all: Vec<&Difference> = shown.comparison.differences.iter().collect();
     if all.is_empty() {
         return out;
@@ -27,6 +28,18 @@ pub fn markdown_within(shown: &Shown<'_>, limit: usize) -> String {
     out += &table(shown, &all, limit.saturating_sub(out.len() + left_out(all.len()).len()));
     out += &details(&all, limit.saturating_sub(out.len()));
     out
+}
+
+/// The recovery times that change, as far as they fit.
+fn recovery_times(changes: &[TimeChange], room: usize) -> String {
+    const HEAD: &str = "\n| recovery from | worst case | figure | verdict |\n|---|---|---|---|\n";
+    let row = |(at, change): (usize, &TimeChange)| {
+        let [scenario, time, whose, verdict] = times::cells(change).map(|cell| text(&cell));
+        let (head, bold) = (if at == 0 { HEAD } else { "" }, if change.turns() { "**" } else { "" });
+        format!("{head}| {scenario} | {time} | {whose} | {bold}{verdict}{bold} |\n")
+    };
+    let rows: Vec<String> = changes.iter().enumerate().map(row).collect();
+    fit::first(&rows, room, |at| format!("\n`hagen diff` prints {} more of the recovery times.\n", rows.len() - at))
 }
 
 /// Differences that are alike by a key, in the order of the first of each. No group is empty.

@@ -4,6 +4,7 @@ mod human;
 mod json;
 mod markdown;
 mod metrics;
+mod times;
 
 use std::collections::BTreeMap;
 
@@ -56,6 +57,15 @@ impl Shown<'_> {
 
     /// How much is different, in a line.
     fn summary(&self) -> String {
+        match self.comparison.times.len() {
+            0 => self.counts(),
+            1 => format!("{}; 1 change in recovery times", self.counts()),
+            count => format!("{}; {count} changes in recovery times", self.counts()),
+        }
+    }
+
+    /// The differences by kind, and their risk.
+    fn counts(&self) -> String {
         let all = &self.comparison.differences;
         if self.comparison.is_nothing() {
             return "nothing was compared".to_owned();

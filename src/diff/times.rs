@@ -1,0 +1,80 @@
+//! What a change does to the recovery times. They inform the reader, and count neither as a difference nor as a risk.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::render::ArtifactSet;
+use crate::state::{Tree, Written};
+use crate::verdict::model::Verdict;
+use crate::verdict::times::{PATH, SCHEMA, Times, Worst};
+
+/// An outage or a loss whose worst case or verdict changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct TimeChange {
+    /// The id of the scenario in `hagen assess`.
+    pub(crate) scenario: String,
+    /// What fails, where the scenario has several cases.
+    pub(crate) of: Option<String>,
+    /// `outage` or `loss`.
+    pub(crate) figure: &'static str,
+    /// The stores, `tiers.NAME` for the services of a tier, and `services` for the others.
+    pub(crate) hits: Vec<String>,
+    /// Null if the figure is new. A new figure is listed only if its target fails or cannot be judged.
+    pub(crate) before: Option<Worst>,
+    /// The figure of the blueprint.
+    pub(crate) after: Worst,
+}
+
+impl TimeChange {
+    /// Whether the verdict changes.
+    pub(crate) fn turns(&self) -> bool {
+        self.before.is_none_or(|before| before.verdict != self.after.verdict)
+    }
+
+    /// All that a reader sees of it, except what it hits.
+    fn essence(&self) -> (&str, Option<&str>, &str, Option<Worst>, Worst) {
+        (&self.scenario, self.of.as_deref(), self.figure, self.before, self.after)
+    }
+}
+
+fn read(text: &str) -> Option<Times> {
+    serde_json::from_str::<Times>(text).ok().filter(|times| times.schema == SCHEMA)
+}
+
+/// The changes since a tree, or a note that says why they are not known.
+pub fn compare(set: &ArtifactSet, tree: &Tree) -> Result<Vec<TimeChange>, String> {
+    let Some(rendered) = set.get(PATH).filter(|_| matches!(tree.written, Written::By { .. })) else {
+        return Ok(Vec::new());
+    };
+    let lacks = |whose: &str| format!("recovery times are not compared, because {whose} has no readable {PATH}");
+    let before = tree.files.get(PATH).and_then(|(_, text)| read(text)).ok_or_else(|| lacks(&tree.source))?;
+    Ok(changes(&before, &read(&rendered.text).ok_or_else(|| lacks("the new tree"))?))
+}
+
+/// Verdicts that turn come first, the worst on top. Only numbers come from the former tree, which anybody may have edited.
+fn changes(former: &Times, now: &Times) -> Vec<TimeChange> {
+    let former: BTreeMap<_, _> = former.times.iter().map(|old| ((&old.scenario, &old.of, &old.hits), old)).collect();
+    let mut all: Vec<TimeChange> = Vec::new();
+    for new in &now.times {
+        let old = former.get(&(&new.scenario, &new.of, &new.hits));
+        let figures =
+            [("outage", old.map(|old| old.outage), Some(new.outage)), ("loss", old.and_then(|old| old.loss), new.loss)];
+        for (figure, before, after) in figures {
+            let differs = |after: &Worst| {
+                before
+                    .map_or(after.verdict > Verdict::Holds, |before| *after != Worst { target: after.target, ..before })
+            };
+            let Some(after) = after.filter(differs) else { continue };
+            let (scenario, of, hits) = (new.scenario.clone(), new.of.clone(), vec![new.hits.clone()]);
+            let change = TimeChange { scenario, of, figure, hits, before, after };
+            match all.iter().position(|known| known.essence() == change.essence()) {
+                Some(at) => all[at].hits.extend(change.hits),
+                None => all.push(change),
+            }
+        }
+    }
+    all.sort_by_key(|change| std::cmp::Reverse(change.turns().then_some(change.after.verdict)));
+    all
+}
