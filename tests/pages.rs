@@ -51,7 +51,7 @@ fn a_pool_on_hosts_keeps_prepared_statements_where_that_is_written() {
 
 #[test]
 fn the_watchdog_is_as_patroni_has_it_where_nobody_says() {
-    let shell = rendered(&HOSTS.replace("    failover: {watchdog: disabled}\n", ""));
+    let shell = rendered(&HOSTS.replace("watchdog: disabled, ", ""));
     in_order(&file(&shell, "patroni.yml").replace('\'', ""), &["\nwatchdog:\n  mode: automatic"]);
 }
 

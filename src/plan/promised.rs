@@ -55,7 +55,16 @@ pub struct Item<'a> {
     tier: Option<&'a Name>,
 }
 
-impl Item<'_> {
+impl<'a> Item<'a> {
+    /// A service or store by its reference.
+    pub fn named(blueprint: &'a Blueprint, item: &str) -> Option<Self> {
+        Some(match item.split_once('.')? {
+            ("services", name) => blueprint.service(name)?.into(),
+            ("postgres", name) => blueprint.postgres(name)?.into(),
+            (_, name) => blueprint.redis(name)?.into(),
+        })
+    }
+
     /// The whole system.
     pub const fn system() -> Self {
         Self { at: Path::root(), own: None, tier: None }
@@ -84,6 +93,16 @@ pub fn rto(blueprint: &Blueprint, item: &Item<'_>, scenario: Option<Scenario>) -
 /// The recovery point objective of an item in a scenario, or outside of any.
 pub fn rpo(blueprint: &Blueprint, item: &Item<'_>, scenario: Option<Scenario>) -> Option<Written> {
     target(blueprint, item, Objective::Rpo, scenario)
+}
+
+/// Where the availability objective of an item is written, if it has one.
+pub fn availability(blueprint: &Blueprint, item: &Item<'_>) -> Path {
+    let is_set = |tier: &Tier| tier.availability.is_some();
+    match item.tier.filter(|name| blueprint.spec.objectives.tiers.get(*name).is_some_and(is_set)) {
+        _ if item.own.is_some_and(is_set) => item.at.key("objectives").key("availability"),
+        Some(name) => path!["objectives", "tiers", name, "availability"],
+        None => path!["objectives", "availability"],
+    }
 }
 
 /// The target that names this very scenario.
@@ -180,7 +199,7 @@ pub const fn name(scenario: Scenario) -> &'static str {
         Scenario::BadDeployment => "bad-deployment",
         Scenario::BackupLoss => "backup-loss",
         Scenario::EdgeLoss => "edge-loss",
-        Scenario::DiskFailure => "disk-failure",
+        Scenario::DiskFault => "disk-fault",
         Scenario::Overload => "overload",
         Scenario::CertificateExpiry => "certificate-expiry",
         Scenario::ControlPlaneLoss => "control-plane-loss",

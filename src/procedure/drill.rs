@@ -29,7 +29,8 @@ fn push(script: &Script<'_>, mut step: Step, parts: &[Part], metrics: &str) -> O
         None => Call::curl(10, &["--data-binary", "@-", &format!("http://{address}/{path}")]),
     });
     step.actions.extend(calls.map(|call| Action::Push(call.reading(metrics))));
-    Some(Step { mode: Mode::Drill, ..step })
+    // Until the only region is rebuilt, there is no Pushgateway.
+    (!step.actions.is_empty()).then_some(Step { mode: Mode::Drill, ..step })
 }
 
 pub(super) fn announce(script: &mut Script<'_>) {

@@ -298,8 +298,8 @@ impl Report {
     fn overrides(&self) -> String {
         let date = clock::day(self.started.unwrap_or_default() / 86_400_000);
         let line = |step: &Timed| {
-            let (id, kind, worst) = (&step.id, self.kind, step.measured?.div_ceil(1000));
-            Some(format!("    {STEP}{id}: {{worst: {worst}s, basis: measured, date: {date}, source: {kind}}}\n"))
+            let (id, kind, worst) = (&step.id, self.kind, Duration::from_secs(step.measured?.div_ceil(1000)));
+            Some(format!("    {STEP}{id}: {{worst: {worst}, basis: measured, date: {date}, source: {kind}}}\n"))
         };
         let lines: String = self.steps.iter().filter_map(line).collect();
         if lines.is_empty() {

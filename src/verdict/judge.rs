@@ -43,18 +43,14 @@ fn is_covered(blueprint: &Blueprint, scenario: Scenario) -> bool {
     use Scenario as S;
     match scenario {
         S::RegionLoss => blueprint.regions.len() > 1,
-        S::EdgeLoss | S::DiskFailure | S::Overload | S::CertificateExpiry => false,
+        S::EdgeLoss | S::DiskFault | S::Overload | S::CertificateExpiry => false,
         _ => true,
     }
 }
 
 /// The target that covers an item, such as `postgres.main`, in a scenario.
 pub fn target(blueprint: &Blueprint, item: &str, objective: Objective, scenario: Scenario) -> Option<Target> {
-    let item: Item<'_> = match item.split_once('.')? {
-        ("services", name) => blueprint.service(name)?.into(),
-        ("postgres", name) => blueprint.postgres(name)?.into(),
-        (_, name) => blueprint.redis(name)?.into(),
-    };
+    let item = Item::named(blueprint, item)?;
     if !is_covered(blueprint, scenario) {
         promised::named(blueprint, &item, objective, scenario)?;
     }

@@ -30,9 +30,9 @@ fn an_unknown_target_does_not_pass_and_names_its_field() {
 
 #[test]
 fn a_general_target_covers_a_full_disk_only_if_one_names_it() {
-    let shell = shell(LARGE, "objectives: {scenarios: {disk-failure: {rto: 1h}}}");
+    let shell = shell(LARGE, "objectives: {scenarios: {disk-fault: {rto: 1h}}}");
     shell.run("assess b.yaml --explain full-disk").ends(0).says("no target");
-    shell.run("assess b.yaml o.yaml --explain Disk_Failure").ends(0).lacks("no target").says("slow-disk");
+    shell.run("assess b.yaml o.yaml --explain Disk_Fault").ends(0).lacks("no target").says("slow-disk");
     shell.run("assess b.yaml --explain region-los").ends(2).says("did you mean `region-loss`");
 }
 

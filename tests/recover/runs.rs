@@ -169,7 +169,10 @@ fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
     };
     night.0.write("dr/journal.jsonl", &events.map(line).join("\n"));
     let report = night.run("report dr").ends(0).says("| 32m | 31m | 40s |").says("| 32m30s **missed** | 31m | 40s |");
-    report.says("512 bytes").says("      decide.lost: 26m").says(r"kim: a\|&lt;b&gt;");
+    report
+        .says("512 bytes")
+        .says("step/decide.lost: {worst: 26m, basis: measured, date: 1970-01-01")
+        .says(r"kim: a\|&lt;b&gt;");
     night
         .run("report dr --history")
         .says("| incident | recover: east is lost | 32m30s | 30m |")

@@ -32,7 +32,7 @@ pub struct Objectives {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
         "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
-        "edge-loss", "disk-failure", "overload", "certificate-expiry", "control-plane-loss"]}))]
+        "edge-loss", "disk-fault", "overload", "certificate-expiry", "control-plane-loss"]}))]
     #[schemars(extend("examples" = [{"zone-loss": {"rto": "10m", "rpo": "0s"}}]))]
     pub scenarios: BTreeMap<Scenario, Target>,
 }
@@ -57,7 +57,7 @@ pub struct Tier {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = {"enum": ["pod-loss", "node-loss", "zone-loss", "region-loss", "primary-loss",
         "consensus-loss", "data-corruption", "dependency-loss", "network-partition", "bad-deployment", "backup-loss",
-        "edge-loss", "disk-failure", "overload", "certificate-expiry", "control-plane-loss"]}))]
+        "edge-loss", "disk-fault", "overload", "certificate-expiry", "control-plane-loss"]}))]
     #[schemars(extend("examples" = [{"zone-loss": {"rto": "10m", "rpo": "0s"}}]))]
     pub scenarios: BTreeMap<Scenario, Target>,
     /// The value of the Kubernetes PriorityClass of this tier's pods; higher is scheduled first and evicted last.
@@ -111,7 +111,7 @@ pub enum Scenario {
     /// A load balancer or DNS fails.
     EdgeLoss,
     /// A disk is full or slow.
-    DiskFailure,
+    DiskFault,
     /// The load doubles.
     Overload,
     /// A certificate expires.

@@ -24,8 +24,8 @@
 //! # Source
 //! X-HU-1, X-HU-3, X-PR-1.
 
-use crate::assess::scenarios::figures;
 use crate::assess::region::notice;
+use crate::assess::scenarios::figures;
 use crate::assess::working::Working;
 use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;
@@ -33,8 +33,8 @@ use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
 use crate::plan::alerts::time::page_latency;
-use crate::rules::prelude::*;
 use crate::plan::promised::{self, Item, Written};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "AL014",
@@ -66,7 +66,13 @@ fn find_response_times_above_rto(blueprint: &Blueprint, findings: &mut Vec<Diagn
     {
         let page = page_latency(monitoring.interval, Duration::from_secs(120), Severity::Critical);
         let called = notice(blueprint, &blueprint.primary().name).working;
-        findings.extend(judge("the loss of a region", (page, &called), &respond, (decide, decision.key("regionFailover")), rto));
+        findings.extend(judge(
+            "the loss of a region",
+            (page, &called),
+            &respond,
+            (decide, decision.key("regionFailover")),
+            rto,
+        ));
     }
     if let Some(decide) = operations.decision.restore
         && let Some((rto, called)) = corruption(blueprint)
@@ -113,7 +119,13 @@ fn corruption(blueprint: &Blueprint) -> Option<(Timed, Working)> {
 }
 
 /// `most` is the longest paging time that counts towards an error.
-fn judge(what: &str, (most, called): (Duration, &Working), respond: &Timed, decide: Timed, rto: Timed) -> Option<Diagnostic> {
+fn judge(
+    what: &str,
+    (most, called): (Duration, &Working),
+    respond: &Timed,
+    decide: Timed,
+    rto: Timed,
+) -> Option<Diagnostic> {
     let waited = called.worst();
     if waited.millis().min(most.millis() + respond.0.millis()) + decide.0.millis() < rto.0.millis() {
         return None;

@@ -29,8 +29,8 @@
 use crate::blueprint::Region;
 use crate::blueprint::raw::{DestinationKind, Reference, Scenario, Usage};
 use crate::document::Path;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Item, Objective, Promise, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "BK004",

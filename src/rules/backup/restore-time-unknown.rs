@@ -25,8 +25,8 @@
 
 use crate::assess::restore;
 use crate::blueprint::raw::Scenario;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "BK016",
@@ -49,7 +49,10 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let Some(backup) = &cluster.spec.backup else { continue };
         let Some(promise) = promise(blueprint, cluster, Objective::Rto, Scenario::DataCorruption) else { continue };
         let data = cluster.spec.data.as_ref();
-        let (restore, prefix) = (restore::time(blueprint, cluster, false).unwrap_or_default(), format!("{}.", path!["postgres", cluster.name, "data"]));
+        let (restore, prefix) = (
+            restore::time(blueprint, cluster, false).unwrap_or_default(),
+            format!("{}.", path!["postgres", cluster.name, "data"]),
+        );
         let missing = restore.counted().flat_map(|step| &step.missing);
         let missing: Vec<&str> = missing.filter_map(|field| field.strip_prefix(prefix.as_str())).collect();
         if missing.is_empty() {

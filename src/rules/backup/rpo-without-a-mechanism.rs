@@ -27,8 +27,8 @@
 
 use crate::blueprint::raw::{Scenario, Tier, Usage};
 use crate::document::Path;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, Promise, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "BK025",

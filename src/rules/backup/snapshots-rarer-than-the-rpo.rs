@@ -27,12 +27,12 @@
 //! # Source
 //! X-PG-2 (arithmetic), F-RD-13.
 
-use crate::verdict;
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, name, strictest};
+use crate::rules::prelude::*;
+use crate::verdict;
 
 pub static RULE: Rule = Rule {
     id: "BK003",
@@ -72,7 +72,10 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
             .label(format!("up to {gap} apart"))
             .also(Place::Value(promise.at), format!("{} for {}", promise.time, name(promise.scenario)))
-            .because(format!("{gap} between two snapshots + the duration of a snapshot = {lost} > {} (X-PG-2)", promise.time))
+            .because(format!(
+                "{gap} between two snapshots + the duration of a snapshot = {lost} > {} (X-PG-2)",
+                promise.time
+            ))
             .fix(fix),
         );
     }

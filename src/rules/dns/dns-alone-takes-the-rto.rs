@@ -29,8 +29,8 @@ use crate::assess::constants::DNS_TTL;
 use crate::assess::region::{CHECK_TIMEOUT, record_failover};
 use crate::blueprint::dns::{Record, records};
 use crate::blueprint::raw::{DnsFailover, Scenario};
-use crate::rules::prelude::*;
 use crate::plan::promised::{self, Item, Written};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "DN009",

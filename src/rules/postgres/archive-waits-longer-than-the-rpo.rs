@@ -29,15 +29,15 @@
 //! X-PG-1, F-PG-01: PostgreSQL, runtime-config-wal.
 
 use super::configured::{Server, servers};
-use crate::verdict;
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::estate::is_sample;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, name, strictest};
+use crate::rules::prelude::*;
 use crate::rules::settings::boolean;
 use crate::rules::settings::{Archiver, archiver, time};
+use crate::verdict;
 
 pub static RULE: Rule = Rule {
     id: "PG015",

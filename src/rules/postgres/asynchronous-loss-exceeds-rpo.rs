@@ -29,8 +29,8 @@
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::{Bytes, Duration};
-use crate::rules::prelude::*;
 use crate::plan::promised::{FAILOVER, Objective, name, strictest};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG013",

@@ -35,8 +35,8 @@ use super::configured::{at, dcs, is_synchronous, truth};
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
 use crate::estate::prometheus::says_nothing_of;
-use crate::rules::prelude::*;
 use crate::plan::promised::{FAILOVER, Objective, name, strictest};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG007",

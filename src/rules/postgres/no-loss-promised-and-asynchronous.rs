@@ -23,8 +23,8 @@
 
 use crate::blueprint::raw::Replication;
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised::{FAILOVER, Objective, name, strictest};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG006",

@@ -24,14 +24,14 @@
 //! # Source
 //! F-PT-17, X-PR-1, R-AL-05.
 
-use crate::assess::people::Alarm;
 use crate::assess::constants::PAGE_DELIVERY;
+use crate::assess::people::Alarm;
 use crate::blueprint::raw::{Monitoring, Scenario, Severity};
 use crate::blueprint::units::Duration;
 use crate::document::Path;
 use crate::plan::alerts::time::{DELIVERY, lag_threshold, page_latency};
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG033",
@@ -128,7 +128,10 @@ mod tests {
     #[test]
     fn the_parts_are_what_is_added() {
         let (minute, longer) = (Duration::from_secs(60), Duration::from_secs(90));
-        assert_eq!(parts(Duration::from_secs(30), minute, DELIVERY), "2 × 30s + 1m pending + 10 s group wait + 30 s delivery");
+        assert_eq!(
+            parts(Duration::from_secs(30), minute, DELIVERY),
+            "2 × 30s + 1m pending + 10 s group wait + 30 s delivery"
+        );
         assert_eq!(
             parts(longer, minute, DELIVERY),
             "2 × 1m30s + 1m30s pending (1m, evaluated every 1m30s) + 10 s group wait + 30 s delivery"

@@ -24,8 +24,8 @@
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG035",

@@ -24,8 +24,8 @@
 //! F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, restrictions.
 
 use crate::blueprint::raw::{CrossRegionMode, Scenario, Strategy};
-use crate::rules::prelude::*;
 use crate::plan::promised::{Objective, promise};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "PG028",

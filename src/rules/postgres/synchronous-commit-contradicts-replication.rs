@@ -34,8 +34,8 @@
 
 use super::configured::{is_synchronous, key, servers};
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised::{FAILOVER, Objective, name, strictest};
+use crate::rules::prelude::*;
 use crate::rules::settings::{boolean, parameter, place};
 
 pub static RULE: Rule = Rule {

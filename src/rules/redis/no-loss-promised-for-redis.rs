@@ -25,8 +25,8 @@
 
 use super::contents::{item, kept};
 use crate::blueprint::raw::{Scenario, StorePlatform};
-use crate::rules::prelude::*;
 use crate::plan::promised;
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "RD010",

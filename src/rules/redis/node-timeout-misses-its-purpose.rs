@@ -32,8 +32,8 @@ use crate::assess::scenarios::figures;
 use crate::blueprint::Redis;
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised;
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "RD011",

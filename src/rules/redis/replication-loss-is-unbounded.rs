@@ -27,11 +27,11 @@
 //! X-RD-4, F-RD-08, F-RD-15: redis.conf (`min-replicas-to-write`, `cluster-replica-validity-factor`).
 
 use super::contents::{item, kept};
-use crate::blueprint::raw::Scenario;
 use crate::assess::scenarios::figures;
+use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
-use crate::rules::prelude::*;
 use crate::plan::promised;
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "RD009",
@@ -58,7 +58,8 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
             continue;
         }
         let scenarios = [Scenario::PrimaryLoss, Scenario::NodeLoss, Scenario::ZoneLoss];
-        let targets = scenarios.into_iter().filter_map(|scenario| promised::rpo(blueprint, &item(&redis), Some(scenario)));
+        let targets =
+            scenarios.into_iter().filter_map(|scenario| promised::rpo(blueprint, &item(&redis), Some(scenario)));
         let Some(rpo) = targets.min_by_key(|rpo| rpo.value) else { continue };
         let Some(loss) = figures::redis_failover_loss(&redis).filter(|loss| loss.exceeds(rpo.value)) else { continue };
         let timeout = redis.spec.node_timeout;

@@ -29,8 +29,8 @@
 use super::contents::{item, kept};
 use crate::assess::scenarios::figures;
 use crate::blueprint::raw::Scenario;
-use crate::rules::prelude::*;
 use crate::plan::promised;
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "RD020",
@@ -53,7 +53,9 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         let (item, gap) = (item(&redis), loss.worst_of("snapshot"));
         let rpo = |scenario| promised::rpo(blueprint, &item, Some(scenario));
         let damaged = rpo(Scenario::DataCorruption).is_some_and(|rpo| loss.exceeds_by("snapshot", rpo.value));
-        let Some(rpo) = rpo(Scenario::RegionLoss).filter(|rpo| rpo.value.millis() > 0 && loss.exceeds_by("snapshot", rpo.value)) else {
+        let Some(rpo) =
+            rpo(Scenario::RegionLoss).filter(|rpo| rpo.value.millis() > 0 && loss.exceeds_by("snapshot", rpo.value))
+        else {
             continue;
         };
         if damaged {
@@ -72,7 +74,8 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
             ))
             .fix(format!(
                 "take snapshots less than {} apart, or write an RPO for the loss of a region of {} or more",
- rpo.value, loss.worst()
+                rpo.value,
+                loss.worst()
             )),
         );
     }

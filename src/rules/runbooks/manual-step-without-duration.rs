@@ -29,8 +29,8 @@ use crate::blueprint::dns::failover;
 use crate::blueprint::names::record_host;
 use crate::blueprint::raw::{CrossRegionMode, DnsFailover, Scenario};
 use crate::document::Path;
-use crate::rules::prelude::*;
 use crate::plan::promised::{self, Item, Written};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "RB001",

@@ -41,10 +41,14 @@ fn find_guessed_misses(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 
 pub(super) fn finding(miss: &Miss<'_>) -> Diagnostic {
     let steps = miss.worst.figure.working.counted();
-    let mut guesses: Vec<_> = steps.filter_map(|step| Some((Reverse(step.time.worst), &own_guess(step)?.field))).collect();
+    let mut guesses: Vec<_> =
+        steps.filter_map(|step| Some((Reverse(step.time.worst), &own_guess(step)?.field))).collect();
     guesses.sort();
     guesses.dedup();
     let title = format!("with hagen's guesses, {}, which misses {}", miss.figure(), miss.target());
-    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)")
-        .fix(format!("measure and set {}; or {}", some_of(guesses.iter().map(|(_, field)| field)), miss.mend()))
+    miss.finding(&RULE, title, "the other steps fit the target (R-TG-12)").fix(format!(
+        "measure and set {}; or {}",
+        some_of(guesses.iter().map(|(_, field)| field)),
+        miss.mend()
+    ))
 }

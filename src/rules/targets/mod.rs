@@ -19,6 +19,7 @@ family! {
     "store-without-rpo.rs" => store_without_rpo,
     "failover-region-starts-empty.rs" => failover_region_starts_empty,
     "target-cannot-be-judged.rs" => target_cannot_be_judged,
+    "expected-downtime-exceeds-the-budget.rs" => expected_downtime_exceeds_the_budget,
 }
 
 /// Whether [`verdicts`] makes the findings of a rule.

@@ -24,8 +24,8 @@
 use crate::blueprint::raw::Usage;
 use crate::blueprint::{Need, NeedTarget};
 use crate::document::Path;
-use crate::rules::prelude::*;
 use crate::plan::promised::{self, Item, Written};
+use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
     id: "TG010",
