@@ -169,7 +169,11 @@ impl Step {
 
     /// Its time as a step of the assessment. The time of commands is a guess until somebody has measured the step.
     pub(super) fn term(&self) -> Term {
-        let mut term = self.expected.term(&self.id, &self.title);
+        let what = self
+            .title
+            .strip_suffix('?')
+            .map_or_else(|| self.title.clone(), |question| format!("people decide ({question}?)"));
+        let mut term = self.expected.term(&self.id, &what);
         if self.people.is_some() {
             return term.by_people();
         }

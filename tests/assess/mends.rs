@@ -94,3 +94,13 @@ fn no_mend_is_a_value_that_hagen_would_refuse() {
         .says("hagen found no single change that is enough")
         .lacks("minReplicasToWrite: 1");
 }
+
+#[test]
+fn one_cause_gets_the_mend_that_is_enough_for_every_service() {
+    let late = |time: &str| {
+        shell(LARGE, &format!("operations: {{decision: {{regionFailover: {time}}}}}")).run("assess b.yaml o.yaml")
+    };
+    let ran = late("20m").ends(1).says("regionFailover: 13m47s` mends it");
+    assert_eq!(ran.out.matches("mends it").count(), 1);
+    late("13m47s").ends(0);
+}

@@ -1,5 +1,8 @@
 //! The table of all scenarios, and the reasons for what does not hold.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
 use super::blocks::Block;
 use super::{availability, words};
 use crate::assess::time::{Bound, Millis, Time};
@@ -67,7 +70,14 @@ fn reasons(assessment: &Assessment, verdict: Verdict) -> Vec<String> {
     let mut all: Vec<(String, Vec<String>)> = Vec::new();
     for scenario in &assessment.scenarios {
         let figures = scenario.rows.iter().flat_map(Row::figures);
-        for (name, figure) in figures.filter(|(.., figure)| figure.verdict == verdict) {
+        let mut figures: Vec<_> = figures.filter(|(_, figure)| figure.verdict == verdict).collect();
+        // Of figures that miss one target for one cause, only the mend of the longest is enough for all.
+        figures.sort_by_key(|(_, figure)| Reverse(figure.working.time));
+        let mut seen = BTreeSet::new();
+        figures.retain(|(_, figure)| {
+            seen.insert((&figure.target, figure.cause().map(|step| (&step.item, &step.what)), figure.missing()))
+        });
+        for (name, figure) in figures {
             let Some(reason) = words::reason(figure) else { continue };
             let place = format!("{} ({})", scenario.id, if name == "loss" { "RPO" } else { "RTO" });
             match all.iter_mut().find(|(known, _)| *known == reason) {
