@@ -76,7 +76,7 @@ def fail_over(me):
     stall.end()
     # Nobody is paged, and the test decides at once. A run that is killed repeats its steps, which no scenario does.
     if me.kills is None:
-        me.derived.outage("power cut", me.outage, me.writer.RESOLUTION, stall.seconds, without=["notice", "decide.lost"])
+        me.derived.outage("power cut", me.outage, me.writer.RESOLUTION, stall.seconds, without=["notice", "respond", "decide.lost"])
 
 
 def two_people(me):
