@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::plan::alerts::dashboards::panel::{Goal, Panel, Row, STANDBY, Unit};
+use crate::plan::alerts::dashboards::panel::{Goal, OTHER_ROLE, Panel, Row, Unit};
 
 /// The columns of Grafana's grid.
 const COLUMNS: usize = 24;
@@ -94,9 +94,8 @@ fn field(panel: &Panel) -> Value {
     let mut mappings = vec![
         json!({"type": "special", "options": {"match": "null+nan", "result": {"text": missing, "color": UNKNOWN}}}),
     ];
-    if panel.may_stand_by {
-        mappings
-            .push(json!({"type": "value", "options": {STANDBY.to_string(): {"text": "standby", "color": NEUTRAL}}}));
+    if let Some(role) = panel.other_role {
+        mappings.push(json!({"type": "value", "options": {OTHER_ROLE.to_string(): {"text": role, "color": NEUTRAL}}}));
     }
     let unit = match panel.unit {
         Unit::Number => "none",

@@ -3,8 +3,8 @@
 use crate::blueprint::units::Duration;
 use crate::plan::alerts::promql::quote;
 
-/// The value of a panel that does not apply because another region writes.
-pub const STANDBY: i32 = -1;
+/// The value of a panel that does not apply in the present role of the region.
+pub const OTHER_ROLE: i32 = -1;
 
 /// Panels under one heading.
 #[derive(Clone)]
@@ -73,15 +73,15 @@ pub struct Panel {
     pub alert: Option<&'static str>,
     /// Whether it shows the past too.
     pub graph: bool,
-    /// Whether the query can answer [`STANDBY`].
-    pub may_stand_by: bool,
+    /// The role in which the query answers [`OTHER_ROLE`].
+    pub other_role: Option<&'static str>,
 }
 
 impl Panel {
     /// A tile.
     pub fn new(title: impl Into<String>, expr: String, unit: Unit, goal: Goal) -> Self {
         let (title, description) = (title.into(), String::new());
-        Self { title, description, expr, unit, goal, by: None, alert: None, graph: false, may_stand_by: false }
+        Self { title, description, expr, unit, goal, by: None, alert: None, graph: false, other_role: None }
     }
 
     /// A count that should reach `declared` and must reach `needed`.

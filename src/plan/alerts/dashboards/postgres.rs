@@ -1,6 +1,6 @@
 //! Panels about a PostgreSQL cluster: who can take over, what would be lost, and which backups exist.
 
-use super::panel::{Goal, Panel, STANDBY, Unit, filled, labelled};
+use super::panel::{Goal, OTHER_ROLE, Panel, Unit, filled, labelled};
 use super::region::{self, NO_GATEWAY};
 use crate::blueprint::placement::majority;
 use crate::blueprint::{BackupType, PostgresRole, names};
@@ -48,12 +48,12 @@ pub fn objectives(cluster: &Cluster<'_>) -> Vec<Panel> {
 /// Only the region that writes has this value. The tile follows a promotion without a new render.
 fn where_written(cluster: &Cluster<'_>, mut panel: Panel) -> Panel {
     if cluster.can_change() && !matches!(panel.goal, Goal::Unmeasured) {
-        let mut standby = format!("{STANDBY} * (max({}) == 1)", cluster.patroni.metric("patroni_standby_leader"));
+        let mut standby = format!("{OTHER_ROLE} * (max({}) == 1)", cluster.patroni.metric("patroni_standby_leader"));
         if let Some(label) = panel.by {
             standby = labelled(&standby, label, "all");
         }
         panel.expr = format!("{standby} or on () ({})", panel.expr);
-        panel.may_stand_by = true;
+        panel.other_role = Some("standby");
     }
     panel
 }
@@ -89,6 +89,34 @@ fn quorum(cluster: &Cluster<'_>) -> Vec<Panel> {
     panels
 }
 
+/// The standby region's own bound on the loss. It is still known when the primary region is gone.
+fn last_replayed(cluster: &Cluster<'_>) -> Panel {
+    let [replayed, leader, primary] = ["patroni_xlog_replayed_timestamp", "patroni_standby_leader", "patroni_primary"]
+        .map(|m| cluster.patroni.metric(m));
+    // Patroni reports 0 until the server has replayed a commit.
+    let age = format!("clamp_min(time() - max({replayed} * {leader} > 0), 0)");
+    let expr = format!("{OTHER_ROLE} * (max({primary}) == 1) or {age}");
+    Panel { other_role: Some("primary"), ..Panel::new("Last replayed commit", expr, Unit::Seconds, Goal::None) }.says(
+        "A promotion loses at most the commits of this time. An idle primary makes it grow too, so it has no limit. NO DATA: no standby leader has replayed a commit since its start.",
+    )
+}
+
+fn streaming(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (standbys, local) = (replication::expected(cluster) as usize, cluster.members - 1);
+    let (rows, up) = (replication::streams(cluster), cluster.exporter.metric("pg_up"));
+    let all = Panel::count("Standbys streaming", format!("count({rows}) or 0 * count({up})"), standbys, 1)
+        .says("Each standby region counts as one.")
+        .runbook("PostgresStandbysMissing");
+    if standbys == local {
+        return Vec::from_iter((standbys > 0).then_some(all));
+    }
+    // Once another region has taken over, only the local members stream from here.
+    let [streams, leader] = ["patroni_postgres_streaming", "patroni_standby_leader"].map(|m| cluster.patroni.metric(m));
+    let here = Panel::count("Local standbys", format!("sum({streams} > bool {leader})"), local, 1)
+        .says("The members that stream from the leader of this region.");
+    [where_written(cluster, all)].into_iter().chain((local > 0).then_some(here)).collect()
+}
+
 fn lag(cluster: &Cluster<'_>) -> Vec<Panel> {
     let (mut panels, standby) = (Vec::new(), cluster.role == PostgresRole::Standby);
     let [streams, leader] = ["patroni_postgres_streaming", "patroni_standby_leader"].map(|m| cluster.patroni.metric(m));
@@ -97,12 +125,8 @@ fn lag(cluster: &Cluster<'_>) -> Vec<Panel> {
             .says("No: this region is cut off, has no leader, or was promoted.");
         panels.push(tile.runbook("StandbyRegionCutOff"));
     }
-    let standbys = replication::expected(cluster) as usize;
-    if standbys > 0 {
-        let (rows, up) = (replication::streams(cluster), cluster.exporter.metric("pg_up"));
-        let tile = Panel::count("Standbys streaming", format!("count({rows}) or 0 * count({up})"), standbys, 1);
-        panels.push(tile.says("Each standby region counts as one.").runbook("PostgresStandbysMissing"));
-    }
+    panels.extend(cluster.can_change().then(|| last_replayed(cluster)));
+    panels.extend(streaming(cluster));
     if cluster.members > 1 || standby {
         let [seconds, replica] =
             ["pg_replication_lag_seconds", "pg_replication_is_replica"].map(|m| cluster.exporter.metric(m));
@@ -162,19 +186,31 @@ fn backups(cluster: &Cluster<'_>) -> Vec<Panel> {
         return vec![Panel::unmeasured(BACKUP, "The blueprint declares no backup of this cluster.")];
     };
     let (jobs, pushes) = (backup::pushed(context, &cluster.spec.name), backup::pushes(context));
-    let mut age =
-        format!("min({})", context.pgbackrest(cluster.spec).metric("pgbackrest_backup_since_last_completion_seconds"));
+    let [since, answers, stanza, repo] = [
+        "pgbackrest_backup_since_last_completion_seconds",
+        "pgbackrest_exporter_status",
+        "pgbackrest_stanza_status",
+        "pgbackrest_repo_status",
+    ]
+    .map(|metric| context.pgbackrest(cluster.spec).metric(metric));
+    let mut age = format!("min({since})");
     if pushes {
-        age = format!("time() - max({}) or {age}", jobs.metric(names::METRIC_BACKUP));
+        // A job's report outlives its backup, so it counts only while no exporter looks at the repositories.
+        age = format!("{age} or (time() - max({}) unless on () {answers})", jobs.metric(names::METRIC_BACKUP));
     }
+    let age = format!("({age}) unless on () {stanza} > 0");
     let limits = BackupType::made(spec).map(|(kind, cron)| backup::age_limit(context, spec, kind, cron));
     let mut panels = Vec::from_iter(limits.min_by_key(|(_, limit)| limit.millis()).map(|(alert, limit)| {
-        Panel::time(BACKUP, age, limit).says("The age of the newest backup of any type.").runbook(alert)
+        Panel::time(BACKUP, age, limit)
+            .says("The age of the newest backup of any type. NO DATA: a repository may be empty or unreadable.")
+            .runbook(alert)
     }));
     let scheduled =
         |title, expr, alert, cron| Panel::time(title, expr, backup::overdue_after(context, alert, cron)).runbook(alert);
     if pushes {
         let ages = format!("time() - max by (repo) ({})", jobs.select(names::METRIC_BACKUP, &["type=\"full\""]));
+        let good = format!("label_replace({repo} == 0, \"repo\", \"$1\", \"repo_key\", \"(.+)\")");
+        let ages = format!("({ages} and on (repo) {good}) or ({ages} unless on () {answers})");
         let ages = filled(&ages, "repo", (1..=spec.to.len()).map(|number| number.to_string()), "NaN");
         let tile = scheduled("Full backup per repository", ages, "BackupRepositoryStale", &spec.full);
         panels.push(tile.by("repo").says("The repositories have the numbers of pgbackrest.conf."));

@@ -47,8 +47,12 @@ pub fn overview(context: &Context<'_>) -> Row {
     ];
     if context.uses_kubernetes() {
         let nodes = of_nodes(&format!("max by (node) ({READY})"));
-        let tile = per_zone("Ready nodes per zone", &nodes, &zones(context), Goal::AtLeast(1.0, 1.0));
-        panels.push(tile.says("kube-state-metrics must export the zone label of nodes.").runbook("ZoneLost"));
+        let zones = zones(context);
+        let share = context.region.spec.nodes.map_or(1, |nodes| (nodes.count as usize / zones.len().max(1)).max(1));
+        let tile = per_zone("Ready nodes per zone", &nodes, &zones, Goal::AtLeast(share as f64, 1.0)).says(
+            "Orange: the zone has less than its share of nodes.count, which is normal with a node autoscaler. kube-state-metrics must export the zone label of nodes.",
+        );
+        panels.push(tile.runbook("ZoneLost"));
     }
     Row::new(format!("Region {}", context.region.name), panels)
 }

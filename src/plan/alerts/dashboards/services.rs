@@ -47,9 +47,12 @@ pub fn budgets(context: &Context<'_>, count: usize) -> Row {
     };
     let (left, burn) = (worst("bottomk", budget(context)), worst("topk", burn_rate(context)));
     let counted = Panel::count("Services with requests", format!("count({})", errors(context)), count, 1)
-        .says("The other panels of this row omit services without counted requests.")
+        .says("The tiles beside this one name up to six services without counted requests, as NO DATA.")
         .runbook("ServiceMetricsAbsent");
-    Row::new("Error budgets", vec![counted, left.history(), burn.history(), left, burn])
+    // A dead service counts no errors, so it would never rank among the worst.
+    let silent = format!("NaN * topk(6, {} unless {} >= 0)", recorded(context, OBJECTIVE), errors(context));
+    let tile = |panel: Panel| Panel { expr: format!("{silent} or {}", panel.expr), ..panel };
+    Row::new("Error budgets", vec![counted, left.history(), burn.history(), tile(left), tile(burn)])
 }
 
 /// The services that need attention, and the row that Grafana repeats.

@@ -5,7 +5,8 @@ import time
 
 from postgres import Failure, wait
 
-GOOD = {"green", "#6e7079"}
+GREY = "#6e7079"
+GOOD = {"green", GREY}
 
 
 class Panel:
@@ -62,9 +63,19 @@ class Boards:
             return True
         wait(what, 60, probe)
 
+    def tile(self, title):
+        tile, = (tile for tile in self.tiles if tile.title.startswith(title))
+        return tile
+
+    def coloured(self, what, wanted):
+        """Waits until the tiles have exactly these colours. The keys are the starts of their titles."""
+        def colours(title):
+            return {colour for tile in self.tiles if tile.title.startswith(title) for colour in tile.colours()}
+        self.until(what, lambda: [(title, found) for title in wanted if (found := colours(title)) != wanted[title]])
+
     def shows(self, title, value, colour):
         """Waits until the one tile whose title starts so has exactly this value and colour."""
-        tile, = (tile for tile in self.tiles if tile.title.startswith(title))
+        tile = self.tile(title)
 
         def faults():
             values = [float(one["value"][1]) for one in tile.result()]

@@ -13,7 +13,7 @@ import time
 
 import yaml
 
-from boards import Boards
+from boards import GREY, Boards
 from postgres import Failure, ok
 from watching import Programs, Prometheus
 
@@ -32,45 +32,59 @@ class Cluster:
 
     def __init__(self, region):
         self.region, self.writes, self.zones, self.cut_off = region, region.name == PRIMARY, 3, False
-        self.pushed, self.backup_age = True, 1800
+        self.backup_age, self.repositories = 1800, "good"
+        self.nodes, self.dead, self.replayed = 4, None, time.time() - 7200
         self.services = json.loads((region / "dashboards/services.json").read_text())["templating"]["list"][1]["query"].split(",")
         self.redis = json.loads((region / "redis/sessions/roles.json").read_text())["nodes"]
         self.namespace = documents(region / "kubernetes/00-namespace.yaml")[0]["metadata"]["name"]
 
     def series(self):
         for at, letter in enumerate("abc"[:self.zones]):
-            zone, node = self.region.name + letter, {"node": f"node-{letter}"}
+            zone, node = self.region.name + letter, {"node": f"node-{letter}0"}
             pods = {f"postgres-main-{at}": self.member(at), f"postgres-main-etcd-{at}": [("etcd_server_has_leader", {}, 1)]}
             pods |= {f"{one['name']}-0": self.redis_node(one) for one in self.redis if one["zone"] == zone}
             for pod, own in pods.items():
                 yield from ((name, {"pod": pod, "instance": pod, **labels}, value) for name, labels, value in own)
             # With two kube-state-metrics, a join that does not aggregate fails.
             for copy in ({**node, "instance": "one"}, {**node, "instance": "two"}):
-                yield "kube_node_labels", {**copy, "label_topology_kubernetes_io_zone": zone}, 1
-                yield "kube_node_status_condition", {**copy, "condition": "Ready", "status": "true"}, 1
+                for number in range(4):
+                    one = {**copy, "node": f"node-{letter}{number}"}
+                    yield "kube_node_labels", {**one, "label_topology_kubernetes_io_zone": zone}, 1
+                    yield "kube_node_status_condition", {**one, "condition": "Ready", "status": "true"}, number < self.nodes
                 yield from (("kube_pod_info", {**copy, "pod": pod}, 1) for pod in pods)
         if self.zones:
             yield from self.requests()
-        if self.zones and self.pushed:
             yield from self.jobs()
 
     def member(self, at):
         leads, primary = at == 0, at == 0 and self.writes
         patroni = {"primary": primary, "standby_leader": leads and not primary, "sync_standby": at == 1 and self.writes,
                    "is_paused": 0, "failsafe_mode_is_active": 0, "postgres_streaming": not (primary or leads and self.cut_off),
-                   "xlog_location": primary * time.time(),
+                   "xlog_location": primary * time.time(), "xlog_replayed_timestamp": (not primary) * (self.replayed if leads else 1),
                    "xlog_received_location": 0, "xlog_replayed_location": 0}
         yield from ((f"patroni_{name}", {"scope": "patroni-main"}, value) for name, value in patroni.items())
         yield from (("pg_up", {}, 1), ("pg_replication_is_replica", {}, not primary), ("pg_replication_lag_seconds", {}, 0))
-        # Each member's exporter reads the repository at another time. Another stanza's backup must not count.
-        for stanza, kind, age in (("main", "full", 80000), ("main", "incr", self.backup_age), ("other", "full", 60)):
-            yield "pgbackrest_backup_since_last_completion_seconds", {"stanza": stanza, "backup_type": kind, "block_incr": "y"}, age + at
+        if self.repositories != "unwatched":
+            yield from self.backups(at)
         if primary:
             yield "pg_stat_archiver_last_archive_age", {}, 20
         if leads:
             for slot in [f"member_{other}" for other in range(1, self.zones)] + ["standby_eu_west_1"] * primary:
                 yield "pg_stat_replication_pg_wal_lsn_diff", {"application_name": slot, "state": "streaming"}, 4096
                 yield "pg_replication_slots_pg_wal_lsn_diff", {"slot_name": slot}, 4096
+
+    def backups(self, at):
+        yield "pgbackrest_exporter_status", {"stanza": "main"}, 1
+        if self.repositories == "unreadable":
+            return
+        status, *each = {"good": (0, 0, 0), "one empty": (4, 0, 2), "empty": (2, 2, 2)}[self.repositories]
+        yield "pgbackrest_stanza_status", {"stanza": "main"}, status
+        yield from (("pgbackrest_repo_status", {"stanza": "main", "repo_key": key}, one) for key, one in enumerate(each, 1))
+        if self.repositories == "empty":
+            return
+        # Each member's exporter reads the repository at another time. Another stanza's backup must not count.
+        for stanza, kind, age in (("main", "full", 80000), ("main", "incr", self.backup_age), ("other", "full", 60)):
+            yield "pgbackrest_backup_since_last_completion_seconds", {"stanza": stanza, "backup_type": kind, "block_incr": "y"}, age + at
 
     def redis_node(self, node):
         primary = node["role"] == "primary"
@@ -83,6 +97,8 @@ class Cluster:
         for name in self.services:
             yield "kube_deployment_spec_replicas", {"deployment": name}, 3
             yield "kube_deployment_status_replicas_available", {"deployment": name}, self.zones
+            if name == self.dead:
+                continue
             for status in ["200"] if self.zones == 3 else ["200", "503"]:
                 yield "http_requests_total", {"pod": f"{name}-5d4f8c7b9d-abcde", "status": status}, time.time()
 
@@ -125,6 +141,12 @@ def check_config_maps(region):
     ok(f"the ConfigMaps of {region.name} hold the files")
 
 
+def fast_rules(region, interval):
+    """The rules whose series the dashboards read, as one file with a shorter interval."""
+    return json.dumps({"groups": [{**group, "interval": interval} for topic in ("slo", "compliance", "dead-man")
+                                  for group in documents(region / f"alerts/{topic}.rules.yaml")[0]["groups"]]})
+
+
 def configuration(cluster, work):
     """Serves the series, and writes a configuration that scrapes and records them every second."""
     class Handler(http.server.BaseHTTPRequestHandler):
@@ -139,10 +161,8 @@ def configuration(cluster, work):
 
     server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    groups = [{**group, "interval": "1s"} for topic in ("slo", "compliance", "dead-man")
-              for group in documents(cluster.region / f"alerts/{topic}.rules.yaml")[0]["groups"]]
     # A rate outlives its counter by its window, so the window is shortened.
-    (work / "rules.json").write_text(json.dumps({"groups": groups}).replace("[5m]", "[10s]"))
+    (work / "rules.json").write_text(fast_rules(cluster.region, "1s").replace("[5m]", "[10s]"))
     job = {"job_name": "simulated", "honor_labels": True, "static_configs": [{"targets": [f"127.0.0.1:{server.server_port}"]}]}
     (work / "prometheus.json").write_text(json.dumps(
         {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.json"], "scrape_configs": [job]}))
@@ -154,17 +174,44 @@ ZONE_LOST = {
     "Leaders": {"green"}, "Servers up": {"orange"}, "Zones in use": {"orange"}, "Standbys streaming": {"orange"}, "Primaries": {"red"},
     "Copies per zone": {"green", "red"}, "Ready nodes per zone": {"green", "red"}, "All slots served": {"red"},
     "Replicas per shard": {"purple"}, "Last good snapshot": {"purple"}, "Full backup per repository": {"green", "purple"},
+    "Local standbys": {"orange"},
     "Pods missing": {"orange"}, "Burn rate": {"red"}, "Budget left": {"red"}, "Services with alerts": {"red"}, "Last good backup": {"green"},
 }
 
 
-def without_pushgateway(cluster, boards):
-    """The age of the last backup then comes from pgbackrest_exporter."""
-    cluster.pushed, fresh = False, cluster.backup_age
-    boards.shows("Last good backup", fresh, "green")
-    cluster.backup_age = 4 * 3600
+def lost_backups(cluster, boards):
+    """The jobs' reports stay fresh, but pgbackrest_exporter knows better."""
+    fresh, cluster.backup_age = cluster.backup_age, 4 * 3600
     boards.shows("Last good backup", cluster.backup_age, "red")
-    cluster.pushed, cluster.backup_age = True, fresh
+    cluster.backup_age = fresh
+    for state, last, each in (("empty", "purple", {"purple"}), ("one empty", "purple", {"green", "purple"}),
+                              ("unreadable", "purple", {"purple"}), ("unwatched", "green", {"green"})):
+        cluster.repositories = state
+        boards.coloured(f"repositories: {state}", {"Last good backup": {last}, "Full backup per repository": each})
+    cluster.repositories = "good"
+    boards.shows("Last good backup", fresh, "green")
+
+
+def demoted_and_degraded(cluster, boards):
+    cluster.writes, cluster.nodes, cluster.dead = False, 1, cluster.services[0]
+    boards.coloured("a former primary region misses no standby", {"Standbys streaming": {GREY}, "Last replayed commit": {GREY}})
+    boards.shows("Local standbys", 2, "green")
+    boards.coloured("one of four nodes is not enough", {"Ready nodes per zone": {"orange"}})
+    boards.coloured("a dead service stays among the worst", dict.fromkeys(("Burn rate, worst", "Budget left of 30d, worst"), {"green", "purple"}))
+    cluster.writes, cluster.nodes, cluster.dead = True, 4, None
+
+
+def cut_off_and_promoted(cluster, boards):
+    cluster.cut_off = True
+    boards.coloured("a region that is cut off shows no lag of 0", {"Follows": {"red"}, "Replay lag": {"purple"}, "Last replayed commit": {GREY}})
+    now, age = boards.tile("Last replayed commit").result()[0]["value"]
+    if abs(now - float(age) - cluster.replayed) > 1:
+        raise Failure(f"{age} s is not the age of the standby leader's last commit")
+    cluster.replayed = 0
+    boards.coloured("without a replayed commit its age is unknown", {"Last replayed commit": {"purple"}})
+    cluster.writes = True
+    boards.coloured("the tiles follow a promotion", dict.fromkeys(("Last good", "Sync standbys", "WAL behind", "Loss on restore ("), {"green"}))
+    boards.shows("Last replayed commit", -1, GREY)
 
 
 def prove(cluster, prometheus, results):
@@ -173,25 +220,19 @@ def prove(cluster, prometheus, results):
     def keep(state):
         (results / f"{cluster.region.name}-{state}.json").write_text(json.dumps({panel.expression: panel.result() for panel in boards.tiles}))
 
-    def colours(title):
-        return {colour for tile in boards.tiles if tile.title.startswith(title) for colour in tile.colours()}
-
     # The graphs of what only a primary knows stay empty until a promotion.
     boards.healthy(empty=() if cluster.writes else ("WAL behind", "Loss on restore"))
     keep("healthy")
     other = Boards(cluster.region.with_name(STANDBY if cluster.writes else PRIMARY), prometheus)
     boards.until("the other region's dashboards show nothing", lambda: [panel.title for panel in other.panels if panel.result()])
     if cluster.writes:
-        without_pushgateway(cluster, boards)
+        lost_backups(cluster, boards)
+        demoted_and_degraded(cluster, boards)
         cluster.zones = 2
-        boards.until("a lost zone shows", lambda: [(title, found) for title, wanted in ZONE_LOST.items() if (found := colours(title)) != wanted])
+        boards.coloured("a lost zone shows", ZONE_LOST)
         keep("zone-lost")
     else:
-        cluster.cut_off = True
-        boards.until("a region that is cut off shows no lag of 0", lambda: (colours("Follows") - {"red"}) | (colours("Replay lag") - {"purple"}))
-        cluster.writes = True
-        boards.until("the tiles follow a promotion", lambda: [title for title in ("Last good", "Sync standbys", "WAL behind", "Loss on restore (")
-                                                              if colours(title) != {"green"}])
+        cut_off_and_promoted(cluster, boards)
     cluster.zones = 0
     # The share of time within the RPO is about the past, and is never green.
     present = [tile for tile in boards.tiles if tile.title not in OF_ALERTS and "within RPO" not in tile.title]
