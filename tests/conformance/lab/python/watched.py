@@ -78,9 +78,9 @@ class Watched:
         listen = scraped(self.configuration, "pushgateway")[0]
         self.programs.start("pushgateway", ["prometheus-pushgateway", f"--web.listen-address={listen}"])
 
-    def start_exporters(self):
+    def start_exporters(self, kinds=("exporter", "pgbouncer-exporter", "pgbackrest-exporter")):
         for host in self.postgres.hosts:
-            for kind in ("exporter", "pgbouncer-exporter", "pgbackrest-exporter"):
+            for kind in kinds:
                 if kind in host.units and (kind != "pgbackrest-exporter" or self.counts_backups):
                     self.programs.unit(f"{host.name}-{kind}", Unit(host.config / f"hagen-{host.directory.parent.name}-{kind}.service"))
         for name in self.redis.nodes:
