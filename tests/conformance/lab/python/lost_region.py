@@ -23,10 +23,12 @@ RENAMED = "sed s/east/south/g blueprint.yaml | sed s/us-south-1/us-west-2/ > ren
 def before_the_night(me):
     me.monitor()
     me.plan(REBUILD)
-    versions = lambda: me.west.kubectl("get", "configmaps,leases,cronjobs,networkpolicies", "--output=jsonpath={..resourceVersion}")
+    # Not `{..resourceVersion}`: kubectl walks maps in a random order.
+    each = "{range .items[*]}{.kind}/{.metadata.name}={.metadata.resourceVersion} {end}"
+    versions = lambda: me.west.kubectl("get", "configmaps,leases,cronjobs,networkpolicies", f"--output=jsonpath={each}").split()
     before = versions()
     me.run("--dry-run", 0, "the API server would accept kubectl apply")
-    expect(versions() == before and not me.journal(), "a dry run changes nothing")
+    expect(before and versions() == before and not me.journal(), "a dry run changes nothing", (before, versions(), me.journal()))
 
     config = json.loads((me.lab.scratch / "kubeconfig").read_text())
     config["contexts"][1]["context"] = config["contexts"][0]["context"]
