@@ -4,6 +4,7 @@ import math
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -20,8 +21,10 @@ ZONE = "topology.kubernetes.io/zone"
 # For a PodMonitor's port: the job on hosts whose exporters answer in place of the pods.
 JOBS = {("postgres-main", "patroni"): "patroni", ("postgres-main", "metrics"): "postgres",
         ("postgres-main-etcd", "metrics"): "etcd", ("redis-sessions", "metrics"): "redis"}
-# The hosts make no Redis snapshots and have no standby leader.
-WITHOUT_SOURCE = ("Last good snapshot", "Last replayed commit")
+# A primary region has no standby leader.
+WITHOUT_SOURCE = ("Last replayed commit",)
+# No primary feeds this standby, so these rightly have no value there.
+NEEDS_A_WRITER = ("Replay lag", "WAL behind (max 16Mi): history", "Loss on restore (max 5m): history")
 # The hosts have one of two repositories, and nobody reads the slot of the standby region.
 DEGRADED = {"Full backup per repository": {"green", "purple"}, "Standbys streaming": {"orange"}}
 
@@ -97,6 +100,7 @@ def boot(tier):
     wait("both standbys stream", 180, lambda: time.sleep(1) or [state for _, state in cluster.roles().values()].count("streaming") == 2)
     tier.start_receivers()
     tier.back_up()
+    tier.redis.script("backup.sh")
     tier.start_exporters(kinds=("exporter",))
 
 
@@ -157,6 +161,35 @@ def prove(boards, results):
     boards.coloured("lost nodes show", {"Ready nodes per zone": {"green", "orange", "red"}, "Copies per zone": {"green", "red"}})
 
 
+def prove_standby(tier, region, work):
+    """Turns the cluster into a standby, and watches it as the second region. A former replica leads, because it has replayed commits."""
+    cluster, former = tier.postgres, tier.postgres.leader()
+
+    def accepts(path, body, method):
+        return time.sleep(1) or cluster.rest(former, path, json.dumps(body).encode(), cluster.passwords["PATRONI_RESTAPI_PASSWORD"], method)[0] == 200
+
+    def leads(host):
+        return cluster.rest(host, "/standby-leader")[0] == 200
+
+    tier.write("CREATE TABLE replayed AS SELECT 1")
+    standby = {"standby_cluster": {"restore_command": "false"}, "synchronous_mode": False, "slots": None}
+    wait("Patroni accepts the new role", 60, lambda: accepts("/config", standby, "PATCH"))
+    for name in ("prometheus", "kube-state-metrics"):
+        tier.programs.stop(name)
+    subprocess.run([pathlib.Path(__file__).parents[1] / "cluster", "stop", work / "cluster"], check=True)
+    for name in ("cluster", "series"):
+        shutil.rmtree(work / name, ignore_errors=True)
+    wait("the cluster stands by", 120, lambda: any(map(leads, cluster.members)))
+    wait("a former replica leads", 120, lambda: any(leads(host) for host in cluster.members if host is not former)
+         or accepts("/switchover", {"leader": former.name}, "POST"))
+    boards = watch(tier, region, work)
+    live = [panel for panel in boards.panels if not panel.title.startswith(NEEDS_A_WRITER)]
+    boards.until(f"{len(live)} of the standby's {len(boards.panels)} queries return a number", lambda: [one.title for one in live if not measures(one)])
+    boards.coloured("a standby that is cut off claims no lag", {"Replay lag": {"purple"}})
+    tile = boards.tile("Last replayed commit")
+    boards.until("the last replayed commit has an age", lambda: [one for one in tile.result() if float(one["value"][1]) <= 0])
+
+
 def main():
     os.umask(0o022)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("FAILED  ended from outside"))
@@ -166,6 +199,8 @@ def main():
         boot(tier)
         add_sources(tier, region)
         prove(watch(tier, region, work), results)
+        if not os.environ.get("HAGEN_SHORT"):
+            prove_standby(tier, region.with_name("eu-west-1"), work)
     except Failure as failure:
         sys.exit(f"FAILED  {failure}")
     finally:
