@@ -416,7 +416,7 @@ data:
     [ -z "$damaged" ] || fail "damaged files in repository$damaged: see the output of \`verify\` above"
     [ -z "$wrong" ] || fail "failed data checks:$wrong"
 
-    echo "if no drill took longer, write in assessment.constants: restore/postgres.$STANZA: {worst: ${longest}s, basis: measured, date: $(date -u +%F)}"
+    echo "the longest drill belongs in assessment.constants, as restore/postgres.$STANZA: {worst: ${longest}s, basis: measured, date: $(date -u +%F)}"
     push "$METRIC_RESTORE" ""
     push hagen_drill_last_success_timestamp_seconds /drill/restore hagen_drill_duration_seconds "$longest"
 ---

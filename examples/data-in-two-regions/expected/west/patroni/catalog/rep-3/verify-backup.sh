@@ -262,4 +262,4 @@ done
 [ -z "$damaged" ] || fail "damaged files in repository$damaged: see the output of \`verify\` above"
 [ -z "$wrong" ] || fail "failed data checks:$wrong"
 
-echo "if no drill took longer, write in assessment.constants: restore/postgres.$stanza: {worst: ${longest}s, basis: measured, date: $(date -u +%F)}"
+echo "the longest drill belongs in assessment.constants, as restore/postgres.$stanza: {worst: ${longest}s, basis: measured, date: $(date -u +%F)}"
