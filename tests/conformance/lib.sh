@@ -59,6 +59,8 @@ STANDINS_DIR=$CACHE/terraform-standins-$(fingerprint "$LAB"/terraform/*)
 CNPG_DIR=$CACHE/cnpg-$CNPG_VERSION CNPG_BARMAN_DIR=$CACHE/cnpg-barman-$CNPG_BARMAN_VERSION
 # shellcheck disable=SC2034
 BARMAN_VENV=$CACHE/barman-$(fingerprint "$LAB/barman.txt") PGBOUNCER_DIR=$CACHE/pgbouncer-$PGBOUNCER_SUITE
+# shellcheck disable=SC2034
+MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CACHE/ansible-$(fingerprint "$LAB/ansible.txt")
 # Debian keeps servers (haproxy, pgbouncer, postgres) outside an ordinary user's PATH.
 PATH=$VENV/bin:$CONTROLPLANE_DIR:$KWOK_DIR:$PROMTOOL_DIR:$AMTOOL_DIR:$BLACKBOX_DIR:$CONFTEST_DIR:$EXPORTERS_DIR:$PGBACKREST_EXPORTER_DIR:$ACTIONLINT_DIR:$PATH:/usr/sbin:/sbin
 export PATH
