@@ -242,6 +242,7 @@ fn risk(artifact: &Artifact) -> Graded {
             .by("read `terraform plan` before you apply; a replaced database or bucket loses its data"),
         ArtifactKind::Pgbackrest => Graded::new(Risk::Reload, "the next backup reads it"),
         ArtifactKind::Kustomization
+        | ArtifactKind::Ansible
         | ArtifactKind::PrometheusTests
         | ArtifactKind::Shell
         | ArtifactKind::Markdown

@@ -53,6 +53,8 @@ pub enum ArtifactKind {
     Terraform,
     /// The configuration of cloudwatch_exporter.
     CloudwatchExporter,
+    /// An inventory, a playbook or variables of Ansible.
+    Ansible,
 }
 
 impl ArtifactKind {
@@ -81,6 +83,7 @@ impl ArtifactKind {
             Self::Json => "json",
             Self::Text => "text",
             Self::Terraform => "terraform",
+            Self::Ansible => "ansible",
         }
     }
 }
@@ -106,6 +109,9 @@ pub enum Family {
     /// Terraform: what lies outside Kubernetes.
     #[value(alias = "opentofu", alias = "tf")]
     Terraform,
+    /// The Ansible playbook and the scripts that install data stores on machines.
+    #[value(alias = "ansible")]
+    Machines,
 }
 
 /// A rendered file.
@@ -161,6 +167,38 @@ pub struct Object {
     pub namespace: Option<String>,
     /// The name.
     pub name: String,
+}
+
+/// Where a file goes on one machine.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Install {
+    /// The name of the machine in the inventory.
+    pub machine: String,
+    /// The path there.
+    pub destination: String,
+    /// The account that owns it.
+    pub owner: String,
+    /// Its group.
+    pub group: String,
+    /// Its mode, in octal digits.
+    pub mode: String,
+    /// The units that read a change when they reload.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reload: Vec<String>,
+    /// The units that read a change only when they restart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<String>,
+}
+
+/// The template of the file that lists where the files of a store go.
+pub(crate) const INSTALLS_TEMPLATE: &str = "machines/installs.json.tera";
+
+/// Where the files of a set go, by path. It is read from the rendered lists, because a field in [`Artifact`] would break programs
+/// that build one.
+pub(crate) fn installs(set: &ArtifactSet) -> BTreeMap<String, Vec<Install>> {
+    let lists = set.values().filter(|artifact| artifact.template == INSTALLS_TEMPLATE);
+    lists.filter_map(|list| serde_json::from_str::<BTreeMap<_, _>>(&list.text).ok()).flatten().collect()
 }
 
 /// All rendered files, by path.

@@ -272,8 +272,14 @@ fn lint(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
     let mut error = |line: usize, message: &str| {
         errors.push(TemplateError { template: path.to_owned(), message: format!("line {line}: {message}") })
     };
+    let mut is_raw = false;
     for (number, line) in text.lines().enumerate() {
         let number = number + 1;
+        // Braces in a raw block belong to the file's own reader, such as Ansible.
+        is_raw = (is_raw || line.contains(" raw ") && line.trim_start().starts_with("{%")) && !line.contains(" endraw ");
+        if is_raw {
+            continue;
+        }
         if line.contains("| safe") || line.contains("|safe") {
             error(number, "`safe` is not available: every value is escaped");
         }

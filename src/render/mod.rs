@@ -20,11 +20,13 @@ mod exports;
 mod hcl;
 mod jobs;
 mod kubernetes;
+mod machines;
 mod patroni;
 pub(crate) mod recovery;
 mod redis;
 mod runbooks;
 mod selection;
+mod setup;
 mod terraform;
 
 use std::sync::OnceLock;
@@ -32,7 +34,7 @@ use std::sync::OnceLock;
 use rayon::prelude::*;
 
 pub use crate::plan::problems;
-pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Object};
+pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};
 pub use engine::{Engine, TemplateError};
 pub use jobs::{File, Job, Jobs, Renderer};
 pub use selection::Selection;
@@ -83,6 +85,7 @@ pub(crate) fn render_assessed(
     let (times, of_families) =
         rayon::join(|| docs::times(blueprint, renderer, assessment), || of_families.collect::<Vec<_>>());
     let mut jobs: Vec<Job> = of_families.into_iter().flatten().chain(times).collect();
+    machines::jobs(&plan, renderer, &mut jobs);
     docs::kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
     docs::readme(&plan, renderer, &mut jobs);

@@ -211,7 +211,7 @@ fn read(artifact: &Artifact) -> Read<'_> {
         ArtifactKind::PrometheusConfig => tree(text, "prometheus-config", prometheus::config),
         ArtifactKind::Alertmanager => tree(text, "alertmanager", alertmanager::verify_routes),
         ArtifactKind::Blackbox => tree(text, "blackbox", |_, _| {}),
-        ArtifactKind::CloudwatchExporter => trees(text, |_, _| {}),
+        ArtifactKind::CloudwatchExporter | ArtifactKind::Ansible => trees(text, |_, _| {}),
         ArtifactKind::Patroni => tree(text, "patroni", patroni::verify_config),
         ArtifactKind::Etcd => tree(text, "etcd", patroni::etcd),
         ArtifactKind::Haproxy => lines(haproxy::verify_config(text)),

@@ -18,6 +18,7 @@ pub fn skeleton(artifact: &Artifact) -> Result<Vec<String>, Fault> {
         | ArtifactKind::Alertmanager
         | ArtifactKind::Blackbox
         | ArtifactKind::CloudwatchExporter
+        | ArtifactKind::Ansible
         | ArtifactKind::Patroni
         | ArtifactKind::Etcd => {
             // Both readers must see the same: a text that only one of them keeps in its place has broken out.

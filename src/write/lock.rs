@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::render::{Artifact, ArtifactKind, Family, Object};
+use crate::render::{Artifact, ArtifactKind, Family, Install, Object};
 
 /// The name of the lock file.
 pub const LOCK: &str = "hagen.lock.json";
@@ -39,6 +39,9 @@ pub struct LockedFile {
     /// The Kubernetes objects in it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<Object>,
+    /// Where it goes on each machine that needs it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub installs: Vec<Install>,
     /// The parts of the blueprint that it comes from.
     pub from: Vec<String>,
     /// In form 1 only: the digest of the model that it was rendered from, where that is not the lock's.
@@ -79,6 +82,7 @@ impl LockedFile {
             sha256: digest(artifact.text.as_bytes()),
             executable: artifact.kind == ArtifactKind::Shell,
             objects,
+            installs: Vec::new(),
             from: artifact.origins.iter().map(ToString::to_string).collect(),
             model: None,
             hagen: None,

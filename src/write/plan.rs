@@ -202,10 +202,14 @@ fn merge<'a>(request: &Request<'_>, state: &'a State) -> Result<Merged<'a>, Writ
     }
     let reduced = if request.selection.is_partial() { reduce(&mut chosen, state, &picks) } else { BTreeMap::new() };
     let objects = |path: &str| request.objects.get(path).cloned().unwrap_or_default();
+    let installs = crate::render::artifact::installs(request.files);
     // Side by side: each is digested.
     let picked: Vec<LockedFile> = chosen
         .par_iter()
-        .map(|(path, artifact)| LockedFile::of(reduced.get(*path).unwrap_or(artifact), objects(path)))
+        .map(|(path, artifact)| LockedFile {
+            installs: installs.get(*path).cloned().unwrap_or_default(),
+            ..LockedFile::of(reduced.get(*path).unwrap_or(artifact), objects(path))
+        })
         .collect();
     let rendered: BTreeSet<String> = picked.iter().map(|file| file.path.clone()).collect();
     let (mut kept, mut removed) = (Vec::new(), Vec::new());

@@ -128,11 +128,13 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
     for job in jobs {
         let mut parts = job.path.split('/');
         let (Some(first), Some(second)) = (parts.next(), parts.next()) else { continue };
-        if first == "runbooks" {
-            counts
-                .entry(format!("{first}/"))
-                .or_insert((0, "what to do in an incident, and a page for each alert"))
-                .0 += 1;
+        let whole = match (first, job.family) {
+            ("runbooks", _) => Some("what to do in an incident, and a page for each alert"),
+            ("ansible", Family::Machines) => Some("the playbook that installs and starts the data stores on machines"),
+            _ => None,
+        };
+        if let Some(what) = whole {
+            counts.entry(format!("{first}/")).or_insert((0, what)).0 += 1;
             continue;
         }
         let what = match second {
@@ -146,6 +148,7 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
             "dashboards" => "Grafana dashboards for an incident in this region",
             "backups" => "your own dumps and copies: their scripts, and how to schedule them",
             "terraform" => "a Terraform root module for what lies outside Kubernetes",
+            "machines" => "scripts that make passwords and certificates, and install a machine without Ansible",
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
             "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",

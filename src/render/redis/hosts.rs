@@ -50,6 +50,7 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
         backup_files(place, spec, script, jobs);
     }
     let readme = readme(place, layout, &nodes);
+    place.push(jobs, super::setup::SYSCTL, ArtifactKind::Text, "redis/sysctl.txt.tera", &readme);
     if redis.spec.auth.enabled {
         place.push(jobs, "secrets.sh", ArtifactKind::Shell, "redis/secrets.sh.tera", &readme.secrets);
     }

@@ -15,9 +15,11 @@ mod scripts;
 mod secrets;
 mod sentinel;
 mod settings;
+mod setup;
 
 use serde::Serialize;
 
+use super::setup::StoreSetup;
 use super::{ArtifactKind, Jobs};
 use crate::blueprint::Redis;
 use crate::plan::Plan;
@@ -26,20 +28,28 @@ use place::Place;
 
 /// All files of this part of the output.
 pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
-    let blueprint = plan.blueprint;
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered()) {
-        for here in plan.regions.iter().filter(|here| redis.in_region(here.region)) {
-            let region = here.region;
-            let place = Place { blueprint, redis, region, plan: here };
-            let layout = layout::layout(blueprint, redis, region);
-            roles(&place, &layout, jobs);
-            if redis.on_kubernetes() {
-                kubernetes::jobs(&place, &layout, jobs);
-            } else {
-                hosts::jobs(&place, &layout, jobs);
-            }
+    for place in places(plan) {
+        let layout = layout::layout(place.blueprint, place.redis, place.region);
+        roles(&place, &layout, jobs);
+        if place.redis.on_kubernetes() {
+            kubernetes::jobs(&place, &layout, jobs);
+        } else {
+            hosts::jobs(&place, &layout, jobs);
         }
     }
+}
+
+/// What the hosts of the stores need besides their files.
+pub fn setups<'a>(plan: &'a Plan<'a>) -> Vec<StoreSetup<'a>> {
+    places(plan).filter(|place| !place.redis.on_kubernetes()).map(|place| setup::of(&place)).collect()
+}
+
+fn places<'a>(plan: &'a Plan<'a>) -> impl Iterator<Item = Place<'a>> {
+    let blueprint = plan.blueprint;
+    blueprint.redis.iter().filter(|redis| redis.is_rendered()).flat_map(move |redis| {
+        let regions = plan.regions.iter().filter(|here| redis.in_region(here.region));
+        regions.map(move |here| Place { blueprint, redis, region: here.region, plan: here })
+    })
 }
 
 /// A shell command that succeeds only in the container of a primary.

@@ -10,30 +10,36 @@ mod output;
 mod pages;
 mod procedures;
 mod router;
+mod setup;
 mod site;
 mod units;
 
-use crate::blueprint::{Blueprint, Postgres};
-use crate::plan::{Plan, RegionPlan};
+use crate::plan::Plan;
 use crate::render::Jobs;
+use crate::render::setup::StoreSetup;
 use output::Output;
 use site::Site;
 
 /// All files of the clusters on hosts.
 pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
-    let blueprint = plan.blueprint;
-    for cluster in blueprint.postgres.iter().filter(|c| c.is_rendered() && !c.on_kubernetes()) {
-        for here in &plan.regions {
-            if cluster.role(here.region).is_some() {
-                cluster_in_region(blueprint, cluster, here, jobs);
-            }
-        }
-    }
+    sites(plan).for_each(|site| cluster_in_region(&site, jobs));
 }
 
-fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, here: &RegionPlan<'_>, jobs: &mut Jobs<'_>) {
-    let site = Site::new(blueprint, cluster, here);
-    let mut out = Output { site: &site, jobs };
+/// What the hosts of these clusters need besides their files.
+pub fn setups<'a>(plan: &Plan<'a>) -> Vec<StoreSetup<'a>> {
+    sites(plan).map(|site| setup::of(&site)).collect()
+}
+
+fn sites<'a>(plan: &Plan<'a>) -> impl Iterator<Item = Site<'a>> {
+    let blueprint = plan.blueprint;
+    blueprint.postgres.iter().filter(|c| c.is_rendered() && !c.on_kubernetes()).flat_map(move |cluster| {
+        let regions = plan.regions.iter().filter(|here| cluster.role(here.region).is_some());
+        regions.map(move |here| Site::new(blueprint, cluster, here))
+    })
+}
+
+fn cluster_in_region(site: &Site<'_>, jobs: &mut Jobs<'_>) {
+    let mut out = Output { site, jobs };
     for host in &site.hosts {
         if let Some(member) = &host.member {
             member::files(&mut out, host, member);

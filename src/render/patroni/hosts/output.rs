@@ -28,7 +28,7 @@ impl Output<'_, '_, '_> {
     /// A file of the cluster.
     pub fn push(&mut self, file: &str, kind: ArtifactKind, template: &'static str, context: &impl Serialize) {
         let (cluster, region) = (&self.site.cluster.name, self.site.region);
-        let path = format!("{}/patroni/{cluster}/{file}", region.name);
+        let path = format!("{}/{file}", self.site.directory());
         self.jobs.push(
             File { path, kind, region: Some(region), template, origins: vec![path!["postgres", cluster]] },
             context,

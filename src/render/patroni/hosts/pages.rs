@@ -10,17 +10,20 @@ use crate::blueprint::raw::{BackupSource, CrossRegionMode, Replication, SecretRe
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::Unit;
 use crate::render::ArtifactKind;
+use crate::render::patroni::repository::Repository;
 use crate::render::patroni::versions::{self, Needed};
 use crate::render::patroni::{dcs, login};
 use crate::render::runbooks::Store;
 
 /// An environment variable of a host.
 #[derive(Serialize)]
-struct Variable {
-    name: String,
+pub(super) struct Variable {
+    pub name: String,
     meaning: String,
-    secret: String,
-    key: String,
+    #[serde(flatten)]
+    pub reference: SecretRef,
+    /// Whether a provider issues the value.
+    pub given: bool,
 }
 
 #[derive(Serialize)]
@@ -206,12 +209,12 @@ pub fn first_boot(out: &mut Output<'_, '_, '_>, host: &Host) {
     out.host(host, "first-boot.sh", ArtifactKind::Shell, "patroni/hosts/first-boot.sh.tera", &context);
 }
 
-/// The line of a subscriber's password file, but for the password.
-fn subscription_line(site: &Site<'_>) -> Option<String> {
+/// The fields of a subscriber's password file that come before the password.
+pub(super) fn subscription_fields(site: &Site<'_>) -> Option<String> {
     let endpoint =
         site.cluster.endpoint(&site.cluster.primary_region).filter(|_| site.role == PostgresRole::Subscriber)?;
     let endpoint = endpoint.replace(':', "\\:");
-    Some(format!("{endpoint}:{}:*:{}:PASSWORD", site.cluster.spec.router.port, dcs::REPLICATION))
+    Some(format!("{endpoint}:{}:*:{}", site.cluster.spec.router.port, dcs::REPLICATION))
 }
 
 fn directories(site: &Site<'_>, host: &Host) -> Vec<Directory> {
@@ -332,13 +335,13 @@ fn shared(site: &Site<'_>, config: &str) -> Vec<String> {
 }
 
 /// What the environment file of a member must hold.
-fn variables(site: &Site<'_>) -> Vec<Variable> {
+pub(super) fn variables(site: &Site<'_>) -> Vec<Variable> {
     let credentials = &site.cluster.credentials;
     let variable = |name: &str, meaning: &str, reference: &SecretRef| Variable {
         name: name.to_owned(),
         meaning: meaning.to_owned(),
-        secret: reference.secret.to_string(),
-        key: reference.key.clone(),
+        reference: reference.clone(),
+        given: false,
     };
     let mut all = vec![
         variable("PATRONI_SUPERUSER_PASSWORD", "of postgres, the superuser", &credentials.superuser),
@@ -354,10 +357,24 @@ fn variables(site: &Site<'_>) -> Vec<Variable> {
     ];
     for repository in site.repositories("") {
         for secret in repository.secrets {
-            all.push(variable(&secret.variable, &secret.meaning, &secret.reference));
+            let given = !secret.variable.ends_with("_CIPHER_PASS");
+            all.push(Variable { given, ..variable(&secret.variable, &secret.meaning, &secret.reference) });
         }
     }
     all
+}
+
+/// The files with the service keys of Google Cloud Storage.
+pub(super) fn key_files(site: &Site<'_>) -> Vec<Variable> {
+    let key_file = |repository: Repository| {
+        repository.key_file.map(|reference| Variable {
+            name: format!("repo{}-gcs-key.json", repository.number),
+            meaning: format!("the service key of {}", repository.name),
+            reference,
+            given: true,
+        })
+    };
+    site.repositories("").into_iter().filter_map(key_file).collect()
 }
 
 /// The page of the cluster.
@@ -370,15 +387,6 @@ pub fn readme(out: &mut Output<'_, '_, '_>) {
 fn page(site: &Site<'_>) -> Readme {
     let spec = &site.cluster.spec;
     let config = site.members.first().map(|m| m.config.clone()).unwrap_or_default();
-    let key_file = |r: crate::render::patroni::repository::Repository| {
-        let number = r.number;
-        r.key_file.map(|reference| Variable {
-            name: format!("repo{number}-gcs-key.json"),
-            meaning: format!("the service key of {}", r.name),
-            secret: reference.secret.to_string(),
-            key: reference.key,
-        })
-    };
     let standby_regions = spec.cross_region.as_ref().filter(|_| site.region.is_primary());
     Readme {
         cluster: site.cluster.name.clone(),
@@ -388,7 +396,7 @@ fn page(site: &Site<'_>) -> Readme {
         role: site.role.word(),
         machines: site.hosts.iter().map(machine).collect(),
         variables: variables(site),
-        key_files: site.repositories(&config).into_iter().filter_map(key_file).collect(),
+        key_files: key_files(site),
         names: certificate_names(site),
         certificates: site.certificates(),
         has_pool: site.cluster.has_pool(),
@@ -429,7 +437,7 @@ fn page(site: &Site<'_>) -> Readme {
         first: site.members.first().map(|m| m.name.clone()).unwrap_or_default(),
         synchronous: spec.replication.is_synchronous(),
         subscriber_script: site.role == PostgresRole::Subscriber,
-        passfile: subscription_line(site),
+        passfile: subscription_fields(site).map(|fields| format!("{fields}:PASSWORD")),
         streams: standby_regions.is_some_and(|c| c.mode == CrossRegionMode::StreamingStandby),
         alerted: site.blueprint.spec.monitoring.is_some(),
         readers: standby_regions.iter().flat_map(|c| &c.to).map(|region| reader(site, region)).collect(),
@@ -452,7 +460,7 @@ fn reader(site: &Site<'_>, region: &str) -> Reader {
 }
 
 /// What certificates must be valid for: every address that is connected to, and the endpoints between regions.
-fn certificate_names(site: &Site<'_>) -> Vec<String> {
+pub(super) fn certificate_names(site: &Site<'_>) -> Vec<String> {
     let mut names: Vec<String> = site.hosts.iter().map(|h| h.address.clone()).collect();
     names.extend(site.cluster.endpoint(&site.region.name));
     names.sort_unstable();

@@ -1,0 +1,146 @@
+//! Where each file goes on a machine, with its owner, its mode and the unit that reads it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::machine::{KEY_GROUP, Machine};
+use crate::render::artifact::Install;
+use crate::render::setup::{Content, HostSetup, StoreSetup, certificate_files, within};
+use crate::render::{ArtifactKind, Job};
+
+pub const UNITS: &str = "/etc/systemd/system";
+
+/// A file on a machine.
+#[derive(Serialize)]
+pub struct Placed {
+    /// Its path in the tree. A secret file has none.
+    pub source: String,
+    #[serde(flatten)]
+    pub install: Install,
+    /// Whether it holds passwords or authorities that running servers rely on, so that no line of it may vanish by accident.
+    pub guarded: bool,
+}
+
+/// The rendered files of the stores: name and kind, by directory.
+pub struct Tree<'a>(BTreeMap<&'a str, Vec<(&'a str, ArtifactKind)>>);
+
+impl<'a> Tree<'a> {
+    pub fn new(stores: &[StoreSetup<'_>], rendered: &'a [Job]) -> Self {
+        let mut tree = BTreeMap::<_, Vec<_>>::new();
+        for job in rendered.iter().filter(|job| stores.iter().any(|store| store.family == job.family)) {
+            if let Some((directory, name)) = job.path.rsplit_once('/') {
+                tree.entry(directory).or_default().push((name, job.kind));
+            }
+        }
+        tree.values_mut().for_each(|files| files.sort_unstable());
+        Self(tree)
+    }
+
+    fn files(&self, directory: &str) -> impl Iterator<Item = (String, &'a str, ArtifactKind)> {
+        self.0.get(directory).into_iter().flatten().map(move |(name, kind)| (format!("{directory}/{name}"), *name, *kind))
+    }
+}
+
+/// The rendered files of a machine.
+pub fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
+    let mut all: Vec<Placed> = Vec::new();
+    for (store, host) in &machine.hosts {
+        let directory = format!("{}/{}", store.directory, host.name);
+        let is_own = |name: &str| host.actions.iter().any(|it| name.rsplit_once('.').unzip().0 == Some(&it.unit.name));
+        let shared = tree.files(&store.directory).filter(|(_, name, kind)| match kind {
+            // Passwords are made once, on another machine.
+            ArtifactKind::Shell => host.takes_scripts && *name != "secrets.sh",
+            ArtifactKind::Systemd => is_own(name),
+            _ => false,
+        });
+        let sysctl = host.sysctl.iter().map(|(source, name)| (source.clone(), within("/etc/sysctl.d", name), "0644"));
+        let own = tree.files(&directory).chain(shared);
+        let own = own.filter(|(source, ..)| host.sysctl.as_ref().is_none_or(|(other, _)| other != source));
+        let own = own.map(|(source, name, kind)| match kind {
+            ArtifactKind::Systemd => (source, within(UNITS, &machine.unit(name)), "0644"),
+            ArtifactKind::Shell => (source, within(&host.config, name), "0755"),
+            _ => (source, within(&host.config, name), "0644"),
+        });
+        for (source, mut destination, mode) in own.chain(sysctl) {
+            if all.iter().any(|other| other.install.destination == destination) {
+                // Hosts that share a directory each have their own check. Any other file of one name has one content.
+                let Some(stem) = destination.strip_suffix("/first-boot.sh") else { continue };
+                destination = format!("{stem}/first-boot-{}.sh", host.name);
+            }
+            all.push(Placed { source, install: install(machine, destination, ("root", "root", mode)), guarded: false });
+        }
+    }
+    all
+}
+
+/// The files of a machine that `secrets.sh` makes.
+pub fn secret(machine: &Machine<'_>) -> Vec<Placed> {
+    let mut all = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut add = |destination: &str, rights, guarded| {
+        let destination = destination.replace("//", "/");
+        if seen.insert(destination.clone()) {
+            all.push(Placed { source: String::new(), install: install(machine, destination, rights), guarded });
+        }
+    };
+    for file in machine.hosts.iter().flat_map(|(_, host)| &host.secrets) {
+        let guarded = !matches!(file.content, Content::Scripted { has_passwords: false, .. });
+        add(&file.destination, (&file.owner, "root", "0600"), guarded);
+    }
+    for key in &machine.keys {
+        let [authority, certificate, private] = certificate_files(&key.directory);
+        add(&authority, ("root", "root", "0644"), true);
+        add(&certificate, ("root", "root", "0644"), false);
+        // PostgreSQL accepts a key that it owns alone, or one that root owns and a group may read.
+        let rights = match (key.readers.first(), key.readers.len()) {
+            (_, 2..) => ("root", KEY_GROUP, "0640"),
+            (reader, _) => (reader.map_or("root", String::as_str), "root", "0600"),
+        };
+        add(&private, rights, false);
+    }
+    all
+}
+
+fn install(machine: &Machine<'_>, destination: String, (owner, group, mode): (&str, &str, &str)) -> Install {
+    let hosts = machine.hosts.iter().map(|(_, host)| *host);
+    let readers = |files: fn(&crate::render::setup::Action) -> &Vec<String>, is_unit: bool| -> Vec<String> {
+        let actions = hosts.clone().flat_map(|host: &HostSetup| &host.actions);
+        let named = actions.map(|action| (machine.unit(&action.unit.file()), action));
+        let reading = named.filter(|(unit, action)| {
+            files(action).iter().any(|file| file.replace("//", "/") == destination)
+                || is_unit && within(UNITS, unit) == destination
+        });
+        reading.map(|(unit, _)| unit).collect::<BTreeSet<_>>().into_iter().collect()
+    };
+    Install {
+        machine: machine.name.clone(),
+        owner: owner.to_owned(),
+        group: group.to_owned(),
+        mode: mode.to_owned(),
+        reload: readers(|action| &action.reloads, false),
+        restart: readers(|action| &action.restarts, true),
+        destination,
+    }
+}
+
+/// Where the files of one store go.
+#[derive(Serialize)]
+pub struct List<'a> {
+    files: Vec<Listed<'a>>,
+}
+
+#[derive(Serialize)]
+struct Listed<'a> {
+    path: &'a str,
+    installs: Vec<&'a Install>,
+}
+
+pub fn list<'a>(store: &StoreSetup<'_>, machines: &'a [Machine<'a>]) -> List<'a> {
+    let prefix = format!("{}/", store.directory);
+    let mut files = BTreeMap::<&str, Vec<_>>::new();
+    for file in machines.iter().flat_map(|machine| &machine.files).filter(|file| file.source.starts_with(&prefix)) {
+        files.entry(&file.source).or_default().push(&file.install);
+    }
+    List { files: files.into_iter().map(|(path, installs)| Listed { path, installs }).collect() }
+}

@@ -1,0 +1,226 @@
+//! What a data store needs on its hosts besides its rendered files: packages, accounts, directories, secrets, and the order in
+//! which its units start. The renderer of each store says it, and `machines` turns it into a playbook and scripts.
+
+use serde::Serialize;
+
+use super::Family;
+use crate::blueprint::Region;
+use crate::blueprint::raw::SecretRef;
+use crate::document::Path;
+use crate::plan::Unit;
+
+/// A store on the hosts of a region.
+pub struct StoreSetup<'a> {
+    /// Its section in the blueprint: `postgres` or `redis`.
+    pub section: &'static str,
+    pub name: &'a str,
+    pub region: &'a Region,
+    pub family: Family,
+    /// Its directory in the tree. Each host has a directory of its name in it.
+    pub directory: String,
+    /// The operating-system account of its programs.
+    pub account: &'a str,
+    pub hosts: Vec<HostSetup>,
+    /// The passwords that its own `secrets.sh` turns into files.
+    pub scripted: Vec<SecretRef>,
+}
+
+impl StoreSetup<'_> {
+    pub fn origin(&self) -> Path {
+        crate::path![self.section, self.name]
+    }
+}
+
+/// A host of a store. Hosts with one address are one machine.
+#[derive(Default)]
+pub struct HostSetup {
+    pub name: String,
+    pub address: String,
+    /// Where its files go, except units.
+    pub config: String,
+    /// Whether it also gets the scripts that lie directly in the store's directory.
+    pub takes_scripts: bool,
+    pub packages: Vec<Package>,
+    pub directories: Vec<Directory>,
+    pub secrets: Vec<SecretFile>,
+    pub certificate: Option<Certificate>,
+    /// Settings of the kernel: a file of the tree, and its name in `/etc/sysctl.d`.
+    pub sysctl: Option<(String, String)>,
+    pub actions: Vec<Action>,
+}
+
+/// A program and its packages on Debian.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Package {
+    /// What people call the program.
+    pub program: &'static str,
+    /// The packages. None exist for an optional exporter.
+    pub names: Vec<String>,
+    pub source: Source,
+    /// The versions that work.
+    pub versions: String,
+    /// The unit that the package brings and starts.
+    pub own_unit: Option<&'static str>,
+}
+
+impl Package {
+    pub fn new(program: &'static str, names: &[&str], source: Source, versions: impl Into<String>) -> Self {
+        let names = names.iter().map(|name| (*name).to_owned()).collect();
+        Self { program, names, source, versions: versions.into(), own_unit: None }
+    }
+
+    pub fn with_unit(self, unit: &'static str) -> Self {
+        Self { own_unit: Some(unit), ..self }
+    }
+}
+
+/// Where a program comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase", tag = "kind", content = "project")]
+pub enum Source {
+    Distribution,
+    /// The repository of the PostgreSQL project.
+    Postgresql,
+    /// The releases of this project on GitHub. People install it, or do without it.
+    Optional(&'static str),
+    /// The site of its maker. People must install it.
+    Vendor(&'static str),
+}
+
+/// A directory that must exist before the files arrive.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Directory {
+    pub path: String,
+    pub owner: String,
+    pub mode: &'static str,
+    /// Whether an existing directory also gets this owner and mode. One that others may share does not.
+    pub enforced: bool,
+}
+
+/// A file that holds secrets. hagen knows only what it is made of.
+#[derive(Clone)]
+pub struct SecretFile {
+    pub destination: String,
+    pub owner: String,
+    pub content: Content,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub enum Content {
+    Lines(Vec<Line>),
+    /// A file that the store's own `secrets.sh` writes.
+    Scripted {
+        file: String,
+        /// A file with hashes and rules may change while the passwords stay.
+        has_passwords: bool,
+    },
+}
+
+/// A line of a secret file.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Line {
+    pub form: Form,
+    /// The variable, the user, or the fields before the password.
+    pub name: String,
+    pub reference: SecretRef,
+    /// Whether somebody else issues the value, as with an access key. A password is made.
+    pub given: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Form {
+    /// `NAME=VALUE`, for systemd.
+    Variable,
+    /// `"USER" "PASSWORD"`, for PgBouncer.
+    Login,
+    /// A line of a password file of libpq.
+    Passfile,
+    /// The value is the whole file.
+    Whole,
+}
+
+/// The certificate of a host.
+#[derive(Clone)]
+pub struct Certificate {
+    pub directory: String,
+    /// The common name, where a program demands one.
+    pub common_name: Option<String>,
+    /// The addresses and names that it must be valid for.
+    pub names: Vec<String>,
+    /// The accounts that read its key.
+    pub readers: Vec<String>,
+}
+
+/// The three files in a directory of certificates: authority, certificate, key.
+pub fn certificate_files(directory: &str) -> [String; 3] {
+    ["ca.crt", "tls.crt", "tls.key"].map(|file| within(directory, file))
+}
+
+/// The path of a file in a directory that people may have written with a closing slash.
+pub fn within(directory: &str, file: &str) -> String {
+    format!("{}/{file}", directory.trim_end_matches('/'))
+}
+
+/// The steps of a store, in order. Every host finishes one before any host needs the next.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    Etcd,
+    Quorum,
+    Patroni,
+    Routers,
+    Sentinels,
+    Nodes,
+    Layout,
+    Upkeep,
+}
+
+impl Stage {
+    /// Its name in commands, and its title.
+    pub const fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Etcd => ("etcd", "start etcd"),
+            Self::Quorum => ("quorum", "wait for a majority of etcd"),
+            Self::Patroni => ("patroni", "start Patroni"),
+            Self::Routers => ("routers", "start the routers"),
+            Self::Sentinels => ("sentinels", "start the sentinels"),
+            Self::Nodes => ("nodes", "start the nodes"),
+            Self::Layout => ("layout", "join the nodes"),
+            Self::Upkeep => ("upkeep", "start exporters and backups"),
+        }
+    }
+}
+
+/// What `install.sh` does with a unit in one step.
+#[derive(Clone)]
+pub struct Action {
+    pub stage: Stage,
+    /// The function of `install.sh` that does it.
+    pub function: &'static str,
+    pub unit: Unit,
+    /// The files that a reload reads again.
+    pub reloads: Vec<String>,
+    /// The files that only a restart reads again, besides the unit itself.
+    pub restarts: Vec<String>,
+    pub arguments: Vec<String>,
+}
+
+impl Action {
+    pub fn new(stage: Stage, function: &'static str, unit: &Unit) -> Self {
+        Self { stage, function, unit: unit.clone(), reloads: Vec::new(), restarts: Vec::new(), arguments: Vec::new() }
+    }
+
+    pub fn reloads(mut self, files: impl IntoIterator<Item = String>) -> Self {
+        self.reloads.extend(files);
+        self
+    }
+
+    pub fn restarts(mut self, files: impl IntoIterator<Item = String>) -> Self {
+        self.restarts.extend(files);
+        self
+    }
+
+    pub fn with(mut self, arguments: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.arguments.extend(arguments.into_iter().map(Into::into));
+        self
+    }
+}
