@@ -43,5 +43,6 @@ mod scripts;
 mod stakes;
 mod support;
 mod verify;
+mod virtual_address;
 mod workloads;
 mod write;

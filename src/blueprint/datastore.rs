@@ -285,7 +285,15 @@ impl Postgres {
 
     /// Where another region reaches the primary of this region.
     pub fn endpoint(&self, region: &str) -> Option<String> {
-        self.spec.cross_region.as_ref().and_then(|c| c.endpoints.get(region)).map(ToString::to_string)
+        let written = self.spec.cross_region.as_ref()?.endpoints.get(region);
+        written.map(ToString::to_string).or_else(|| self.virtual_address(region).map(|address| address.to_string()))
+    }
+
+    /// The address that keepalived moves between the routers of a region.
+    pub fn virtual_address(&self, region: &str) -> Option<std::net::IpAddr> {
+        let is_here = region == self.primary_region
+            || self.spec.cross_region.as_ref().is_some_and(|cross| cross.to.iter().any(|to| to == region));
+        self.spec.router.virtual_address.as_ref().filter(|_| is_here)?.of(region)?.as_str().parse().ok()
     }
 
     /// The path in a repository: below the destination's own, by system, so that two systems may share a bucket. A subscriber

@@ -3,6 +3,8 @@
 //! It sits below the plan because a clash of ports or units must be reported together with all other errors of a blueprint, and
 //! a blueprint with errors has no plan.
 
+use std::net::IpAddr;
+
 use super::{BackupType, Member, Postgres, Redis, Region, names};
 use crate::document::Path;
 use crate::path;
@@ -27,6 +29,8 @@ pub enum Program {
     VerifyBackup,
     /// HAProxy.
     Haproxy,
+    /// keepalived, which moves the virtual address between the routers.
+    Keepalived,
     /// PgBouncer.
     Pgbouncer,
     /// pgbouncer_exporter.
@@ -55,6 +59,7 @@ impl Program {
             Self::Backup(kind) => of_postgres(&format!("backup-{}", kind.word())),
             Self::VerifyBackup => of_postgres("backup-verify"),
             Self::Haproxy => of_postgres("haproxy"),
+            Self::Keepalived => of_postgres("keepalived"),
             Self::Pgbouncer => of_postgres("pgbouncer"),
             Self::PoolExporter => of_postgres("pgbouncer-exporter"),
             Self::Redis => names::redis(store),
@@ -99,6 +104,15 @@ fn on(host: &str, address: &str, program: Program, ports: Vec<(u16, &'static str
     Installed { host: host.to_owned(), address: address.to_owned(), program, ports }
 }
 
+/// The number by which VRRP tells virtual addresses apart, from 1 to 255: the last byte, which differs within a small network.
+pub fn virtual_router_id(address: IpAddr) -> u8 {
+    let last = match address {
+        IpAddr::V4(address) => address.octets()[3],
+        IpAddr::V6(address) => address.octets()[15],
+    };
+    if last == 0 { u8::MAX } else { last }
+}
+
 /// The field with the ports of a host: its own where it has one, else the shared one.
 fn ports_field(parent: &Path, host: &str, own: bool) -> Path {
     if own { parent.key("hosts").key(host).key("ports") } else { parent.key("ports") }
@@ -133,6 +147,9 @@ pub fn of_postgres(cluster: &Postgres, region: &Region) -> Vec<Installed> {
         }
         ports.push((router.metrics_port, "HAProxy's metrics", at.key("metricsPort")));
         add(Program::Haproxy, ports);
+        if cluster.virtual_address(&region.name).is_some() {
+            add(Program::Keepalived, Vec::new());
+        }
         if cluster.has_pool() {
             add(Program::Pgbouncer, vec![(spec.pool.port, "PgBouncer", store.key("pool").key("port"))]);
             add(Program::PoolExporter, vec![(names::PORT_PGBOUNCER_EXPORTER, "pgbouncer_exporter", store.key("pool"))]);

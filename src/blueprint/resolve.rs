@@ -40,6 +40,7 @@ mod switches;
 mod units;
 mod unrendered;
 mod urls;
+mod virtual_address;
 mod waits;
 mod workloads;
 
@@ -172,6 +173,7 @@ pub fn resolve_read(
     resolver.fallbacks_fit(&services);
     resolver.contradictions();
     resolver.refused(&postgres, &redis);
+    resolver.virtual_addresses(&postgres);
     resolver.defaults();
     resolver.unrendered(&postgres);
     let Resolver { regions, derived, problems, .. } = resolver;

@@ -269,7 +269,11 @@ fn to_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, 
         to.peer = Peer::Store(part, object);
     } else {
         let port = if pooled { spec.pool.port } else { spec.router.port };
-        let addresses: Vec<String> = cluster.routers(region).into_iter().map(|router| router.address).collect();
+        let addresses: Vec<String> = match cluster.virtual_address(&region.name) {
+            // Every driver understands one address; not all understand a list.
+            Some(address) => vec![address.to_string()],
+            None => cluster.routers(region).into_iter().map(|router| router.address).collect(),
+        };
         // libpq tries them in order; each leads to the primary.
         to.at(addresses.join(","), port);
         to.peer = Peer::Hosts(addresses);

@@ -14,7 +14,7 @@ const fn kind_of(program: Program) -> Kind {
     match program {
         Program::Etcd => Kind::Etcd,
         Program::Patroni | Program::PostgresExporter | Program::BackupExporter | Program::BackupServer => Kind::Member,
-        Program::Haproxy => Kind::Router,
+        Program::Haproxy | Program::Keepalived => Kind::Router,
         Program::Pgbouncer | Program::PoolExporter => Kind::Pool,
         Program::Redis | Program::RedisExporter => Kind::RedisNode,
         Program::Sentinel => Kind::Sentinel,

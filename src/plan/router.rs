@@ -15,6 +15,21 @@ pub const HELD: u64 = 45;
 /// How long HAProxy tries to reach a member, in milliseconds.
 const CONNECT: u64 = 4000;
 
+/// The time between two VRRP announcements of the router that holds the virtual address, in seconds.
+pub const ADVERT: u64 = 1;
+
+/// The time between two checks of a router by keepalived, and how long one may take, in seconds.
+pub const TRACK: u64 = 2;
+
+/// How many failed checks in a row make a router give the virtual address up. One would let a quick restart move it.
+pub const TRACK_FALL: u64 = 2;
+
+/// Until another router holds the virtual address of a lost one, at least and at most, in seconds (X-PT-18).
+pub const ADDRESS_MOVES: (u64, u64) = (2 * ADVERT, 4 * ADVERT);
+
+/// The same at most where the machine runs, but its HAProxy or PgBouncer does not answer (X-PT-19).
+pub const ADDRESS_GIVEN_UP: u64 = TRACK + TRACK_FALL * TRACK + ADVERT;
+
 /// What takes a member out. Times in milliseconds.
 pub struct Detection {
     /// How many bad checks in a row.

@@ -143,6 +143,21 @@ impl Layout {
         }
     }
 
+    /// Until another router holds the virtual address, if its holder may be among the lost machines.
+    fn address_moves(&self, cluster: &Cluster<'_>, hit: Hit<'_>) -> Option<Term> {
+        let address = cluster.virtual_address(&cluster.primary_region)?;
+        let (routers, members) = (&cluster.spec.router.hosts, &cluster.spec.hosts);
+        let beside_a_member =
+            routers.is_empty() || routers.values().any(|it| members.values().any(|member| member.address == it.address));
+        let is_hit = if matches!(hit, Hit::Primaries(_)) { beside_a_member } else { self.routers.as_ref()?.lost(hit) > 0 };
+        let (least, most) = router::ADDRESS_MOVES;
+        let source = "three missed VRRP announcements, 1 s apart, and up to 1 s by priority (X-PT-18)";
+        is_hit.then(|| {
+            Term::new("virtual-address", "another router takes the virtual address", Time::between(least * 1000, most * 1000), source)
+                .field(&cluster.field("router.virtualAddress"), address)
+        })
+    }
+
     /// Why the cluster does not recover by itself.
     fn obstacle(&self, cluster: &Cluster<'_>, hit: Hit<'_>) -> Option<Term> {
         let (spec, members) = (&cluster.spec, &self.members);
@@ -219,15 +234,23 @@ pub fn lost(cluster: &Cluster<'_>, hit: Hit<'_>) -> Effect {
     if let Some(obstacle) = layout.obstacle(cluster, hit) {
         return Effect::new(cluster.called(leaderless(cluster)).then(obstacle)).losing(loss);
     }
+    let moved = layout.address_moves(cluster, hit);
     if layout.members.lost(hit) == 0 {
-        return Effect::new(Term::nothing("no member runs there", "X-PT-1")).losing(loss);
+        return Effect::new(moved.unwrap_or_else(|| Term::nothing("no member runs there", "X-PT-1"))).losing(loss);
     }
     let mut outage = failover(cluster, layout.members.lost(hit));
+    if let Some(moved) = moved {
+        outage = outage.beside(Working::from(moved));
+    }
     if cluster.on_kubernetes() && !matches!(hit, Hit::Primaries(_)) {
         outage = outage.beside(front_lost(cluster, hit));
     }
     let effect = Effect::new(outage).losing(loss);
-    if layout.routers.is_some() { effect.note("Clients must try another router when theirs is lost.") } else { effect }
+    match (&layout.routers, cluster.virtual_address(&cluster.primary_region)) {
+        (None, _) => effect,
+        (Some(_), None) => effect.note("Clients must try another router when theirs is lost."),
+        (Some(_), Some(_)) => effect.note("Clients reconnect to the same virtual address."),
+    }
 }
 
 /// The pods of routers and pools are lost with their nodes.

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::postgres::{port, seconds};
-use super::{Host, Image, Name, PostgresDirectories, Requests};
+use super::{Host, Image, Name, PostgresDirectories, Requests, VirtualAddress};
 use crate::blueprint::units::Duration;
 
 /// The connection pool.
@@ -138,10 +138,15 @@ pub struct Router {
     #[serde(default = "port::<8405>")]
     #[schemars(range(min = 1))]
     pub metrics_port: u16,
-    /// The address that the router and the pool listen on. Default: the host's address.
+    /// The address that the router and the pool listen on, the same on every router. Default: the host's address.
+    /// For an address that moves between the routers, use `virtualAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["10.0.1.31"]))]
     pub bind: Option<Host>,
+    /// An unused IP address that keepalived moves to a working router, on hosts. With several regions, a map from region to address.
+    /// The routers of a region must share a network that allows VRRP, which those of most clouds do not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub virtual_address: Option<VirtualAddress>,
     /// The hosts that run the router and the pool. Default: the PostgreSQL hosts.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"router-1": {"address": "10.0.1.31", "zone": "zone-a"}}]))]
@@ -161,6 +166,7 @@ impl Default for Router {
             sync_port: 5002,
             metrics_port: 8405,
             bind: None,
+            virtual_address: None,
             hosts: BTreeMap::new(),
             interval: seconds::<2>(),
         }

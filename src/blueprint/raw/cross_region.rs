@@ -20,6 +20,8 @@ pub struct CrossRegion {
     #[schemars(extend("examples" = [["eu-west-1"]]))]
     pub to: Vec<String>,
     /// The address of each region's primary, routable from the other regions.
+    /// Every region needs one, unless it has a `router.virtualAddress`, which is then the default.
+    #[serde(default)]
     #[schemars(extend("examples" = [{"us-east-1": "pg.us-east-1.example.com", "eu-west-1": "pg.eu-west-1.example.com"}]))]
     pub endpoints: BTreeMap<String, Host>,
     /// With CloudNativePG, the address of each region's pool, routable from the other regions.

@@ -30,6 +30,7 @@ mod sources;
 mod storage;
 mod switches;
 mod text;
+mod virtual_address;
 mod workloads;
 
 use std::collections::BTreeMap;
@@ -63,6 +64,7 @@ pub use sources::*;
 pub use storage::*;
 pub use switches::*;
 pub use text::*;
+pub use virtual_address::*;
 pub use workloads::*;
 
 /// A high-availability and disaster-recovery blueprint: the one file that everything else is derived from.

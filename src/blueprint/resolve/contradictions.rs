@@ -298,7 +298,11 @@ impl Resolver<'_> {
                     format!("etcd should have an odd number of members, at least 3, but has {voters}"),
                 )
                 .because(format!("{why} (R-PG-05)"))
-                .fix(if voters < 3 { "use 3" } else { "use an odd number: 3 or 5" }),
+                .fix(match voters {
+                    ..3 if on_hosts => "use 3; a small machine with etcd alone is enough for the third",
+                    ..3 => "use 3",
+                    _ => "use an odd number: 3 or 5",
+                }),
             );
         }
     }

@@ -482,7 +482,9 @@ impl Resolver<'_> {
             return;
         }
         for region in std::iter::once(primary).chain(known) {
-            if !cross.endpoints.contains_key(region) {
+            // One address for several regions is reported at that address (BP531).
+            let is_virtual = spec.router.virtual_address.as_ref().is_some_and(|all| all.of(region).is_some());
+            if !cross.endpoints.contains_key(region) && !is_virtual {
                 self.problems.push(
                     Diagnostic::error("BP049", Place::Key(at.key("endpoints")), format!("the endpoint of `{region}` is missing"))
                         .rests_on(at.key("endpoints"))

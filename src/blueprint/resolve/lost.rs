@@ -43,6 +43,9 @@ pub(super) fn take_out(spec: &mut raw::Blueprint) {
         cluster.hosts.retain(|_, host| lives(Some(&host.zone)));
         cluster.consensus.hosts.retain(|_, host| lives(host.zone.as_ref()));
         cluster.router.hosts.retain(|_, host| lives(host.zone.as_ref()));
+        if let Some(raw::VirtualAddress::ByRegion(all)) = &mut cluster.router.virtual_address {
+            all.retain(|region, _| !lost.contains_key(region));
+        }
         if let Some(cross) = &mut cluster.cross_region {
             let copies = cross.to.len();
             cross.to.retain(|region| !lost.contains_key(region) && *region != primary);

@@ -131,6 +131,11 @@ fn relocate(edit: &mut Edit<'_>, store: &str, change: Move<'_>) {
     for map in ["endpoints", "poolEndpoints"] {
         endpoint(edit, &format!("{store}.crossRegion.{map}"), change);
     }
+    let at = format!("{store}.router.virtualAddress");
+    match edit.get(&at).as_str().map(|former| change.address(former)) {
+        Some((address, why)) => edit.guess(&at, address, &why),
+        None => endpoint(edit, &at, change),
+    }
     let former = edit.blueprint.spec.lost_regions.get(&change.to.name);
     for (list, name, host) in hosts(edit, store) {
         if former.is_some_and(|former| former.zones.iter().any(|zone| host["zone"] == *zone)) {

@@ -206,7 +206,8 @@ fn of_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<Dia
             at.key("router").key("hosts"),
             format!("one host routes all clients to PostgreSQL `{name}`"),
             "if that host fails, clients cannot reach the healthy primary",
-            "list two hosts in two zones, or remove `hosts` to run a router on every member's host",
+            "list two hosts in two zones, or remove `hosts` to run a router on every member's host; \
+             `virtualAddress` then gives them one address",
         ));
     }
 }

@@ -5,7 +5,7 @@
 //! any platform: the same address for two regions. In Patroni files: a `standby_cluster` whose `host` is one member of another
 //! cluster that has several.
 //!
-//! The rule cannot resolve DNS names or virtual addresses.
+//! The rule cannot resolve DNS names.
 //! In hand-written files the finding is at most a warning, because the cluster works until that member fails.
 //!
 //! # Why it matters
@@ -23,7 +23,8 @@
 //! ```
 //!
 //! # Fix
-//! Give each region its own DNS name or virtual address that points to all routers of that region.
+//! Give each region its own DNS name or virtual address that points to all routers of that region. A region with
+//! `router.virtualAddress` needs no entry in `endpoints`.
 //!
 //! # Source
 //! R-PG-30 (good practice); PostgreSQL, libpq connection strings; Patroni, docs/standby_cluster.rst.
@@ -100,10 +101,14 @@ fn single(blueprint: &Blueprint, cluster: &Postgres, findings: &mut Vec<Diagnost
             .because(format!(
                 "when `{name}` is lost the region fails over, but the other regions still connect to `{name}`"
             ))
-            .fix(format!(
-                "write a DNS name or virtual address that points to all {count} routers of `{}`",
-                region.name
-            )),
+            .fix(match cluster.virtual_address(&region.name) {
+                Some(address) => format!("write the virtual address, {address}, or leave this entry out"),
+                None => format!(
+                    "write a DNS name that points to all {count} routers of `{}`, or replace this entry with \
+                     `router.virtualAddress`",
+                    region.name
+                ),
+            }),
         );
     }
 }

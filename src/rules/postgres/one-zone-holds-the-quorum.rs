@@ -27,6 +27,8 @@
 //!
 //! # Fix
 //! Spread three etcd members over three zones, or five as 2-2-1. The third zone needs only an etcd member.
+//! For a site with two machines, a small third one with etcd alone is enough. List all three in `consensus.hosts`; an entry with
+//! the name and address of a PostgreSQL host is that same machine.
 //!
 //! # Source
 //! F-PT-14: Patroni, docs/ha_multi_dc.rst; etcd documentation, FAQ.
@@ -77,13 +79,20 @@ fn count(cluster: &Postgres, region: &Region) -> Option<Diagnostic> {
     }
     let why = match n {
         1 => "the loss of one host stops etcd".to_owned(),
-        2 => "the majority of two is two: the loss of either stops every failover".to_owned(),
+        2 => "the majority of two is two: replication and promotion work while both hosts run, but without either \
+              there is no failover and no promotion, and a primary stops taking writes"
+            .to_owned(),
         _ => format!("the majority of {n} is {}: they survive no more losses than {} do", majority(n), n - 1),
+    };
+    let fix = match n {
+        1 | 2 => "list 3 hosts under `consensus: {hosts: …}`: the PostgreSQL hosts with their own names and addresses, and \
+                  a third in another zone; a small machine with etcd alone is enough",
+        _ => "name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones",
     };
     Some(
         RULE.finding(place(cluster), format!("`{}` has {n} etcd members in `{}`", cluster.name, region.name))
             .because(format!("{why} (R-PG-05)"))
-            .fix("name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones"),
+            .fix(fix),
     )
 }
 

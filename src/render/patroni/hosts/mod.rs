@@ -5,12 +5,15 @@
 
 mod backup;
 mod etcd;
+mod keepalived;
 mod member;
 mod output;
 mod pages;
 mod procedures;
+mod reach;
 mod router;
 mod site;
+mod small_site;
 mod units;
 
 use crate::blueprint::{Blueprint, Postgres};
@@ -45,6 +48,7 @@ fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, here: &RegionPla
         }
         if let Some(router) = &host.router {
             router::files(&mut out, host, router);
+            keepalived::files(&mut out, host);
         }
         units::files(&mut out, host);
         pages::first_boot(&mut out, host);

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::output::Output;
 use super::site::{Host, Site};
 use super::units::{ETCD_ACCOUNT, HAPROXY_ACCOUNT};
-use super::{backup, procedures, router};
+use super::{backup, keepalived, procedures, reach, router, small_site};
 use crate::blueprint::raw::{BackupSource, CrossRegionMode, Replication, SecretRef, Watchdog};
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::Unit;
@@ -63,6 +63,8 @@ struct FirstBoot {
     watchdog: bool,
     /// What a subscription logs in by.
     passfile: Option<String>,
+    /// The kernel setting that a router with a virtual address needs.
+    nonlocal_bind: Option<&'static str>,
 }
 
 /// The PostgreSQL of a member.
@@ -106,6 +108,8 @@ struct Open {
 
 #[derive(Serialize)]
 struct Readme {
+    reach: reach::Reach,
+    small_site: Option<small_site::SmallSite>,
     cluster: String,
     region: String,
     scope: String,
@@ -201,6 +205,7 @@ pub fn first_boot(out: &mut Output<'_, '_, '_>, host: &Host) {
         shared_socket: matches!(host.run.trim_end_matches('/'), "/run/postgresql" | "/var/run/postgresql"),
         passfile: host.member.as_ref().filter(|_| site.role == PostgresRole::Subscriber).map(super::member::passfile),
         shared: host.member.as_ref().map_or_else(Vec::new, |m| shared(site, &m.config)),
+        nonlocal_bind: keepalived::setting(site, host),
         watchdog: host.member.is_some() && site.cluster.spec.failover.watchdog == Watchdog::Required,
     };
     out.host(host, "first-boot.sh", ArtifactKind::Shell, "patroni/hosts/first-boot.sh.tera", &context);
@@ -265,6 +270,9 @@ fn programs(site: &Site<'_>, host: &Host) -> Vec<String> {
         if site.cluster.has_pool() {
             all.push("pgbouncer".to_owned());
         }
+        if site.virtual_address().is_some() {
+            all.extend(["keepalived", "ip"].map(str::to_owned));
+        }
     }
     all
 }
@@ -323,6 +331,9 @@ fn needed_files(site: &Site<'_>, host: &Host) -> Vec<String> {
     need(host.router.is_some(), "hold.sh");
     need(host.router.is_some() && site.cluster.has_pool(), "pgbouncer.ini");
     need(host.router.is_some() && site.cluster.holds_clients(), "hold-clients.sh");
+    for file in keepalived::FILES {
+        need(host.router.is_some() && site.virtual_address().is_some(), file);
+    }
     all
 }
 
@@ -381,6 +392,8 @@ fn page(site: &Site<'_>) -> Readme {
     };
     let standby_regions = spec.cross_region.as_ref().filter(|_| site.region.is_primary());
     Readme {
+        reach: reach::reach(site),
+        small_site: small_site::small_site(site),
         cluster: site.cluster.name.clone(),
         region: site.region.name.clone(),
         scope: site.cluster.scope(),
@@ -455,6 +468,7 @@ fn reader(site: &Site<'_>, region: &str) -> Reader {
 fn certificate_names(site: &Site<'_>) -> Vec<String> {
     let mut names: Vec<String> = site.hosts.iter().map(|h| h.address.clone()).collect();
     names.extend(site.cluster.endpoint(&site.region.name));
+    names.extend(site.virtual_address().map(|address| address.to_string()));
     names.sort_unstable();
     names.dedup();
     names

@@ -162,9 +162,12 @@ fn steps(site: &Site<'_>) -> Vec<String> {
     let old = &cluster.primary_region;
     let mut all = Vec::new();
     if let (Some(from), Some(to)) = (cluster.endpoint(old), cluster.endpoint(region)) {
-        all.push(format!(
-            "point the name {from} at the address of {to}: services that use it cannot write until then, or until step 2 reaches them"
-        ));
+        let what = if cluster.virtual_address(old).is_some_and(|address| address.to_string() == from) {
+            format!("give the services {to} instead of {from}, which stays in {old}")
+        } else {
+            format!("point the name {from} at the address of {to}")
+        };
+        all.push(format!("{what}: services that use it cannot write until then, or until step 2 reaches them"));
     }
     all.push(format!("in the blueprint, swap the roles of {old} and {region} and update crossRegion.to; then render, and deploy the result to the services"));
     if site.blueprint.spec.dns.as_ref().is_some_and(|dns| dns.records.values().any(|record| record.gate.is_some())) {

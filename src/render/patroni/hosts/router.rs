@@ -29,8 +29,17 @@ struct Sync {
     check: String,
 }
 
+/// The same ports at the virtual address.
+#[derive(Serialize)]
+struct VirtualBinds {
+    primary: String,
+    replica: String,
+    sync: String,
+}
+
 #[derive(Serialize)]
 struct Haproxy {
+    virtual_binds: Option<VirtualBinds>,
     source: String,
     primary_bind: String,
     replica_bind: String,
@@ -74,6 +83,7 @@ struct Pgbouncer {
     cluster: String,
     database: String,
     address: String,
+    virtual_address: Option<String>,
     primary_port: u16,
     replica_port: u16,
     sync_port: Option<u16>,
@@ -143,6 +153,10 @@ fn haproxy(site: &Site<'_>, host: &Host, router: &Router) -> Haproxy {
     // The leader of a standby cluster is a replica too: there it may be the only one.
     let (leader, path) = if standby { ("/leader", "read-only") } else { ("/primary", "replica") };
     Haproxy {
+        virtual_binds: site.virtual_address().map(|address| {
+            let at = |port| host_port(&address.to_string(), port);
+            VirtualBinds { primary: at(spec.router.port), replica: at(spec.router.replica_port), sync: at(spec.router.sync_port) }
+        }),
         // In brackets: HAProxy reads what is behind the last colon as a port.
         source: if router.address.contains(':') { format!("[{}]", router.address) } else { router.address.clone() },
         primary_bind: host_port(&bind, spec.router.port),
@@ -184,6 +198,7 @@ fn pgbouncer(site: &Site<'_>, router: &Router) -> Pgbouncer {
         cluster: site.cluster.name.clone(),
         database: site.cluster.database.clone(),
         address: bind(site, router),
+        virtual_address: site.virtual_address().map(|address| address.to_string()),
         primary_port: spec.router.port,
         replica_port: spec.router.replica_port,
         sync_port: sync_check(site).map(|_| spec.router.sync_port),

@@ -94,6 +94,11 @@ impl<'a> Site<'a> {
         Self { blueprint, cluster, region, role, hosts: hosts.into_values().collect(), members, etcd }
     }
 
+    /// The address that keepalived moves between the routers.
+    pub fn virtual_address(&self) -> Option<IpAddr> {
+        self.cluster.virtual_address(&self.region.name)
+    }
+
     /// The directory of the certificates, where there is encryption.
     pub fn certificates(&self) -> Option<String> {
         self.cluster.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string)

@@ -55,6 +55,8 @@ pub fn files(out: &mut Output<'_, '_, '_>, host: &Host) {
             Program::BackupExporter => ("patroni/hosts/pgbackrest-exporter.service.tera", account),
             Program::BackupServer => ("patroni/hosts/backup-server.service.tera", account),
             Program::Haproxy => ("patroni/hosts/haproxy.service.tera", HAPROXY_ACCOUNT),
+            // It is rendered with its configuration.
+            Program::Keepalived => continue,
             Program::Pgbouncer => ("patroni/hosts/pgbouncer.service.tera", account),
             Program::PoolExporter => ("patroni/hosts/pgbouncer-exporter.service.tera", account),
             // These are rendered with their timers.
