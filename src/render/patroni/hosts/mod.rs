@@ -5,13 +5,16 @@
 
 mod backup;
 mod etcd;
+mod keepalived;
 mod member;
 mod output;
 mod pages;
 mod procedures;
+mod reach;
 mod router;
 mod setup;
 mod site;
+mod small_site;
 mod units;
 
 use crate::plan::Plan;
@@ -51,6 +54,7 @@ fn cluster_in_region(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         }
         if let Some(router) = &host.router {
             router::files(&mut out, host, router);
+            keepalived::files(&mut out, host);
         }
         units::files(&mut out, host);
         pages::first_boot(&mut out, host);

@@ -99,6 +99,11 @@ impl<'a> Site<'a> {
         format!("{}/patroni/{}", self.region.name, self.cluster.name)
     }
 
+    /// The address that keepalived moves between the routers.
+    pub fn virtual_address(&self) -> Option<IpAddr> {
+        self.cluster.virtual_address(&self.region.name)
+    }
+
     /// The directory of the certificates, where there is encryption.
     pub fn certificates(&self) -> Option<String> {
         self.cluster.spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string)
