@@ -124,6 +124,7 @@ const fn word(program: Program) -> Option<&'static str> {
         Program::Patroni => Some("PostgreSQL"),
         Program::Haproxy => Some("HAProxy"),
         Program::Pgbouncer => Some("PgBouncer"),
+        Program::Keepalived => Some("keepalived"),
         Program::Redis => Some("Redis"),
         Program::Sentinel => Some("Sentinel"),
         _ => None,

@@ -3,7 +3,7 @@
 use super::pages;
 use super::site::{Host, Site};
 use super::units::ETCD_ACCOUNT;
-use super::{backup, member, procedures};
+use super::{backup, keepalived, member, procedures};
 use crate::blueprint::raw::SecretRef;
 use crate::blueprint::{BackupType, Member, PostgresRole};
 use crate::plan::address::host_port;
@@ -50,7 +50,9 @@ fn of_host(site: &Site<'_>, host: &Host) -> HostSetup {
         directories: beside.into_iter().chain([directory(&host.config, "root")]).collect(),
         secrets: secrets(site, host),
         certificate: certificate(site, host),
-        sysctl: None,
+        sysctl: keepalived::setting(site, host).map(|_| {
+            (format!("{}/{}/sysctl.conf", site.directory(), host.name), format!("60-hagen-{}.conf", site.cluster.name))
+        }),
         actions: host.units.iter().flat_map(|unit| actions(site, host, unit)).collect(),
     }
 }
@@ -80,6 +82,10 @@ fn packages(site: &Site<'_>, program: Program) -> Vec<Package> {
         Program::Haproxy => {
             let haproxy = Package::new("HAProxy", &["haproxy"], Source::Distribution, newer(versions::haproxy()));
             vec![haproxy.with_unit("haproxy"), curl]
+        }
+        Program::Keepalived => {
+            let names = ["keepalived", "iproute2"];
+            vec![Package::new("keepalived", &names, Source::Distribution, "2.2 or newer").with_unit("keepalived")]
         }
         Program::Pgbouncer => versions::pgbouncer(cluster)
             .map(|it| Package::new("PgBouncer", &["pgbouncer"], Source::Postgresql, newer(it)).with_unit("pgbouncer"))
@@ -183,6 +189,7 @@ fn actions(site: &Site<'_>, host: &Host, unit: &Unit) -> Vec<Action> {
         (Program::Pgbouncer, _) => {
             action(Stage::Routers, "serving").reloads(own("pgbouncer.ini")).reloads([users(host)]).reloads(tls)
         }
+        (Program::Keepalived, _) => action(Stage::Routers, "serving").reloads(own("keepalived.conf")),
         (Program::PostgresExporter, _) => exporter(POSTGRES_EXPORTER).restarts(environment),
         (Program::BackupExporter, _) => exporter(BACKUP_EXPORTER).restarts(environment),
         (Program::PoolExporter, _) => exporter(POOL_EXPORTER).restarts([site.pool_environment(host)]),

@@ -498,6 +498,22 @@ def refuses_old(cluster):
         raise Failure(f"first-boot.sh with an old Patroni: {said}")
 
 
+def is_complete(cluster):
+    """As it was made: all of etcd, one leader, and everybody else streams. Its own word is not enough: Patroni remembers
+    for ttl what a member that is gone has said last."""
+    cluster.alive()
+    states = cluster.roles().values()
+    replicas = [state for role, state in states if role not in ("leader", "standby_leader")]
+    leader = cluster.leader()
+    if not leader or len(states) != len(cluster.members) or any(state != "streaming" for state in replicas):
+        return False
+    names = cluster.superuser(leader, "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'").split()
+    # Whom Patroni may promote: it says so a loop later than PostgreSQL does.
+    confirm = sum(role in ("sync_standby", "quorum_standby") for role, _ in states)
+    wanted = 0 if cluster.standby else int(leader.read("patroni.yml", r"^    synchronous_node_count: (.+)$") or 0)
+    return confirm >= min(wanted, len(cluster.members) - 1) and all(h is leader or h.name in names for h in cluster.members) and etcd_is_healthy(cluster)
+
+
 def boot(cluster):
     cluster.install()
     for host in cluster.hosts:
@@ -520,21 +536,7 @@ def boot(cluster):
             if kind in host.units:
                 cluster.start(host, kind)
 
-    def complete():
-        """As it was made: all of etcd, one leader, and everybody else streams. Its own word is not enough: Patroni remembers
-        for ttl what a member that is gone has said last."""
-        cluster.alive()
-        states = cluster.roles().values()
-        replicas = [state for role, state in states if role not in ("leader", "standby_leader")]
-        leader = cluster.leader()
-        if not leader or len(states) != len(cluster.members) or any(state != "streaming" for state in replicas):
-            return False
-        names = cluster.superuser(leader, "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'").split()
-        # Whom Patroni may promote: it says so a loop later than PostgreSQL does.
-        confirm = sum(role in ("sync_standby", "quorum_standby") for role, _ in states)
-        wanted = 0 if cluster.standby else int(leader.read("patroni.yml", r"^    synchronous_node_count: (.+)$") or 0)
-        return confirm >= min(wanted, len(cluster.members) - 1) and all(h is leader or h.name in names for h in cluster.members) and etcd_is_healthy(cluster)
-
+    complete = functools.partial(is_complete, cluster)
     wait(f"{len(cluster.members)} members, all replicas stream", 180, complete)
     # Once more, as the page says: now it asks whether standbys confirm commits as the blueprint says.
     for host in cluster.members:
