@@ -310,6 +310,7 @@ fn type_name(outer: &Value) -> String {
             "boolean" => "true or false".to_owned(),
             _ => "text".to_owned(),
         },
+        _ if get("additionalProperties").is_some_and(Value::is_object) => "text, or map of names to text".to_owned(),
         _ => "string, number or boolean, passed on unchanged".to_owned(),
     }
 }

@@ -98,7 +98,9 @@ impl Walker {
             Some("object") => self.object(node, &field, path),
             Some("array") => self.list(node, &field, path),
             // A value of several types, of which one is a map.
-            None if field.get("additionalProperties").is_some() && node.map().is_some_and(|map| !meant::is_secret(map)) => {
+            None if field.get("additionalProperties").is_some()
+                && node.map().is_some_and(|map| !meant::is_secret(map)) =>
+            {
                 self.object(node, &field, path);
             }
             _ => self.scalar(node, field.outer, field.schema, path),

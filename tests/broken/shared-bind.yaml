@@ -8,6 +8,8 @@ regions:
 postgres:
   sites:
     platform: hosts
+    pool: {kind: none}
+    tls: {certificates: /etc/hagen/tls}
     crossRegion: {to: [away], endpoints: {home: a.example.com, away: b.example.com}}
     hosts:
       sites-1: {address: "10.1.0.1", zone: za}
@@ -18,6 +20,7 @@ postgres:
       bind: 10.1.0.100  # expect: BP535
   owned:
     platform: hosts
+    pool: {kind: none}
     hosts:
       owned-1: {address: "10.2.0.1", zone: za}
       owned-2: {address: "10.2.0.2", zone: zb}
@@ -26,6 +29,8 @@ postgres:
   # These work: every host has the first, and the team may move the second itself.
   any:
     platform: hosts
+    pool: {kind: none}
+    tls: {certificates: /etc/hagen/tls}
     crossRegion: {to: [away], endpoints: {home: a.example.com, away: b.example.com}}
     hosts:
       any-1: {address: "10.3.0.1", zone: za}
@@ -36,6 +41,7 @@ postgres:
       bind: 0.0.0.0
   moved:
     platform: hosts
+    pool: {kind: none}
     hosts:
       moved-1: {address: "10.4.0.1", zone: za}
       moved-2: {address: "10.4.0.2", zone: zb}

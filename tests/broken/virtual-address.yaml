@@ -8,6 +8,7 @@ regions:
 postgres:
   name:
     platform: hosts
+    pool: {kind: none}
     hosts:
       name-1: {address: "10.1.0.1", zone: za}
       name-2: {address: "10.1.0.2", zone: zb}
@@ -15,6 +16,7 @@ postgres:
       virtualAddress: db.example.com  # expect: BP530
   prefix:
     platform: hosts
+    pool: {kind: none}
     hosts:
       prefix-1: {address: "10.2.0.1", zone: za}
       prefix-2: {address: "10.2.0.2", zone: zb}
@@ -22,6 +24,7 @@ postgres:
       virtualAddress: 10.2.0.100/24  # expect: BP530
   multicast:
     platform: hosts
+    pool: {kind: none}
     hosts:
       multicast-1: {address: "10.3.0.1", zone: za}
       multicast-2: {address: "10.3.0.2", zone: zb}
@@ -29,6 +32,8 @@ postgres:
       virtualAddress: 224.0.0.18  # expect: BP530
   one:
     platform: hosts
+    pool: {kind: none}
+    tls: {certificates: /etc/hagen/tls}
     crossRegion: {to: [away], endpoints: {home: a.example.com, away: b.example.com}}
     hosts:
       one-1: {address: "10.4.0.1", zone: za}
@@ -39,6 +44,7 @@ postgres:
       virtualAddress: 10.4.0.100  # expect: BP531
   regions:
     platform: hosts
+    pool: {kind: none}
     hosts:
       regions-1: {address: "10.5.0.1", zone: za}
       regions-2: {address: "10.5.0.2", zone: zb}
@@ -49,6 +55,7 @@ postgres:
         mars: 10.5.0.102  # expect: BP531
   bound:
     platform: hosts
+    pool: {kind: none}
     hosts:
       bound-1: {address: "10.6.0.1", zone: za}
       bound-2: {address: "10.6.0.2", zone: zb}
@@ -57,6 +64,7 @@ postgres:
       bind: 0.0.0.0  # expect: BP532
   taken:
     platform: hosts
+    pool: {kind: none}
     hosts:
       taken-1: {address: "10.7.0.1", zone: za}
       taken-2: {address: "10.7.0.2", zone: zb}
@@ -64,6 +72,8 @@ postgres:
       virtualAddress: 10.7.0.2  # expect: BP533
   twice:
     platform: hosts
+    pool: {kind: none}
+    tls: {certificates: /etc/hagen/tls}
     crossRegion: {to: [away], endpoints: {home: a.example.com, away: b.example.com}}
     hosts:
       twice-1: {address: "10.8.0.1", zone: za}
@@ -76,6 +86,7 @@ postgres:
         home: 10.8.0.100  # expect: BP533
   family:
     platform: hosts
+    pool: {kind: none}
     hosts:
       family-1: {address: "10.9.0.1", zone: za}
       family-2: {address: "10.9.0.2", zone: zb}
@@ -83,6 +94,7 @@ postgres:
       virtualAddress: "fd00::100"  # expect: BP534
   named:
     platform: hosts
+    pool: {kind: none}
     hosts:
       named-1: {address: "a.example.com", zone: za}
       named-2: {address: "b.example.com", zone: zb}
@@ -90,6 +102,7 @@ postgres:
       virtualAddress: 10.10.0.100  # expect: BP534
   single:
     platform: hosts
+    pool: {kind: none}
     hosts:
       single-1: {address: "10.11.0.1", zone: za}
       single-2: {address: "10.11.0.2", zone: zb}

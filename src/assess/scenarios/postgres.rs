@@ -147,14 +147,20 @@ impl Layout {
     fn address_moves(&self, cluster: &Cluster<'_>, hit: Hit<'_>) -> Option<Term> {
         let address = cluster.virtual_address(&cluster.primary_region)?;
         let (routers, members) = (&cluster.spec.router.hosts, &cluster.spec.hosts);
-        let beside_a_member =
-            routers.is_empty() || routers.values().any(|it| members.values().any(|member| member.address == it.address));
-        let is_hit = if matches!(hit, Hit::Primaries(_)) { beside_a_member } else { self.routers.as_ref()?.lost(hit) > 0 };
+        let beside_a_member = routers.is_empty()
+            || routers.values().any(|it| members.values().any(|member| member.address == it.address));
+        let is_hit =
+            if matches!(hit, Hit::Primaries(_)) { beside_a_member } else { self.routers.as_ref()?.lost(hit) > 0 };
         let (least, most) = router::ADDRESS_MOVES;
         let source = "three missed VRRP announcements, 1 s apart, and up to 1 s by priority (X-PT-18)";
         is_hit.then(|| {
-            Term::new("virtual-address", "another router takes the virtual address", Time::between(least * 1000, most * 1000), source)
-                .field(&cluster.field("router.virtualAddress"), address)
+            Term::new(
+                "virtual-address",
+                "another router takes the virtual address",
+                Time::between(least * 1000, most * 1000),
+                source,
+            )
+            .field(&cluster.field("router.virtualAddress"), address)
         })
     }
 

@@ -107,9 +107,13 @@ fn misplaced(cluster: &Postgres, written: &VirtualAddress, homes: &[&Region]) ->
         );
     }
     (matches!(written, VirtualAddress::One(_)) && homes.len() > 1).then(|| {
-        Diagnostic::error("BP531", Place::Value(at), format!("one virtual address cannot serve {} regions", homes.len()))
-            .because("a router in each region would hold it, and only one region takes writes")
-            .fix(format!("give each region its own: `{}`", example(homes)))
+        Diagnostic::error(
+            "BP531",
+            Place::Value(at),
+            format!("one virtual address cannot serve {} regions", homes.len()),
+        )
+        .because("a router in each region would hold it, and only one region takes writes")
+        .fix(format!("give each region its own: `{}`", example(homes)))
     })
 }
 
@@ -226,7 +230,9 @@ fn shared_bind(cluster: &Postgres, homes: &[&Region]) -> Option<Diagnostic> {
     let title = match routers.iter().find(|router| router.address == bind.canonical()) {
         Some(owner) if routers.len() > 1 => format!("every router would listen on the address of `{}`", owner.name),
         // A name may resolve differently in each region.
-        None if homes.len() > 1 && address.is_some() => format!("the routers of {} regions would listen on {bind}", homes.len()),
+        None if homes.len() > 1 && address.is_some() => {
+            format!("the routers of {} regions would listen on {bind}", homes.len())
+        }
         _ => return None,
     };
     let store = path!["postgres", &cluster.name];

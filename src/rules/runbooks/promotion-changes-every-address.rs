@@ -2,6 +2,7 @@
 //!
 //! # What it finds
 //! PostgreSQL has a standby in another region, and the primary region's entry in `crossRegion.endpoints` is an IP address.
+//! Without an entry, its `router.virtualAddress` counts.
 //! Services write to that endpoint. You can repoint a DNS name, but not an IP address.
 //!
 //! # Why it matters
@@ -33,7 +34,7 @@ pub static RULE: Rule = Rule {
     group: Group::Runbooks,
     level: Level::Error,
     security: false,
-    fields: &["postgres.*.crossRegion.endpoints", "postgres.*.crossRegion.mode"],
+    fields: &["postgres.*.crossRegion.endpoints", "postgres.*.crossRegion.mode", "postgres.*.router.virtualAddress"],
     check: Check::Blueprint(find_ip_address_endpoints),
 };
 
@@ -47,15 +48,20 @@ fn find_ip_address_endpoints(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         if cross.mode != CrossRegionMode::StreamingStandby || !needed || address.parse::<IpAddr>().is_err() {
             continue;
         }
+        let written = cross.endpoints.contains_key(primary);
+        let field = if written { ["crossRegion", "endpoints"] } else { ["router", "virtualAddress"] };
         findings.push(
             RULE.finding(
-                Place::Value(path!["postgres", cluster.name, "crossRegion", "endpoints", primary]),
+                Place::Value(path!["postgres", cluster.name, field[0], field[1], primary]),
                 format!("promoting `{}` requires a new address in every service", cluster.name),
             )
             .label("an IP address cannot be repointed")
             .also(Place::Key(path!["postgres", cluster.name, "crossRegion"]), "the standby to promote")
             .because("services write to this address; after the promotion it still points to the lost region (R-RB-13)")
-            .fix("write a DNS name with a TTL of 60 s or less, and point it to the region that accepts writes"),
+            .fix(format!(
+                "write a DNS name with a TTL of 60 s or less{}, and point it to the region that accepts writes",
+                if written { "" } else { " in `crossRegion.endpoints`" }
+            )),
         );
     }
 }

@@ -41,14 +41,16 @@ struct Keepalived {
 
 /// The kernel setting that lets a router listen on the virtual address while another one holds it.
 pub fn setting(site: &Site<'_>, host: &Host) -> Option<&'static str> {
-    let of = |address: IpAddr| if address.is_ipv4() { "net.ipv4.ip_nonlocal_bind" } else { "net.ipv6.ip_nonlocal_bind" };
+    let of =
+        |address: IpAddr| if address.is_ipv4() { "net.ipv4.ip_nonlocal_bind" } else { "net.ipv6.ip_nonlocal_bind" };
     site.virtual_address().filter(|_| host.router.is_some()).map(of)
 }
 
 /// The files of a router in a region that has a virtual address.
 pub fn files(out: &mut Output<'_, '_, '_>, host: &Host) {
     let site = out.site;
-    let (Some(address), Some(router), Some(setting)) = (site.virtual_address(), &host.router, setting(site, host)) else {
+    let (Some(address), Some(router), Some(setting)) = (site.virtual_address(), &host.router, setting(site, host))
+    else {
         return;
     };
     let (spec, routers, has_pool) = (&site.cluster.spec, site.cluster.routers(site.region), site.cluster.has_pool());

@@ -50,7 +50,8 @@ fn list(addresses: &[String], port: u16) -> String {
 /// The ways to the primary from this region.
 pub fn reach(site: &Site<'_>) -> Reach {
     let (cluster, spec) = (site.cluster, &site.cluster.spec);
-    let (routers, port) = (listening(site, site.region), if cluster.has_pool() { spec.pool.port } else { spec.router.port });
+    let (routers, port) =
+        (listening(site, site.region), if cluster.has_pool() { spec.pool.port } else { spec.router.port });
     let with = |role| site.blueprint.regions.iter().filter(move |region| cluster.role(region) == Some(role));
     let everywhere = with(PostgresRole::Standby).next().map(|_| {
         let regions = with(PostgresRole::Primary).chain(with(PostgresRole::Standby));

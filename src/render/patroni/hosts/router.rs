@@ -155,7 +155,11 @@ fn haproxy(site: &Site<'_>, host: &Host, router: &Router) -> Haproxy {
     Haproxy {
         virtual_binds: site.virtual_address().map(|address| {
             let at = |port| host_port(&address.to_string(), port);
-            VirtualBinds { primary: at(spec.router.port), replica: at(spec.router.replica_port), sync: at(spec.router.sync_port) }
+            VirtualBinds {
+                primary: at(spec.router.port),
+                replica: at(spec.router.replica_port),
+                sync: at(spec.router.sync_port),
+            }
         }),
         // In brackets: HAProxy reads what is behind the last colon as a port.
         source: if router.address.contains(':') { format!("[{}]", router.address) } else { router.address.clone() },
