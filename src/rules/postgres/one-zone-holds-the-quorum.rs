@@ -79,7 +79,7 @@ fn count(cluster: &Postgres, region: &Region) -> Option<Diagnostic> {
     }
     let why = match n {
         1 => "the loss of one host stops etcd".to_owned(),
-        2 => "the majority of two is two: replication and promotion work while both hosts run, but without either \
+        2 => "the majority of two is two: replication and promotion work while both hosts run; when one is lost, \
               there is no failover and no promotion, and a primary stops taking writes"
             .to_owned(),
         _ => format!("the majority of {n} is {}: they survive no more losses than {} do", majority(n), n - 1),
