@@ -36,6 +36,9 @@ pub struct CrossRegion {
     /// How many entries `resolve` took out of `to` because regions are lost.
     #[serde(skip)]
     pub lost_copies: usize,
+    /// How many hosts the largest region has, lost regions included; `resolve` counts them.
+    #[serde(skip)]
+    pub most_hosts: usize,
 }
 
 /// How data is replicated to the other regions.

@@ -21,8 +21,18 @@ pub(super) fn without_primary(spec: &raw::Blueprint) -> Option<Diagnostic> {
     })
 }
 
+/// Counts the hosts of the largest region while the lost ones are still there, so that a loss changes no parameter.
+fn count_hosts(spec: &mut raw::Blueprint) {
+    for cluster in spec.postgres.values_mut() {
+        let Some(cross) = &mut cluster.cross_region else { continue };
+        let of = |region: &raw::Region| cluster.hosts.values().filter(|host| region.zones.contains(&host.zone)).count();
+        cross.most_hosts = spec.regions.values().map(of).fold(cross.most_hosts, usize::max);
+    }
+}
+
 /// Moves the lost regions to `lost_regions`. A `crossRegion` stays even without copies, because member names depend on it.
 pub(super) fn take_out(spec: &mut raw::Blueprint) {
+    count_hosts(spec);
     let (lost, living): (BTreeMap<_, _>, _) =
         std::mem::take(&mut spec.regions).into_iter().partition(|(_, region)| region.lost);
     spec.regions = living;

@@ -24,6 +24,8 @@ postgres:
     hosts:
       east-1: {address: 127.0.0.111, zone: east-a, directories: {data: /tmp/hagen-loopback/east-1/data, config: /tmp/hagen-loopback/east-1/config, run: /tmp/hagen-loopback/east-1/run, log: /tmp/hagen-loopback/east-1/log}}
       east-2: {address: 127.0.0.112, zone: east-b, directories: {data: /tmp/hagen-loopback/east-2/data, config: /tmp/hagen-loopback/east-2/config, run: /tmp/hagen-loopback/east-2/run, log: /tmp/hagen-loopback/east-2/log}}
+      # The regions differ in size, because a standby needs the limits of the larger one.
+      east-3: {address: 127.0.0.113, zone: east-b, directories: {data: /tmp/hagen-loopback/east-3/data, config: /tmp/hagen-loopback/east-3/config, run: /tmp/hagen-loopback/east-3/run, log: /tmp/hagen-loopback/east-3/log}}
       west-1: {address: 127.0.0.211, zone: west-a, directories: {data: /tmp/hagen-loopback/west-1/data, config: /tmp/hagen-loopback/west-1/config, run: /tmp/hagen-loopback/west-1/run, log: /tmp/hagen-loopback/west-1/log}}
       west-2: {address: 127.0.0.212, zone: west-b, directories: {data: /tmp/hagen-loopback/west-2/data, config: /tmp/hagen-loopback/west-2/config, run: /tmp/hagen-loopback/west-2/run, log: /tmp/hagen-loopback/west-2/log}}
     consensus:
