@@ -65,7 +65,7 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9]{3,24}$"))]
     #[schemars(extend("examples" = ["mybackups"]))]
     pub account: Option<String>,
-    /// The provider's region that holds the destination.
+    /// The provider's region that holds the destination. With `directory`: the region or site that it is lost with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]

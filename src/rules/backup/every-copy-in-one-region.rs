@@ -5,8 +5,12 @@
 //! cluster without a copy in another region, and a Redis for sessions or a queue in the primary region. It applies if the
 //! blueprint has several regions or an objective for `region-loss`.
 //!
-//! The rule reports nothing when the location of one of the destinations is not known (a directory, a container without
-//! `region`).
+//! A directory is lost with the site of its disk or file server, which its `region` names. If the destinations in the store's own
+//! region include a directory, the finding is a warning, because the storage may copy it elsewhere. If a directory has no
+//! `region`, a warning asks for it. The rule also checks the directories of a cluster with a standby region: that region keeps the
+//! data but no backup, which is an info.
+//!
+//! The rule reports nothing when the location of a bucket or a container is not known.
 //!
 //! # Why it matters
 //! The loss of the region destroys both the data and its backups. Nothing is left to restore in another region.
@@ -21,13 +25,14 @@
 //! ```
 //!
 //! # Fix
-//! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere.
+//! Point `replicateTo` and `replicaBucket` to another region, or add a second destination elsewhere. Write the `region` of each
+//! directory.
 //!
 //! # Source
 //! R-BK-04, F-MS-13.
 
 use crate::blueprint::Region;
-use crate::blueprint::raw::{DestinationKind, Reference, Scenario, Usage};
+use crate::blueprint::raw::{Destination, DestinationKind, Reference, Scenario, Usage};
 use crate::document::Path;
 use crate::plan::promised::{Item, Objective, Promise, promise};
 use crate::rules::prelude::*;
@@ -45,12 +50,12 @@ pub static RULE: Rule = Rule {
 fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_own()) {
-        let Some(backup) = cluster.spec.backup.as_ref().filter(|_| cluster.spec.cross_region.is_none()) else {
-            continue;
-        };
+        let Some(backup) = &cluster.spec.backup else { continue };
         let at = path!["postgres", cluster.name, "backup", "to"];
         if counts(blueprint, cluster) {
-            findings.extend(found(blueprint, &cluster.name, &at, &backup.to, primary));
+            let copied = cluster.spec.cross_region.is_some();
+            let of_buckets = || found(blueprint, &cluster.name, &at, &backup.to, primary).filter(|_| !copied);
+            findings.extend(of_directories(blueprint, &cluster.name, &at, &backup.to, copied).or_else(of_buckets));
         }
     }
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.in_region(primary)) {
@@ -58,7 +63,8 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
         let Some(backup) = redis.spec.backup.as_ref().filter(|_| kept) else { continue };
         let at = path!["redis", redis.name, "backup", "to"];
         if counts(blueprint, redis) {
-            findings.extend(found(blueprint, &redis.name, &at, &backup.to, primary));
+            let of_buckets = || found(blueprint, &redis.name, &at, &backup.to, primary);
+            findings.extend(of_directories(blueprint, &redis.name, &at, &backup.to, false).or_else(of_buckets));
         }
     }
 }
@@ -72,17 +78,60 @@ fn counts<'a, S: Into<Item<'a>> + Copy>(blueprint: &Blueprint, store: S) -> bool
         || of(Objective::Rpo).as_ref().is_some_and(written)
 }
 
+/// Whether a destination is a provider's bucket in a region, without a replica elsewhere.
+fn is_bucket_only_in(destination: &Destination, region: &Region) -> bool {
+    matches!(destination.kind, DestinationKind::S3 | DestinationKind::Gcs)
+        && destination.endpoint.is_none()
+        && destination.region.as_ref().is_some_and(|name| region.is_called(name))
+        && destination.replicate_to.as_ref().is_none_or(|to| region.is_called(to))
+}
+
+/// The finding if a directory is among the destinations, and none is known to outlive the primary region. With `copied`, another
+/// region has the data.
+fn of_directories(blueprint: &Blueprint, name: &str, at: &Path, to: &[Reference], copied: bool) -> Option<Diagnostic> {
+    let region = blueprint.primary();
+    let mut directories = Vec::new();
+    for reference in to {
+        let (_, store) = reference.parts();
+        let destination = blueprint.spec.backup.get(store)?;
+        let mut places = destination.region.iter().chain(&destination.replicate_to);
+        if destination.kind == DestinationKind::Directory && places.all(|place| region.is_called(place)) {
+            directories.push((store, destination.region.is_some()));
+        } else if !is_bucket_only_in(destination, region) {
+            return None;
+        }
+    }
+    let (store, is_known) = *directories.iter().min_by_key(|(_, is_known)| *is_known)?;
+    let (place, region) = (Place::Value(at.index(0)), &region.name);
+    let mut finding = if is_known {
+        RULE.finding(place, format!("every backup of `{name}` is lost with `{region}`"))
+            .because(if copied {
+                "the other region keeps the data, but it cannot go back to an earlier time (R-BK-04)"
+            } else {
+                "a directory is lost with its site, and nothing is left to restore from (R-BK-04)"
+            })
+            .also(Place::Value(path!["backup", store, "region"]), "the directory is in this region")
+            .fix("add a destination elsewhere")
+    } else {
+        RULE.finding(place, format!("it is unknown whether a backup of `{name}` survives the loss of `{region}`"))
+            .because("a directory is lost with the site of its disk or file server (R-BK-04)")
+            .also(Place::Key(path!["backup", store]), "this directory has no `region`")
+            .fix(format!("write `region: {region}` in `backup.{store}`, or the name of the other site that holds it"))
+    };
+    match (is_known, copied) {
+        (false, _) => lower(&mut finding, Level::Warning, "the directory may be elsewhere"),
+        (true, false) => lower(&mut finding, Level::Warning, "the storage may copy the directory elsewhere"),
+        (true, true) => lower(&mut finding, Level::Info, "the data itself survives"),
+    }
+    Some(finding)
+}
+
 fn found(blueprint: &Blueprint, name: &str, at: &Path, to: &[Reference], region: &Region) -> Option<Diagnostic> {
     let mut stores = Vec::new();
     for reference in to {
         let (_, store) = reference.parts();
         let destination = blueprint.spec.backup.get(store)?;
-        let bucket = matches!(destination.kind, DestinationKind::S3 | DestinationKind::Gcs);
-        let here = bucket
-            && destination.endpoint.is_none()
-            && destination.region.as_ref().is_some_and(|name| region.is_called(name));
-        let stays = destination.replicate_to.as_ref().is_none_or(|to| region.is_called(to));
-        if !(here && stays) {
+        if !is_bucket_only_in(destination, region) {
             return None;
         }
         stores.push(store);
