@@ -58,6 +58,8 @@ struct RegionSteps<'a> {
     kubernetes: Option<Kubernetes>,
     patroni: Vec<String>,
     redis: Vec<String>,
+    /// Those of `redis` that Sentinel watches.
+    sentinel: Vec<String>,
 }
 
 /// The README, when there is anything that it could be about. The files stand in the order of their paths.
@@ -169,6 +171,7 @@ fn steps<'a>(plan: &Plan<'a>, here: &RegionPlan<'a>, jobs: &[Job]) -> RegionStep
         zones: region.spec.zones.join(", "),
         kubernetes: here.on_kubernetes.then(|| steps::kubernetes(plan, here, jobs)),
         patroni: patroni.map(|p| p.name.clone()).collect(),
+        sentinel: redis.clone().filter(|r| r.spec.is_sentinel()).map(|r| r.name.clone()).collect(),
         redis: redis.map(|r| r.name.clone()).collect(),
     }
 }
@@ -189,6 +192,18 @@ mod tests {
     fn hosts_alone_get_no_step_of_kubernetes() {
         let page = page(include_str!("../../../blueprints/loopback-hosts.yaml"));
         assert!(!page.contains("kubectl") && !page.contains("Prerequisites"));
+    }
+
+    #[test]
+    fn the_order_of_start_and_the_promotion_are_those_of_the_pages_of_the_stores() {
+        let sentinel = page(include_str!("../../../examples/redis-sentinel/blueprint.yaml"));
+        assert!(sentinel.contains("start the sentinels, then the nodes") && !sentinel.contains("start every node"));
+        let cluster = page(include_str!("../../../tests/conformance/blueprints/redis-tls.yaml"));
+        assert!(cluster.contains("start every node") && !cluster.contains("sentinels"));
+        let regions = page(include_str!("../../../tests/conformance/blueprints/loopback-regions.yaml"));
+        assert!(regions.contains("`first-boot.sh`") && regions.contains("Patroni on one member"));
+        assert!(regions.contains("(west/patroni/ledger/README.md#take-over-this-region)"));
+        assert!(!regions.contains("standby_cluster"));
     }
 
     #[test]
