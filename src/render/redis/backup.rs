@@ -155,6 +155,12 @@ fn to_of(place: &Place<'_>, number: usize, name: &str, destination: &Destination
     }
 }
 
+/// The directories that the script writes to.
+pub(super) fn directories(place: &Place<'_>, spec: &RedisBackup) -> Vec<String> {
+    let local = destinations(place, spec).into_iter().filter(|(_, to)| to.kind == DestinationKind::Directory);
+    local.map(|(_, to)| format!("/{}", place.redis.snapshots(&place.blueprint.name, place.region, to))).collect()
+}
+
 /// What a destination's client reads from its environment, and the secret that holds it.
 fn variables(destination: &Destination) -> Vec<(&'static str, &SecretRef)> {
     let access = match destination.kind {

@@ -188,6 +188,7 @@ struct BackupNeeds {
     config: String,
     schedule: String,
     variables: Vec<backup::SecretVariable>,
+    directories: Vec<String>,
 }
 
 /// A host and its directories.
@@ -253,6 +254,7 @@ fn readme(place: &Place<'_>, layout: &Layout, nodes: &[Node]) -> Readme {
             config: nodes.first().map(|node| node.config.clone()).unwrap_or_default(),
             schedule: spec.snapshot.to_string(),
             variables: backup::secrets(place, spec),
+            directories: backup::directories(place, spec),
         }),
     }
 }

@@ -319,7 +319,7 @@ fn bootstrap_digest(pod: &Value, labels: &Labels, script: &Script) -> String {
     } else {
         [BOOTSTRAP, "redis/common.sh.tera"].as_slice()
     };
-    let own = |(path, _): &(&str, &str)| read.contains(path);
+    let own = |(path, _): &(&str, &str)| read.contains(path) || path.starts_with("shell/");
     digest(&(pod, labels, script, engine::embedded_templates().filter(own).collect::<Vec<_>>()))
 }
 
