@@ -189,6 +189,7 @@ struct BackupNeeds {
     config: String,
     schedule: String,
     variables: Vec<backup::SecretVariable>,
+    directories: Vec<String>,
 }
 
 /// A host and its directories.
@@ -254,6 +255,7 @@ fn readme(place: &Place<'_>, layout: &Layout, nodes: &[Node]) -> Readme {
             config: nodes.first().map(|node| node.config.clone()).unwrap_or_default(),
             schedule: spec.snapshot.to_string(),
             variables: backup::secrets(place, spec),
+            directories: backup::directories(place, spec),
         }),
     }
 }
