@@ -43,6 +43,7 @@ pub(super) fn jobs(place: &Place<'_>, layout: &Layout, jobs: &mut Jobs<'_>) {
             place.push(jobs, "restore.sh", ArtifactKind::Shell, "redis/restore.sh.tera", &context);
         }
     }
+    super::upkeep::jobs(place, &script, jobs);
     if redis.spec.tls.is_some() {
         place.push(jobs, "certificates.sh", ArtifactKind::Shell, "redis/certificates.sh.tera", &script);
     }

@@ -15,6 +15,7 @@ mod scripts;
 mod secrets;
 mod sentinel;
 mod settings;
+mod upkeep;
 
 use serde::Serialize;
 
