@@ -16,6 +16,7 @@ mod secrets;
 mod sentinel;
 mod settings;
 mod setup;
+mod upkeep;
 
 use serde::Serialize;
 
