@@ -29,6 +29,8 @@ struct Readme<'a> {
     /// Whether CloudNativePG runs every PostgreSQL cluster that hagen renders.
     without_patroni: bool,
     promotions: Vec<Promotion>,
+    /// Whether a playbook installs data stores on hosts.
+    machines: bool,
     dns: bool,
     /// Whether there are dumps or copies of your own.
     backups: bool,
@@ -86,6 +88,7 @@ pub fn readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
         promotions: steps::promotions(blueprint),
         without_patroni: blueprint.postgres_operated().next().is_some()
             && !blueprint.postgres.iter().any(|it| it.is_rendered()),
+        machines: any("global/machines/"),
         dns: any("global/dns/"),
         backups: any("global/backups/"),
         hosted: (blueprint.spec.platform.supabase.is_some() || blueprint.spec.platform.vercel.is_some())
