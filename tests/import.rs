@@ -115,3 +115,44 @@ fn patroni_and_route_53_become_proposals() {
         .says("api: {routing: failover}")
         .says("kind: network");
 }
+
+/// The ledger with this script as a probe and as the argument of a job.
+fn with_script(script: &str) -> Shell {
+    let command = serde_json::json!(["python", "-c", script]);
+    let probed = LEDGER.replace("tcpSocket: {port: 8080}", &format!("exec: {{command: {command}}}"));
+    imported(&probed.replace("args: [close]", &format!("args: {command}")))
+}
+
+fn has_only_labels(shell: &Shell) {
+    shell.run("diff b.yaml --against k8s --max-risk metadata").ends(0).lacks("spec.");
+}
+
+#[test]
+fn code_that_fetches_a_credential_is_kept() {
+    for script in [
+        "connect(user='app', password=os.environ['DB_PASSWORD'])",
+        "settings = {'password': os.environ.get(\"DB_PASSWORD\", '')}\nparams = {'apiKey': self.api_key}",
+        "connect({user: 'app', password: process.env.DB_PASSWORD})",
+        "pw = open('/run/secrets/db').read().strip()\nconnect(user='app', password=pw)",
+        "api_key = vault.fetch_key()",
+    ] {
+        has_only_labels(&with_script(script));
+    }
+    has_only_labels(&imported(&LEDGER.replace("java.opts, value: -Xmx1g", "MYSQL_ALLOW_EMPTY_PASSWORD, value: '1'")));
+}
+
+#[test]
+fn a_credential_in_code_is_not_kept() {
+    for script in [
+        "connect(user='app', password='Hunter22')",
+        "connect(user='app', password=os.environ.get('DB_PASSWORD', 'Hunter22'))",
+        "password = os.getenv('DB_PASSWORD') or 'Hunter22'",
+        "connect({password: process.env.DB_PASSWORD || 'Hunter22'})",
+        "password = decode('Hunter22')",
+        "connect(password=os.environ['A'], token='Hunter22')",
+        "psql host=db password=Hunter22()",
+        "psql host=db password=self.Hunter22",
+    ] {
+        assert!(!with_script(script).read("b.yaml").contains("Hunter22"), "{script}");
+    }
+}

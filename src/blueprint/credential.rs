@@ -7,6 +7,8 @@ use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 
+use super::code;
+
 /// How the last word of a name that holds a credential ends: libpq knows `PGPASSWORD`.
 const LAST: [&str; 10] = [
     "password",
@@ -31,8 +33,9 @@ const LAST_TWO: [[&str; 2]; 7] = [
     ["encryption", "key"],
 ];
 /// The last two words of a name that says `token` or `credentials` and means neither: etcd's name for a cluster, the
-/// path of a file of Google's libraries, and the name or the checksum of a Secret.
-const INNOCENT: [[&str; 2]; 8] = [
+/// path of a file of Google's libraries, the name or the checksum of a Secret, and the switch of MySQL's images.
+const INNOCENT: [[&str; 2]; 9] = [
+    ["empty", "password"],
     ["cluster", "token"],
     ["application", "credentials"],
     ["tls", "secret"],
@@ -225,9 +228,13 @@ pub fn key_material(line: &str) -> Option<&'static str> {
 
 /// What a value holds that can only be a credential: key material, or a connection string with a password.
 pub fn in_text(text: &str) -> Option<&'static str> {
+    let mut end = 0;
     let connection = |word: &str| {
+        end += word.len() + 1;
         let value = word.strip_prefix("password=").or_else(|| word.strip_prefix("pwd="));
-        value.is_some_and(|value| is_literal(value.trim_matches(['"', '\''])))
+        value.is_some_and(|value| {
+            is_literal(value.trim_matches(['"', '\''])) && !code::is_reference(text, end - 1 - value.len())
+        })
     };
     key_material(text)
         .or_else(|| text.split([' ', ';', '\n', '\t']).any(connection).then_some("a password in a connection string"))

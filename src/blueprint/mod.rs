@@ -7,6 +7,7 @@
 mod addresses;
 pub mod budget;
 pub(crate) mod cloudnative;
+pub(crate) mod code;
 pub mod credential;
 pub mod cron;
 pub(crate) mod date;

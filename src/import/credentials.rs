@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::rest::{Fields, each};
 use super::{items, text};
-use crate::blueprint::{credential, secrets};
+use crate::blueprint::{code, credential, secrets};
 
 /// The probes of a blueprint, and the hooks of a container.
 const WHOLE: [&str; 5] = ["readiness", "liveness", "startup", "postStart", "preStop"];
@@ -22,10 +22,14 @@ fn inside(text: &str) -> Vec<Range<usize>> {
     for found in secrets::find(text, 0..text.len(), &[]) {
         let start = found.end - text[found.clone()].trim_start_matches(['"', '\'']).len();
         let value = text[start..found.end].trim_end_matches(['"', '\'']);
-        let is_reference = value.is_empty() || value.starts_with(['$', '`', '{', '%']);
+        // A backslash alone escapes the quote before the value.
+        let is_reference = matches!(value, "" | "\\")
+            || value.starts_with(['$', '`', '{', '%'])
+            || code::is_reference(text, found.start);
         let is_prose = text[..start].ends_with("Basic ") && value.chars().all(char::is_lowercase);
         if !is_reference && !is_prose && all.last().is_none_or(|last| last.end <= start) {
-            all.push(start..start + value.len());
+            let line = text[start..].lines().next().unwrap_or_default();
+            all.push(start..start + if code::is_expression(&text[found.start..]) { line.len() } else { value.len() });
         }
     }
     all
