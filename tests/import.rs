@@ -156,3 +156,17 @@ fn a_credential_in_code_is_not_kept() {
         assert!(!with_script(script).read("b.yaml").contains("Hunter22"), "{script}");
     }
 }
+
+#[test]
+fn of_two_definitions_import_and_diff_take_the_last() {
+    let shell = Shell::new();
+    shell.write("k8s/a.yaml", LEDGER);
+    shell.write("k8s/b.yaml", &LEDGER.replace("rabbitmq:4", "rabbitmq:5"));
+    shell
+        .run("import k8s -o b.yaml")
+        .ends(0)
+        .says("StatefulSet queue differs between k8s/a.yaml and k8s/b.yaml")
+        .says("6 of 6");
+    assert!(shell.read("b.yaml").contains("rabbitmq:5"));
+    shell.run("diff b.yaml --against k8s").ends(2).says("compares the last one").lacks("rolling-restart");
+}

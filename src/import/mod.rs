@@ -37,6 +37,8 @@ pub struct Imported {
     pub text: String,
     /// How many workloads it holds, and how many the sources have.
     pub workloads: (usize, usize),
+    /// The objects that the sources define in several ways, in sentences.
+    pub conflicts: Vec<String>,
 }
 
 /// The objects of the imported namespace, by kind and name.
@@ -46,6 +48,24 @@ struct Objects<'a> {
 }
 
 impl<'a> Objects<'a> {
+    /// Of an object that the sources define in several ways, the last counts, as in `kubectl apply` and `hagen diff`. A sentence
+    /// names each such object.
+    fn last_of(namespace: &'a str, sourced: &[(&str, &'a Value)]) -> (Self, Vec<String>) {
+        let (mut all, mut conflicts) = (BTreeMap::new(), BTreeMap::new());
+        for (source, object) in
+            sourced.iter().filter(|(_, it)| [namespace, ""].contains(&text(&it["metadata"]["namespace"])))
+        {
+            let key @ (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+            let Some((before, known)) = all.insert(key, (source, *object)) else { continue };
+            if ["spec", "data"].iter().any(|part| known[part] != object[part]) {
+                conflicts
+                    .insert(key, format!("{kind} {name} differs between {before} and {source}. The last one counts."));
+            }
+        }
+        let all = all.into_iter().map(|(key, (_, object))| (key, object)).collect();
+        (Self { namespace, all }, conflicts.into_values().collect())
+    }
+
     fn of<'s>(&'s self, kind: &'s str) -> impl Iterator<Item = (&'a str, &'a Value)> + 's {
         self.all.range((kind, "")..).take_while(move |((own, _), _)| *own == kind).map(|((_, name), it)| (*name, *it))
     }
@@ -75,12 +95,14 @@ fn is_name(name: &str) -> bool {
 
 /// Imports one namespace. The error says why there is nothing to import.
 pub fn blueprint(state: &State, wanted: Option<&str>) -> Result<Imported, String> {
-    let all: Vec<&Value> = state.deployed.iter().filter_map(Deployed::dump).flat_map(|dump| &dump.objects).collect();
-    let all: Vec<&Value> = all.into_iter().filter(|object| ObjectId::of(object).is_some()).collect();
+    let dumps = state.deployed.iter().filter_map(Deployed::dump);
+    let all = dumps.flat_map(|dump| dump.objects.iter().map(|object| (dump.source.as_str(), object)));
+    let all: Vec<(&str, &Value)> = all.filter(|(_, object)| ObjectId::of(object).is_some()).collect();
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    all.iter()
-        .filter(|it| is_workload(it))
-        .for_each(|it| *counts.entry(text(&it["metadata"]["namespace"])).or_default() += 1);
+    let workloads: BTreeSet<[&str; 3]> = (all.iter().filter(|(_, it)| is_workload(it)))
+        .map(|(_, it)| [&it["metadata"]["namespace"], &it["kind"], &it["metadata"]["name"]].map(text))
+        .collect();
+    workloads.iter().for_each(|[namespace, ..]| *counts.entry(namespace).or_default() += 1);
     let own = counts.iter().rev().filter(|(name, _)| !name.is_empty() && !name.starts_with("kube-"));
     let found = own.max_by_key(|(_, count)| **count).map(|(name, _)| *name);
     let namespace = wanted.or(found).unwrap_or("default");
@@ -90,13 +112,8 @@ pub fn blueprint(state: &State, wanted: Option<&str>) -> Result<Imported, String
             namespace.escape_debug()
         ));
     }
-    let (mut objects, mut left) = (Objects { namespace, all: BTreeMap::new() }, BTreeSet::new());
-    for object in all.into_iter().filter(|it| [namespace, ""].contains(&text(&it["metadata"]["namespace"]))) {
-        let key = (text(&object["kind"]), text(&object["metadata"]["name"]));
-        if *objects.all.entry(key).or_insert(object) != object && is_workload(object) {
-            left.insert(format!("Several sources have {} {}. The first one is imported.", key.0, key.1));
-        }
-    }
+    let (objects, conflicts) = Objects::last_of(namespace, &all);
+    let mut left = BTreeSet::new();
     let others = counts.iter().filter(|(name, _)| ![namespace, ""].contains(name));
     left.extend(
         others
@@ -125,12 +142,12 @@ pub fn blueprint(state: &State, wanted: Option<&str>) -> Result<Imported, String
             .to_owned());
     }
     let is_assumed = wanted.is_none() && found.is_none();
-    let text = [head(&objects, is_assumed), writing::services(&services), tail(&objects, &services, &left), proposals]
-        .concat();
-    Ok(Imported { text, workloads: (services.len(), total) })
+    let head = head(&objects, is_assumed, &conflicts);
+    let text = [head, writing::services(&services), tail(&objects, &services, &left), proposals].concat();
+    Ok(Imported { text, workloads: (services.len(), total), conflicts })
 }
 
-fn head(objects: &Objects<'_>, is_assumed: bool) -> String {
+fn head(objects: &Objects<'_>, is_assumed: bool, conflicts: &[String]) -> String {
     let namespace = objects.namespace;
     let label = |name: &str| -> BTreeSet<&str> {
         objects
@@ -150,6 +167,7 @@ fn head(objects: &Objects<'_>, is_assumed: bool) -> String {
         0,
         "Each service is adopted: hagen renders it as it runs. Change one field at a time, and read `hagen diff`.",
     );
+    conflicts.iter().for_each(|conflict| out.comment(0, &format!("ASSUMED: {conflict}")));
     out.line("apiVersion: hagen.dev/v1\nkind: Blueprint");
     out.comment(
         0,

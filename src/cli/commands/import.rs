@@ -30,6 +30,10 @@ pub fn run(args: &Import, output: &mut Output) -> Result<ExitStatus, Failure> {
         Some(file) => init::create(file, &imported.text).map_err(|error| Failure::system("write", file, &error))?,
         None => output.result(&imported.text),
     }
+    imported.conflicts.iter().for_each(|conflict| output.note(&report::one_line(&format!("note: {conflict}"))));
+    if !imported.conflicts.is_empty() {
+        output.note("note: `hagen diff` exits with 2 on these sources; name only the files that are deployed");
+    }
     let (covered, all) = imported.workloads;
     let loaded = rendering::loaded(vec![Decoded::new(name.clone(), imported.text.into_bytes(), None)], None)?;
     if loaded.blueprint.is_none() && covered > 0 {

@@ -216,7 +216,7 @@ fn deployed<'a>(region: &str, dumps: &[&'a Dump], refused: &mut Vec<String>) -> 
             let known = live.get(&id).filter(|known| compare::stripped(known.object) != compare::stripped(object));
             if let Some(known) = known {
                 refused.push(format!(
-                    "{} of {region} differs between {} and {}: which of them is deployed?",
+                    "{} of {region} differs between {} and {}: which of them is deployed? hagen compares the last one",
                     id.shown(),
                     known.source,
                     dump.source
