@@ -170,3 +170,12 @@ fn of_two_definitions_import_and_diff_take_the_last() {
     assert!(shell.read("b.yaml").contains("rabbitmq:5"));
     shell.run("diff b.yaml --against k8s").ends(2).says("compares the last one").lacks("rolling-restart");
 }
+
+#[test]
+fn what_kubernetes_would_refuse_is_said_by_import() {
+    let shell = imported(&LEDGER.replace("containerPort: 8080", "containerPort: PORT"));
+    assert!(shell.read("b.yaml").contains("Deployment web is not imported: its port is the text `PORT`"));
+    shell.run("render b.yaml -o out").ends(0);
+    shell.write("odd.yaml", &LEDGER.replace("serviceName: queue", "serviceName: queue\n  minReadySeconds: soon"));
+    shell.run("import odd.yaml -o odd-b.yaml").ends(1).says("minReadySeconds").says("does not render yet");
+}

@@ -96,6 +96,10 @@ impl Workload {
         let mut template = take(if kind == "CronJob" { &mut job } else { &mut spec }, "template");
         let (mut metadata, mut pod) = (take(&mut template, "metadata"), take(&mut template, "spec"));
         let mut own = Self { pod: Value::Object(pod.clone()), ..Self::default() };
+        let ports = items(&own.pod["containers"]).iter().flat_map(|it| items(&it["ports"]));
+        if let Some(port) = ports.filter_map(|it| it["containerPort"].as_str()).next() {
+            return Err(format!("its port is the text `{port}`, and Kubernetes takes only a number"));
+        }
         rest::plain_pod(&mut pod);
         own.credentials(&mut pod, name);
         let first = pod

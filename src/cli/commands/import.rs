@@ -41,6 +41,12 @@ pub fn run(args: &Import, output: &mut Output) -> Result<ExitStatus, Failure> {
         output.note(&format!("{name} is written, but is not valid yet: correct these errors"));
         return Ok(ExitStatus::DoesNotPass);
     }
+    let faults = loaded.blueprint.as_ref().map(rendering::faults).transpose()?.unwrap_or_default();
+    if !faults.is_empty() {
+        faults.iter().for_each(|fault| output.aside(&format!("{}\n", report::one_line(&Masks::default().text(fault)))));
+        output.note(&format!("{name} is written, but does not render yet: correct these values from the sources"));
+        return Ok(ExitStatus::DoesNotPass);
+    }
     let against = if args.live { "--live".to_owned() } else { format!("--against {}", args.dumps.join(" ")) };
     output.note(&report::one_line(&format!(
         "{covered} of {all} workloads are imported. Read the comments in {name}. Next: hagen diff {name} {against}"

@@ -51,6 +51,14 @@ pub(super) fn rendered(args: &Rendering, blueprint: &Blueprint) -> Result<Render
     Ok(Rendered { set, objects: verified.objects, selection })
 }
 
+/// What the real systems would refuse in the rendered files, one line each.
+pub(super) fn faults(blueprint: &Blueprint) -> Result<Vec<String>, Failure> {
+    let all = Selection::default();
+    let set = render(blueprint, &templates::engine(None)?, &all).map_err(|errors| templates::failure(&errors))?;
+    let problems = verify(blueprint, &set, &all).problems;
+    Ok(problems.iter().filter_map(|problem| problem.to_string().lines().next().map(str::to_owned)).collect())
+}
+
 /// A region that the blueprint does not have is a slip in the command.
 pub(super) fn known_region(blueprint: &Blueprint, region: &str) -> Result<(), Failure> {
     let names: Vec<&str> = blueprint.regions.iter().map(|r| r.name.as_str()).collect();
