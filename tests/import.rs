@@ -1,6 +1,6 @@
 //! `hagen import`. The consumer `shop` runs it against a real API server.
 
-use crate::cli::Shell;
+use crate::cli::{Ran, Shell};
 
 const LEDGER: &str = include_str!("import/ledger.yaml");
 
@@ -178,4 +178,14 @@ fn what_kubernetes_would_refuse_is_said_by_import() {
     shell.run("render b.yaml -o out").ends(0);
     shell.write("odd.yaml", &LEDGER.replace("serviceName: queue", "serviceName: queue\n  minReadySeconds: soon"));
     shell.run("import odd.yaml -o odd-b.yaml").ends(1).says("minReadySeconds").says("does not render yet");
+}
+
+#[test]
+fn a_full_disk_is_named() {
+    let shell = imported(LEDGER);
+    for line in ["import k8s", "graph b.yaml"] {
+        let Ok(full) = std::fs::File::options().write(true).open("/dev/full") else { return };
+        let output = shell.command(line).stdout(full).output().unwrap();
+        Ran::of(line, output).ends(2).says("cannot write standard output").lacks("are imported");
+    }
 }

@@ -1,6 +1,7 @@
 //! Where things are printed: results to stdout, everything else to stderr. A closed pipe is no failure.
 
 use std::io::{ErrorKind, IsTerminal, Write};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use super::args::{Color, FindingsFormat, Global};
@@ -36,13 +37,14 @@ impl Output {
         self.failed
     }
 
-    /// A result.
+    /// A result. Only the first failure to write is reported.
     pub fn result(&mut self, text: &str) {
         let mut stream = std::io::stdout().lock();
         if let Err(error) = stream.write_all(text.as_bytes()).and_then(|()| stream.flush())
             && error.kind() != ErrorKind::BrokenPipe
+            && !std::mem::replace(&mut self.failed, true)
         {
-            self.failed = true;
+            self.failure(&Failure::system("write", Path::new("standard output"), &error));
         }
     }
 

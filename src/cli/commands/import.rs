@@ -30,6 +30,9 @@ pub fn run(args: &Import, output: &mut Output) -> Result<ExitStatus, Failure> {
         Some(file) => init::create(file, &imported.text).map_err(|error| Failure::system("write", file, &error))?,
         None => output.result(&imported.text),
     }
+    if output.failed() {
+        return Ok(ExitStatus::CouldNotRun);
+    }
     imported.conflicts.iter().for_each(|conflict| output.note(&report::one_line(&format!("note: {conflict}"))));
     if !imported.conflicts.is_empty() {
         output.note("note: `hagen diff` exits with 2 on these sources; name only the files that are deployed");
