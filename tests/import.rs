@@ -189,3 +189,15 @@ fn a_full_disk_is_named() {
         Ran::of(line, output).ends(2).says("cannot write standard output").lacks("are imported");
     }
 }
+
+#[test]
+fn the_label_part_of_is_kept() {
+    let labelled =
+        |name: &str, system: &str| format!("{{name: {name}, labels: {{app.kubernetes.io/part-of: {system}}}}}");
+    let one = LEDGER.replace("metadata: {name: mailer}", &format!("metadata: {}", labelled("mailer", "books")));
+    assert!(imported(&one).read("b.yaml").contains("metadata: {name: books}"));
+    let several = one
+        .replace("metadata: {name: logs}", &format!("metadata: {}", labelled("logs", "platform")))
+        .replace("metadata: {name: web-hpa}", &format!("metadata: {}", labelled("web-hpa", "books")));
+    imported(&several).run("diff b.yaml --against k8s").says("only hagen's labels: 9").lacks("part-of\"]");
+}

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
+use crate::blueprint::names;
 use crate::state::{Deployed, ObjectId, State};
 use workload::Workload;
 
@@ -147,6 +148,13 @@ pub fn blueprint(state: &State, wanted: Option<&str>) -> Result<Imported, String
     Ok(Imported { text, workloads: (services.len(), total), conflicts })
 }
 
+/// The one system that the workloads say they are part of. hagen finds its objects by that label, so the name should agree.
+fn system<'a>(objects: &Objects<'a>) -> Option<&'a str> {
+    let workloads = objects.all.values().filter(|it| is_workload(it));
+    let all: BTreeSet<&str> = workloads.filter_map(|it| it["metadata"]["labels"][names::PART_OF].as_str()).collect();
+    all.first().copied().filter(|name| all.len() == 1 && is_name(name))
+}
+
 fn head(objects: &Objects<'_>, is_assumed: bool, conflicts: &[String]) -> String {
     let namespace = objects.namespace;
     let label = |name: &str| -> BTreeSet<&str> {
@@ -169,15 +177,13 @@ fn head(objects: &Objects<'_>, is_assumed: bool, conflicts: &[String]) -> String
     );
     conflicts.iter().for_each(|conflict| out.comment(0, &format!("ASSUMED: {conflict}")));
     out.line("apiVersion: hagen.dev/v1\nkind: Blueprint");
-    out.comment(
-        0,
-        if is_assumed {
-            "ASSUMED: the name of the system."
-        } else {
-            "ASSUMED: the system has the name of its namespace."
-        },
-    );
-    out.entry(0, "metadata", &json!({"name": if namespace == "default" { "imported" } else { namespace }}));
+    let (name, why) = match system(objects) {
+        Some(name) => (name, "ASSUMED: the system has the name in the label `part-of` of its workloads."),
+        None if namespace == "default" => ("imported", "ASSUMED: the name of the system."),
+        None => (namespace, "ASSUMED: the system has the name of its namespace."),
+    };
+    out.comment(0, why);
+    out.entry(0, "metadata", &json!({"name": name}));
     out.line("");
     out.comment(0, "No source tells your targets. Write them, so that `hagen assess` can judge:");
     out.comment(0, "objectives: {availability: 99.9%, rto: 1h, rpo: 5m}");

@@ -52,9 +52,8 @@ pub(super) fn each<'a>(map: &'a mut Fields, key: &str) -> impl Iterator<Item = &
 
 /// The labels and annotations of an object, without those that say who applied it and when.
 pub(super) fn metadata(object: &Value) -> Fields {
-    const OF_TOOLS: [&str; 10] = [
+    const OF_TOOLS: [&str; 9] = [
         "app.kubernetes.io/managed-by",
-        "app.kubernetes.io/part-of",
         "argocd.argoproj.io/tracking-id",
         "batch.kubernetes.io/",
         "controller-uid",

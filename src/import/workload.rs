@@ -286,6 +286,7 @@ impl Workload {
             if let Some((targets, most)) = targets.zip(scaler["spec"]["maxReplicas"].as_u64()) {
                 replicas["max"] = most.into();
                 put(&mut self.fields, "autoscale", targets);
+                put(&mut self.rest, "autoscalerMetadata", rest::metadata(scaler));
                 self.objects.push(("HorizontalPodAutoscaler", own.to_owned()));
             } else {
                 self.notes.push(format!("The autoscaler {own} sets its replicas and stays yours, because the blueprint cannot say all of it."));

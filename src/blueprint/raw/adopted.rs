@@ -55,6 +55,9 @@ pub struct Adopted {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["web-hpa"]))]
     pub autoscaler: Option<ObjectName>,
+    /// The labels and annotations of the autoscaler.
+    #[serde(default, skip_serializing_if = "Fields::is_empty")]
+    pub autoscaler_metadata: Fields,
 }
 
 /// The kind of a workload that runs all the time.

@@ -83,7 +83,10 @@ impl Kept<'_> {
         all.extend(self.autoscaler(kind).map(|spec| Object {
             version: "autoscaling/v2",
             kind: "HorizontalPodAutoscaler",
-            metadata: released(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
+            metadata: merged(
+                released(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
+                &rest.autoscaler_metadata.0,
+            ),
             spec,
         }));
         all
