@@ -201,3 +201,32 @@ fn the_label_part_of_is_kept() {
         .replace("metadata: {name: web-hpa}", &format!("metadata: {}", labelled("web-hpa", "books")));
     imported(&several).run("diff b.yaml --against k8s").says("only hagen's labels: 9").lacks("part-of\"]");
 }
+
+fn rendered(shell: &Shell, service: &str) -> String {
+    shell.run("render b.yaml -o out --only kubernetes").ends(0);
+    shell.read(&format!("out/main/kubernetes/{service}.yaml"))
+}
+
+#[test]
+fn hooks_of_helm_are_named_and_none_runs_at_the_wrong_time() {
+    let with = |hook: &str| {
+        let metadata = format!("metadata: {{name: seed, annotations: {{helm.sh/hook: {hook}}}}}");
+        imported(&LEDGER.replace("metadata: {name: seed}", &metadata)).read("b.yaml")
+    };
+    assert!(with("pre-upgrade").contains("Helm runs it as a hook (pre-upgrade)"));
+    assert!(with("pre-delete").contains("Job seed is not imported: Helm runs it only as a hook (pre-delete)"));
+}
+
+#[test]
+fn a_stopped_workload_stays_stopped_under_its_autoscaler() {
+    let shell = imported(&LEDGER.replacen("spec:\n  selector:", "spec:\n  replicas: 0\n  selector:", 1));
+    assert!(shell.read("b.yaml").contains("It is stopped") && rendered(&shell, "web").contains("  replicas: 0\n"));
+}
+
+#[test]
+fn a_variable_that_stands_twice_keeps_both_places() {
+    let shell = imported(&LEDGER.replace("java.opts, value: -Xmx1g", "VERSION, value: second"));
+    let text = rendered(&shell, "web");
+    assert!(text.find("API_TOKEN").unwrap() < text.find("second").unwrap(), "{text}");
+    has_only_labels(&shell);
+}

@@ -88,6 +88,11 @@ impl Workload {
         if !["apps/v1", "batch/v1"].contains(&text(&object["apiVersion"])) {
             return Err(format!("Kubernetes does not serve it as {}", text(&object["apiVersion"])));
         }
+        let hook = text(&object["metadata"]["annotations"]["helm.sh/hook"]);
+        // Applying a hook for a deletion, a rollback or a test would run it at the wrong time.
+        if !hook.is_empty() && !hook.contains("install") && !hook.contains("upgrade") {
+            return Err(format!("Helm runs it only as a hook ({hook})"));
+        }
         let mut spec = object["spec"].clone();
         rest::without_nulls(&mut spec);
         let mut spec = spec.as_object().cloned().unwrap_or_default();
@@ -148,7 +153,9 @@ impl Workload {
             ));
         }
         own.public(taken);
-        if object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "Helm" {
+        if !hook.is_empty() {
+            own.notes.push(format!("Helm runs it as a hook ({hook}). Applied with the tree, it runs at once and in no order. Leave it to Helm, or use `job.before`."));
+        } else if object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "Helm" {
             own.notes.push(
                 "Helm manages it. Its next upgrade undoes what you apply, so take it out of the release first."
                     .to_owned(),
@@ -269,9 +276,20 @@ impl Workload {
     }
 
     fn replicas(&mut self, scaler: Option<&Value>, (kind, name): (&str, &str), spec: &mut Fields) {
-        let written = take_if(spec, "replicas", |it| {
-            it.as_u64().filter(|count| (1..=10_000).contains(count) || scaler.is_some())
+        // KEDA scales to zero and back by itself. Under another autoscaler, zero means that somebody stopped the workload.
+        let may_idle = scaler.is_some_and(|it| {
+            it["kind"] == "ScaledObject"
+                || it["spec"]["minReplicas"] == 0
+                || !items(&it["metadata"]["ownerReferences"]).is_empty()
         });
+        let written = take_if(spec, "replicas", |it| {
+            it.as_u64().filter(|count| if *count == 0 { may_idle } else { *count <= 10_000 || scaler.is_some() })
+        });
+        if spec.get("replicas").is_some_and(|count| *count == 0) {
+            self.notes.push(
+                "It is stopped. `adopted.spec.replicas` keeps it at 0, and wins. Remove that to start it.".to_owned(),
+            );
+        }
         let mut least = written.unwrap_or(1).clamp(1, 10_000);
         let mut replicas = json!({"min": least});
         if let Some(scaler) = scaler {

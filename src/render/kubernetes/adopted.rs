@@ -215,10 +215,17 @@ impl Kept<'_> {
         let data = settings.data.iter().filter(|(name, _)| !is_computed(name) && !settings.secrets.contains_key(*name));
         let mut all: Vec<Value> =
             items(&self.rest.container.0, "env").chain(data.map(plain)).chain(workload::env(settings)).collect();
+        // A name may stand twice, and each one takes the next of its places.
+        let mut places: Vec<Option<&str>> = self.rest.order.iter().map(|name| Some(name.as_str())).collect();
         all.sort_by_cached_key(|variable| {
             let name = variable["name"].as_str().unwrap_or_default();
-            let place = self.rest.order.iter().position(|known| known == name).unwrap_or(usize::MAX);
-            (place, is_computed(name), if is_computed(name) { String::new() } else { name.to_owned() })
+            let place = places.iter().position(|known| *known == Some(name));
+            place.into_iter().for_each(|at| places[at] = None);
+            (
+                place.unwrap_or(usize::MAX),
+                is_computed(name),
+                if is_computed(name) { String::new() } else { name.to_owned() },
+            )
         });
         all
     }
