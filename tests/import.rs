@@ -230,3 +230,17 @@ fn a_variable_that_stands_twice_keeps_both_places() {
     assert!(text.find("API_TOKEN").unwrap() < text.find("second").unwrap(), "{text}");
     has_only_labels(&shell);
 }
+
+#[test]
+fn an_anti_affinity_counts_as_a_spread_if_it_selects_the_own_pods() {
+    for (app, shares_a_node) in [("mailer", false), ("web", true)] {
+        let selector = format!("{{matchExpressions: [{{key: app, operator: In, values: [{app}]}}]}}");
+        let term = format!("{{topologyKey: kubernetes.io/hostname, labelSelector: {selector}}}");
+        let rule =
+            format!("affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{term}]}}}}");
+        let shell = imported(&LEDGER.replace("terminationGracePeriodSeconds: 90", &rule));
+        has_only_labels(&shell);
+        let found = shell.run("check b.yaml --format json").out;
+        assert_eq!(found.contains("the pods of `mailer` may share one node"), shares_a_node, "{found}");
+    }
+}

@@ -8,6 +8,7 @@ use super::container::{self, port_number, seconds};
 use super::rest::{self, Fields, put, take, take_if};
 use super::{Objects, credentials, is_name, items, text};
 use crate::blueprint::cron::Schedule;
+use crate::blueprint::raw::{SpreadMode, kept_apart};
 
 /// Programs that keep data, by a word in the name of their image.
 const STORES: [&str; 9] =
@@ -131,7 +132,7 @@ impl Workload {
                 own.service(taken, name, (&labels, &selector), &first);
                 own.replicas(taken.scalers.get(&(kind, name)).copied(), (kind, name), &mut spec);
                 container::probes(&mut first, &mut own.fields);
-                own.placement(&pod, &first);
+                own.placement((&pod, &labels), &first);
                 put(&mut own.fields, "selector", selector);
             }
         }
@@ -330,13 +331,14 @@ impl Workload {
     }
 
     /// Writes Kubernetes' own behaviour where hagen's defaults differ from it.
-    fn placement(&mut self, pod: &Fields, container: &Fields) {
+    fn placement(&mut self, (pod, labels): (&Fields, &Value), container: &Fields) {
         let constraints = pod.get("topologySpreadConstraints").map_or(&[][..], items);
-        let mode = |key: &str| match constraints.iter().find(|it| it["topologyKey"] == key) {
-            Some(found) if found["whenUnsatisfiable"] == "DoNotSchedule" => "hard",
-            Some(_) => "soft",
-            None => "none",
-        };
+        let mode =
+            |key: &str| match (constraints.iter().find(|it| it["topologyKey"] == key), kept_apart(pod, labels, key)) {
+                (Some(found), _) if found["whenUnsatisfiable"] == "DoNotSchedule" => SpreadMode::Hard,
+                (Some(_), SpreadMode::None) => SpreadMode::Soft,
+                (_, by_affinity) => by_affinity,
+            };
         put(
             &mut self.fields,
             "spread",

@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::ObjectName;
+use super::{ObjectName, SpreadMode};
 
 /// The rest of a workload that exists. With it, hagen renders the workload from the fields that are written and from this rest,
 /// and adds none of its own defaults or objects. `hagen import` writes it.
@@ -91,5 +91,36 @@ impl JsonSchema for Fields {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({"type": "object", "x-hagen-patch": true, "examples": [{}]})
+    }
+}
+
+/// How the anti-affinity in a pod's `spec` keeps pods with these labels apart, over the nodes or zones that `key` names.
+pub(crate) fn kept_apart(pod: &Map<String, Value>, labels: &Value, key: &str) -> SpreadMode {
+    fn items(value: &Value) -> impl Iterator<Item = &Value> {
+        value.as_array().into_iter().flatten()
+    }
+    let holds = |rule: &Value| {
+        let label = &labels[rule["key"].as_str().unwrap_or_default()];
+        match rule["operator"].as_str() {
+            Some("In") => items(&rule["values"]).any(|value| value == label),
+            Some("NotIn") => items(&rule["values"]).all(|value| value != label),
+            operator => label.is_null() != (operator == Some("Exists")),
+        }
+    };
+    let is_own = |term: &Value| {
+        let selector = &term["labelSelector"];
+        term["topologyKey"] == key
+            && selector.is_object()
+            && selector["matchLabels"].as_object().into_iter().flatten().all(|(name, value)| labels[name] == *value)
+            && items(&selector["matchExpressions"]).all(holds)
+    };
+    let Some(rules) = pod.get("affinity").map(|it| &it["podAntiAffinity"]) else { return SpreadMode::None };
+    if items(&rules["requiredDuringSchedulingIgnoredDuringExecution"]).any(is_own) {
+        SpreadMode::Hard
+    } else if items(&rules["preferredDuringSchedulingIgnoredDuringExecution"]).any(|it| is_own(&it["podAffinityTerm"]))
+    {
+        SpreadMode::Soft
+    } else {
+        SpreadMode::None
     }
 }

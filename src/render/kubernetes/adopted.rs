@@ -145,11 +145,16 @@ impl Kept<'_> {
     fn template(&self) -> Value {
         let (service, spec) = (self.service, &self.service.spec);
         let stays = !spec.is_job() && self.rest.kind != WorkloadKind::DaemonSet;
-        let is_spread = stays && (spec.spread.zone, spec.spread.node) != (SpreadMode::None, SpreadMode::None);
+        let metadata = merged(json!({"labels": self.selector()}), &self.rest.pod_metadata.0);
+        // What the pod's own anti-affinity does already needs no constraint.
+        let [zone, node] = [(names::ZONE, spec.spread.zone), (names::HOSTNAME, spec.spread.node)].map(|(key, mode)| {
+            if mode == raw::kept_apart(&self.rest.pod.0, &metadata["labels"], key) { SpreadMode::None } else { mode }
+        });
+        let is_spread = stays && (zone, node) != (SpreadMode::None, SpreadMode::None);
         let derived = json!({
             "priorityClassName": spec.tier.as_ref().map(|tier| names::priority_class(&self.blueprint.namespace, tier.as_str())),
             "terminationGracePeriodSeconds": Some(service.grace.secs()).filter(|grace| *grace != 30),
-            "topologySpreadConstraints": is_spread.then(|| common::spread(spec.spread.zone, spec.spread.node, &self.selector(), service.is_deployment())),
+            "topologySpreadConstraints": is_spread.then(|| common::spread(zone, node, &self.selector(), service.is_deployment())),
             "tolerations": (stays && service.toleration.secs() != 300).then(|| common::tolerations(service.toleration)),
         });
         let mut pod = merged(derived, &self.rest.pod.0);
@@ -160,8 +165,7 @@ impl Kept<'_> {
         prepend(&mut container, "volumeMounts", mounts);
         prepend(&mut pod, "volumes", volumes);
         prepend(&mut pod, "containers", vec![container]);
-        let mut template =
-            json!({"metadata": merged(json!({"labels": self.selector()}), &self.rest.pod_metadata.0), "spec": pod});
+        let mut template = json!({"metadata": metadata, "spec": pod});
         drop_empty(&mut template);
         template
     }
