@@ -244,3 +244,11 @@ fn an_anti_affinity_counts_as_a_spread_if_it_selects_the_own_pods() {
         assert_eq!(found.contains("the pods of `mailer` may share one node"), shares_a_node, "{found}");
     }
 }
+
+#[test]
+fn a_word_that_looks_like_a_placeholder_is_kept_and_named() {
+    let odd = LEDGER.replace("java.opts, value: -Xmx1g", "MODE, value: TODO").replace("[close]", "[close, <month>]");
+    let shell = imported(&odd);
+    has_only_labels(&shell);
+    assert!(shell.read("b.yaml").contains("`TODO` looks like a placeholder"));
+}

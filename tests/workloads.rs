@@ -164,3 +164,12 @@ fn fields_that_do_not_fit_are_named() {
         .ends(1)
         .says("this URL has no port");
 }
+
+#[test]
+fn an_argument_may_be_the_word_todo() {
+    let all = objects("services: {api: {command: [grep], args: [TODO]}}", "api");
+    assert_eq!(container(&all)["args"], json!(["TODO"]));
+    for unfilled in ["args: [CHANGE_ME]", "args: [<host>]", "env: {MODE: TODO}"] {
+        shell(&format!("services: {{api: {{{unfilled}}}}}")).run("validate b.yaml o.yaml").ends(1).says("BP150");
+    }
+}

@@ -269,6 +269,11 @@ pub fn is_placeholder(text: &str) -> bool {
         || text.starts_with("Z123456")
 }
 
+/// Whether a placeholder is also a word that programs take as an argument: `grep TODO`.
+pub(crate) fn is_plain_word(text: &str) -> bool {
+    ["TODO", "FIXME", "TBD", "XXX"].iter().any(|word| text.eq_ignore_ascii_case(word))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

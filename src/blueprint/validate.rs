@@ -326,7 +326,8 @@ impl Walker {
         }
         // Which environment is chosen does not matter here: `--resolved` prints the patches of all of them. The path is the
         // one where the value lands, so that it is said once.
-        self.secrets(node, &Path::root());
+        let is_environment = path.starts_with(&Path::root().key("environments"));
+        self.secrets(node, &if is_environment { Path::root() } else { path.clone() });
     }
 
     /// Looks for credentials and placeholders in a tree that is not checked otherwise.

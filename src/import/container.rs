@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::rest::{Fields, put, take, take_if, without};
 use super::{items, text};
+use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 
 pub(super) fn seconds(value: &Value) -> Option<String> {
@@ -19,8 +20,13 @@ fn word(value: &Value) -> Option<String> {
     }
 }
 
+/// The same for a field of the blueprint. A placeholder may stand only in `adopted`.
+fn filled(value: &Value) -> Option<String> {
+    word(value).filter(|text| !is_placeholder(text))
+}
+
 fn words(list: &Value) -> Option<Vec<String>> {
-    list.as_array()?.iter().map(word).collect()
+    list.as_array()?.iter().map(filled).collect()
 }
 
 /// The number of a port, which may be given by its name in the container.
@@ -139,9 +145,11 @@ pub(super) fn variables(container: &mut Fields, fields: &mut Fields, rest: &mut 
             && name.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
             && names.iter().filter(|other| *other == name).count() == 1;
         let secret = &variable["valueFrom"]["secretKeyRef"];
-        match word(&variable["value"]) {
+        match filled(&variable["value"]) {
             Some(value) if is_known => drop(plain.insert((*name).to_owned(), value.into())),
-            None if is_known && secret.as_object().is_some_and(|it| it.len() == 2) => {
+            None if is_known
+                && secret.as_object().is_some_and(|it| it.len() == 2 && it.values().all(|it| filled(it).is_some())) =>
+            {
                 secrets.insert((*name).to_owned(), json!({"secret": secret["name"], "key": secret["key"]}));
             }
             _ => left.push(variable.clone()),

@@ -13,7 +13,7 @@ const WHOLE: [&str; 5] = ["readiness", "liveness", "startup", "postStart", "preS
 
 /// Whether a blueprint would refuse this text.
 fn is_refused(text: &str) -> bool {
-    credential::in_text(text).is_some() || credential::is_placeholder(text)
+    credential::in_text(text).is_some()
 }
 
 /// Where credentials stand in a text, in order and without overlaps.
@@ -96,7 +96,8 @@ impl Moved<'_> {
         for variable in env.iter_mut().filter(|it| it["value"].is_string() || it["value"].is_number()) {
             let (name, value) = (text(&variable["name"]).to_owned(), words([&variable["value"]]).concat());
             let ranges = inside(&value);
-            if credential::may_hold_one(&name, &value) || (ranges.is_empty() && is_refused(&value)) {
+            let is_unfilled = credential::names_one(&name) && credential::is_placeholder(&value);
+            if is_unfilled || credential::may_hold_one(&name, &value) || (ranges.is_empty() && is_refused(&value)) {
                 *variable = self.variable(&name, "");
             } else if !ranges.is_empty() {
                 variable["value"] = self.replaced(&value, &ranges, &name).into();
@@ -139,7 +140,7 @@ pub(super) fn of_pod(pod: &mut Fields, secret: &str) -> Vec<String> {
     keys
 }
 
-/// Removes every other field that holds a credential or a placeholder, and returns their names.
+/// Removes every other field that holds a credential, and returns their names.
 pub(super) fn remaining(map: &mut Fields) -> Vec<String> {
     fn holds(key: &str, value: &Value) -> bool {
         match value {

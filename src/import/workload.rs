@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::container::{self, port_number, seconds};
 use super::rest::{self, Fields, put, take, take_if};
 use super::{Objects, credentials, is_name, items, text};
+use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::{SpreadMode, kept_apart};
 
@@ -149,10 +150,12 @@ impl Workload {
         for field in
             [&mut own.fields, &mut own.rest].into_iter().flat_map(credentials::remaining).collect::<BTreeSet<_>>()
         {
-            own.notes.push(format!(
-                "`{field}` is left out, because it holds a credential or a placeholder. Add it again before you apply."
-            ));
+            own.notes
+                .push(format!("`{field}` is left out, because it holds a credential. Add it again before you apply."));
         }
+        let unfilled = own.rest.values().flat_map(placeholders).collect::<BTreeSet<_>>();
+        let notes = unfilled.into_iter().map(|word| format!("`{word}` looks like a placeholder. It is kept as it is."));
+        own.notes.extend(notes);
         own.public(taken);
         if !hook.is_empty() {
             own.notes.push(format!("Helm runs it as a hook ({hook}). Applied with the tree, it runs at once and in no order. Leave it to Helm, or use `job.before`."));
@@ -170,7 +173,9 @@ impl Workload {
         let keys = credentials::of_pod(pod, &secret);
         if !keys.is_empty() {
             let keys = keys.join(", ");
-            self.notes.push(format!("A blueprint holds no credential and no placeholder. Before you apply, create the Secret {secret} with: {keys}."));
+            self.notes.push(format!(
+                "A blueprint holds no credential. Before you apply, create the Secret {secret} with: {keys}."
+            ));
         }
     }
 
@@ -372,6 +377,13 @@ fn backends(value: &Value) -> Vec<&str> {
     let own = [&value["service"]].into_iter().chain(items(&value["backendRefs"])).filter_map(|it| it["name"].as_str());
     let inner = items(value).iter().chain(value.as_object().into_iter().flat_map(Fields::values));
     own.chain(inner.flat_map(backends)).collect()
+}
+
+/// The texts in a value that may never have been filled in.
+fn placeholders(value: &Value) -> Vec<&str> {
+    let own = value.as_str().filter(|text| is_placeholder(text));
+    let inner = items(value).iter().chain(value.as_object().into_iter().flat_map(Fields::values));
+    own.into_iter().chain(inner.flat_map(placeholders)).collect()
 }
 
 /// The settings of one run of a job.

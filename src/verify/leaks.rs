@@ -4,7 +4,7 @@
 
 use super::tree::{Node, Value};
 use super::{Fault, Read, haproxy, ini, redis};
-use crate::blueprint::credential;
+use crate::blueprint::{credential, names};
 use crate::render::{Artifact, ArtifactKind};
 
 /// Keys of Alertmanager that hold a credential, though nothing in their name says so.
@@ -35,7 +35,9 @@ pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
         _ => {
             let mut faults = Vec::new();
             for document in &read.documents {
-                scalars(document, "", false, &mut faults);
+                // An adopted object is what runs, whatever its words look like.
+                let is_adopted = document.at(&["metadata", "annotations", names::ADOPTED]).is_some();
+                scalars(document, "", (false, is_adopted), &mut faults);
                 environment(document, &mut faults);
             }
             read.faults.extend(faults);
@@ -44,21 +46,22 @@ pub fn find_leaks(artifact: &Artifact, read: &mut Read<'_>) {
 }
 
 /// Looks at the scalars of a tree; `last` is the nearest key above, and `for_people` whether one above says so.
-fn scalars(node: &Node<'_>, last: &str, for_people: bool, faults: &mut Vec<Fault>) {
+fn scalars(node: &Node<'_>, last: &str, (for_people, is_adopted): (bool, bool), faults: &mut Vec<Fault>) {
     match &node.value {
-        Value::Text(text) if !for_people => scalar(text, last, node.line, faults),
-        Value::List(items) => items.iter().for_each(|item| scalars(item, last, for_people, faults)),
+        Value::Text(text) if !for_people => scalar(text, last, (node.line, is_adopted), faults),
+        Value::List(items) => items.iter().for_each(|item| scalars(item, last, (for_people, is_adopted), faults)),
         Value::Map(entries) => {
             for (key, value) in entries {
-                scalars(value, &key.text, for_people || FOR_PEOPLE.contains(&key.text.as_ref()), faults);
+                scalars(value, &key.text, (for_people || FOR_PEOPLE.contains(&key.text.as_ref()), is_adopted), faults);
             }
         }
         _ => {}
     }
 }
 
-fn scalar(text: &str, last: &str, line: u32, faults: &mut Vec<Fault>) {
-    if !text.contains('\n') {
+fn scalar(text: &str, last: &str, (line, is_adopted): (u32, bool), faults: &mut Vec<Fault>) {
+    let is_argument = matches!(last, "args" | "command") && credential::is_plain_word(text);
+    if !text.contains('\n') && !is_adopted && !is_argument {
         word(text, line, faults);
     }
     // An ExternalSecret's `secretKey` is the name of a key, not a key. A Cluster's fields name Secrets.
@@ -124,7 +127,7 @@ mod tests {
     fn found(text: &str) -> usize {
         let mut faults = Vec::new();
         for document in &yaml::read(text).unwrap_or_default() {
-            scalars(document, "", false, &mut faults);
+            scalars(document, "", (false, false), &mut faults);
             environment(document, &mut faults);
         }
         faults.len() + text.lines().filter(|line| credential::key_material(line).is_some()).count()

@@ -280,7 +280,15 @@ impl Walker {
         }
         // What is written for readers may say that something is still to be done.
         let prose = matches!(key, "description" | "reason");
-        if !prose && credential::is_placeholder(text) {
+        let is_meant = match path.steps() {
+            // The rest of an adopted workload is what runs.
+            [services, _, adopted, ..] if is(services, "services") && is(adopted, "adopted") => true,
+            [services, .., list, Step::Index(_)] if is(services, "services") => {
+                (is(list, "args") || is(list, "command")) && credential::is_plain_word(text)
+            }
+            _ => false,
+        };
+        if !prose && !is_meant && credential::is_placeholder(text) {
             self.problems.push(
                 Diagnostic::error(
                     "BP150",
