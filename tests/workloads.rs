@@ -140,7 +140,8 @@ fn fields_that_do_not_fit_are_named() {
         ("worker: {probes: {readiness: {http: /ready}}}", "`port` is missing"),
         ("nightly: {port: 80}", "`port` has no effect on a job"),
         ("nightly: {schedule: '0 0 31 2 *'}", "at most once in four years"),
-        ("nightly: {schedule: '0 2 * * MON'}", "without names such as MON"),
+        ("nightly: {schedule: '0 2 * MON *'}", "month `MON`"),
+        ("nightly: {schedule: '@reboot'}", "the words are @hourly"),
         ("nightly: {command: ['']}", "the command is empty"),
         ("worker: {metrics: {port: null, requests: jobs_total}}", "`port: 9090`"),
         ("api: {protocol: grpc}", "`port: 9090`"),
@@ -171,5 +172,19 @@ fn an_argument_may_be_the_word_todo() {
     assert_eq!(container(&all)["args"], json!(["TODO"]));
     for unfilled in ["args: [CHANGE_ME]", "args: [<host>]", "env: {MODE: TODO}"] {
         shell(&format!("services: {{api: {{{unfilled}}}}}")).run("validate b.yaml o.yaml").ends(1).says("BP150");
+    }
+}
+
+#[test]
+fn a_schedule_may_have_the_words_that_kubernetes_takes() {
+    for (written, rendered, gap) in
+        [("0 2 * * MON-FRI", "0 2 * * MON-FRI", 3), ("@daily", "@daily", 1), ("0 2 ? * sat-7", "0 2 * * 0,6", 6)]
+    {
+        let overlay = format!("services: {{nightly: {{schedule: '{written}', job: {{deadline: 1h}}}}}}");
+        assert_eq!(of_kind(&objects(&overlay, "nightly"), "CronJob")["spec"]["schedule"], rendered);
+        let shell = shell(&overlay);
+        shell.run("render b.yaml o.yaml -o out").ends(0);
+        let limit = format!(") > {}", gap * 86_400 + 3600);
+        assert!(shell.read("out/eu-central-1/alerts/kubernetes.rules.yaml").contains(&limit), "{written}");
     }
 }

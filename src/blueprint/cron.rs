@@ -104,6 +104,46 @@ pub(crate) fn portable(time: &str) -> String {
     fields.join(" ")
 }
 
+/// A schedule of Kubernetes without its words: `@daily`, `?`, and the names of days and months.
+pub(crate) fn in_numbers(time: &str) -> Result<String, String> {
+    let whole = match time {
+        "@hourly" => "0 * * * *",
+        "@daily" | "@midnight" => "0 0 * * *",
+        "@weekly" => "0 0 * * 0",
+        "@monthly" => "0 0 1 * *",
+        "@yearly" | "@annually" => "0 0 1 1 *",
+        _ if time.starts_with('@') => {
+            return Err("the words are @hourly, @daily, @weekly, @monthly and @yearly".to_owned());
+        }
+        _ => time,
+    };
+    let field = |(at, field): (usize, &str)| {
+        let names = match at {
+            MONTH => "jan feb mar apr may jun jul aug sep oct nov dec",
+            WEEKDAY => "sun mon tue wed thu fri sat",
+            _ => "",
+        };
+        // A name is a whole value, and never a step.
+        let value = |text: &str| match names.split_whitespace().position(|name| name.eq_ignore_ascii_case(text)) {
+            Some(place) => (place + usize::from(at == MONTH)).to_string(),
+            None if text == "?" => "*".to_owned(),
+            None => text.to_owned(),
+        };
+        let part = |part: &str| {
+            let (range, step) = part.split_at(part.find('/').unwrap_or(part.len()));
+            range.split('-').map(value).collect::<Vec<_>>().join("-") + step
+        };
+        field.split(',').map(part).collect::<Vec<_>>().join(",")
+    };
+    Ok(whole.split_whitespace().enumerate().map(field).collect::<Vec<_>>().join(" "))
+}
+
+/// A job's schedule as it is rendered: in its own words, unless Kubernetes would read them in another way.
+pub(crate) fn of_job(time: &str) -> String {
+    let numbers = in_numbers(time).unwrap_or_default();
+    Some(portable(&numbers)).filter(|portable| *portable != numbers).unwrap_or_else(|| time.to_owned())
+}
+
 /// Day, month and day of the week of four years, which hold every length of a month; 1 January 2024 was a Monday.
 fn days() -> impl Iterator<Item = [u8; 3]> {
     let months = (2024..2028u32).flat_map(|year| (1..=12u8).map(move |month| (year, month)));

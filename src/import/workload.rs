@@ -8,7 +8,7 @@ use super::container::{self, port_number, seconds};
 use super::rest::{self, Fields, put, take, take_if};
 use super::{Objects, credentials, is_name, items, text};
 use crate::blueprint::credential::is_placeholder;
-use crate::blueprint::cron::Schedule;
+use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::raw::{SpreadMode, kept_apart};
 
 /// Programs that keep data, by a word in the name of their image.
@@ -203,9 +203,11 @@ impl Workload {
 
     fn timed(&mut self, spec: &mut Fields, job: &mut Fields) -> Result<(), String> {
         let written = spec.get("schedule").map_or("", text).to_owned();
-        let plain =
-            plain_schedule(&written).ok_or_else(|| format!("hagen does not understand its schedule `{written}`"))?;
-        if plain == written {
+        let plain = written.split_whitespace().collect::<Vec<_>>().join(" ");
+        if cron::in_numbers(&plain).and_then(|it| Schedule::parse(&it)).ok().and_then(|it| it.longest_gap()).is_none() {
+            return Err(format!("hagen does not understand its schedule `{written}`"));
+        }
+        if cron::of_job(&plain) == written {
             spec.shift_remove("schedule");
         } else {
             self.notes.push("`adopted.spec.schedule` keeps the schedule in its own words, and wins. Remove it when you change the time.".to_owned());
@@ -392,24 +394,6 @@ fn run(job: &mut Fields) -> Fields {
     put(&mut settings, "deadline", take_if(job, "activeDeadlineSeconds", |it| seconds(it).filter(|_| *it != 0)));
     put(&mut settings, "retries", take_if(job, "backoffLimit", |it| it.as_u64().filter(|count| *count <= 100)));
     settings
-}
-
-/// A schedule in numbers alone.
-fn plain_schedule(written: &str) -> Option<String> {
-    let whole = match written {
-        "@hourly" => "0 * * * *",
-        "@daily" | "@midnight" => "0 0 * * *",
-        "@weekly" => "0 0 * * 0",
-        "@monthly" => "0 0 1 * *",
-        "@yearly" | "@annually" => "0 0 1 1 *",
-        other => other,
-    };
-    let mut plain = whole.to_lowercase().replace('?', "*").split_whitespace().collect::<Vec<_>>().join(" ");
-    let months = (1..).zip(["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]);
-    for (number, name) in (0..).zip(["sun", "mon", "tue", "wed", "thu", "fri", "sat"]).chain(months) {
-        plain = plain.replace(name, &format!("{number}"));
-    }
-    Schedule::parse(&plain).ok()?.longest_gap().map(|_| plain)
 }
 
 /// The targets of an autoscaler, if it has nothing that the language lacks.

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AbsolutePath, Adopted, Cron, DomainName, EnvName, Image, Job, LabelKey, LabelValue, Latency, Name, Need, Protocol,
-    Reference, Resources, SecretRef, UrlPath, Variable, Verbatim, Volume,
+    AbsolutePath, Adopted, DomainName, EnvName, Image, Job, JobSchedule, LabelKey, LabelValue, Latency, Name, Need,
+    Protocol, Reference, Resources, SecretRef, UrlPath, Variable, Verbatim, Volume,
 };
 use crate::blueprint::units::{Duration, Percent, Rate};
 
@@ -57,7 +57,7 @@ pub struct Service {
     pub args: Vec<Verbatim>,
     /// When it runs, as a CronJob in the primary region. An alert fires if it has not succeeded in time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub schedule: Option<Cron>,
+    pub schedule: Option<JobSchedule>,
     /// The settings of a job. Without `schedule`, the job runs once for each release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<Job>,

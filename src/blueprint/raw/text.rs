@@ -80,6 +80,10 @@ text!(
     Cron, {"type": "string", "pattern": "^[0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+$", "examples": ["0 2 * * *"], "x-hagen-cron": true}
 );
 text!(
+    /// A schedule as Kubernetes takes it, in UTC: five fields, which may name days and months, or a word such as `@daily`.
+    JobSchedule, {"type": "string", "pattern": "^(@[a-z]+|[0-9*,/?-]+ [0-9*,/?-]+ [0-9*,/?-]+ [0-9A-Za-z*,/?-]+ [0-9A-Za-z*,/?-]+)$", "examples": ["0 2 * * *"], "x-hagen-cron": true}
+);
+text!(
     /// An image with tag and digest: `registry/name:tag@sha256:…`.
     Image, {"type": "string", "pattern": "^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?:[A-Za-z0-9_][-A-Za-z0-9_.]*@sha256:[0-9a-f]{64}$",
         "examples": ["registry.example.com/team/app:1.4.2@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"]}

@@ -123,6 +123,12 @@ pub fn form(pattern: &str) -> (String, String) {
             "write something like `postgres.main`, `redis.sessions`, `services.api` or `external.openai`",
         );
     }
+    if pattern.starts_with("^(@[a-z]+|") {
+        return say(
+            "a schedule has five fields, or is a word such as @daily",
+            "write it in quotes: \"0 2 * * MON-FRI\"",
+        );
+    }
     if pattern.starts_with("^[0-9*,/-]+ ") {
         return say(
             "a cron schedule has five fields of numbers, without names such as MON or @daily",

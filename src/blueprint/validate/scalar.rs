@@ -7,7 +7,7 @@ use super::forms::form;
 use super::meant::meant;
 use super::{Walker, first_sentence};
 use crate::blueprint::credential;
-use crate::blueprint::cron::Schedule;
+use crate::blueprint::cron::{Schedule, in_numbers};
 use crate::blueprint::schema::follow;
 use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, UnitError};
 use crate::diagnostics::{Diagnostic, Place};
@@ -394,7 +394,7 @@ fn no_address(text: &str) -> Option<&'static str> {
 
 /// Whether a cron time can be read and comes again.
 fn runs(text: &str) -> Result<(), String> {
-    let gap = Schedule::parse(text)?.longest_gap();
+    let gap = Schedule::parse(&in_numbers(text)?)?.longest_gap();
     gap.map(|_| ()).ok_or_else(|| "it runs at most once in four years".to_owned())
 }
 

@@ -5,7 +5,8 @@ use super::model::{Alert, constant, grows};
 use super::promql::labels;
 use super::time::longest_gap;
 use crate::blueprint::Service;
-use crate::blueprint::raw::{Cron, Severity};
+use crate::blueprint::cron::in_numbers;
+use crate::blueprint::raw::{Cron, JobSchedule, Severity};
 use crate::blueprint::units::Duration;
 use crate::path;
 
@@ -18,8 +19,9 @@ pub fn alerts(context: &Context<'_>) -> Vec<Alert> {
     jobs.filter_map(|job| Some(overdue(context, job, job.spec.schedule.as_ref()?))).collect()
 }
 
-fn overdue(context: &Context<'_>, job: &Service, schedule: &Cron) -> Alert {
-    let (gap, deadline) = (longest_gap(schedule), job.deadline());
+fn overdue(context: &Context<'_>, job: &Service, schedule: &JobSchedule) -> Alert {
+    let schedule = Cron::new(in_numbers(schedule.as_str()).unwrap_or_default());
+    let (gap, deadline) = (longest_gap(&schedule), job.deadline());
     let limit = context.above(NAME, Duration::from_secs(gap.secs() + deadline.secs()));
     let scope = context.namespace().is("cronjob", &job.name);
     let newest = |metric| format!("max by (namespace, cronjob) ({})", scope.metric(metric));

@@ -9,7 +9,7 @@ use super::common::{self, Identity, Labels, drop_empty};
 use super::connections::Settings;
 use super::release::Release;
 use super::{connections, workload};
-use crate::blueprint::cron::portable;
+use crate::blueprint::cron;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, STARTUP};
 use crate::blueprint::{Blueprint, Region, Service, names};
@@ -111,7 +111,7 @@ impl Kept<'_> {
                 return ("batch/v1", "Job", run);
             };
             let timed = json!({
-                "schedule": portable(schedule.as_str()),
+                "schedule": cron::of_job(schedule.as_str()),
                 "suspend": suspend,
                 "concurrencyPolicy": job.concurrency.map(raw::Concurrency::policy),
                 "successfulJobsHistoryLimit": job.history,

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::common;
 use super::workload::Workload;
-use crate::blueprint::cron::portable;
+use crate::blueprint::cron;
 use crate::blueprint::raw::Concurrency;
 use crate::blueprint::{Region, Service};
 
@@ -35,7 +35,7 @@ pub(super) fn job(region: &Region, service: &Service, workload: &Workload) -> Jo
     };
     Job {
         name,
-        schedule: service.spec.schedule.as_ref().map(|time| portable(time.as_str())),
+        schedule: service.spec.schedule.as_ref().map(|time| cron::of_job(time.as_str())),
         suspended: !region.is_primary(),
         deadline,
         retries,
