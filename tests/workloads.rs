@@ -138,6 +138,7 @@ fn fields_that_do_not_fit_are_named() {
         ("api: {needs: {services.worker: {}}}", "`worker` has no port"),
         ("api: {needs: {services.nightly: {}}}", "`nightly` is a job"),
         ("worker: {probes: {readiness: {http: /ready}}}", "`port` is missing"),
+        ("nightly: {replicas: {min: 3}}", "`replicas` has no effect on a job"),
         ("nightly: {port: 80}", "`port` has no effect on a job"),
         ("nightly: {schedule: '0 0 31 2 *'}", "at most once in four years"),
         ("nightly: {schedule: '0 2 * MON *'}", "month `MON`"),
@@ -187,4 +188,20 @@ fn a_schedule_may_have_the_words_that_kubernetes_takes() {
         let limit = format!(") > {}", gap * 86_400 + 3600);
         assert!(shell.read("out/eu-central-1/alerts/kubernetes.rules.yaml").contains(&limit), "{written}");
     }
+}
+
+#[test]
+fn the_connection_budget_counts_a_job_as_one_pod() {
+    let shell = Shell::new();
+    shell.write("b.yaml", include_str!("blueprints/own/cloudnative-pg.yaml"));
+    let image = format!("registry.example.com/report:1@sha256:{}", "ab".repeat(32));
+    let with = |connections: u32| {
+        let need = format!("postgres.main: {{via: direct, poolSize: {connections}}}");
+        let job = format!("report: {{image: '{image}', schedule: '@daily', needs: {{{need}}}}}");
+        shell.write("o.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\nservices: {{{job}}}\n"));
+    };
+    with(90);
+    shell.run("validate b.yaml o.yaml").ends(1).says("BP190").says("report 90");
+    with(80);
+    shell.run("explain postgres.main.pool b.yaml o.yaml").ends(0).says("report: 1 pods × 80");
 }

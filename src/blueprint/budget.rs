@@ -47,11 +47,20 @@ pub struct Budget<'a> {
 impl<'a> Budget<'a> {
     /// Of a cluster. None where `max_connections` is no number.
     pub fn of(regions: &[Region], cluster: &'a Postgres, services: &[Service]) -> Option<Self> {
+        Self::with_jobs(regions, cluster, (services, &[]))
+    }
+
+    /// The same with the connections of jobs. Each counts as one pod, because it runs only in the primary region.
+    pub(crate) fn with_jobs(
+        regions: &[Region],
+        cluster: &'a Postgres,
+        (services, jobs): (&[Service], &[Service]),
+    ) -> Option<Self> {
         let most = match cluster.spec.parameters.iter().find(|(name, _)| name.as_str() == "max_connections") {
             Some((_, value)) => value.0.parse::<u64>().ok()?,
             None => MAX_CONNECTIONS,
         };
-        let (direct, pooled) = shares(regions, cluster, services);
+        let (direct, pooled) = shares(regions, cluster, services.iter().chain(jobs));
         Some(Self {
             cluster,
             most,
@@ -97,15 +106,22 @@ fn pools(regions: &[Region], cluster: &Postgres) -> u64 {
 }
 
 /// What services open past the pool, and what they open at it, at their most pods in all regions.
-fn shares(regions: &[Region], cluster: &Postgres, services: &[Service]) -> (Vec<Share>, Vec<Share>) {
+fn shares<'s>(
+    regions: &[Region],
+    cluster: &Postgres,
+    services: impl Iterator<Item = &'s Service>,
+) -> (Vec<Share>, Vec<Share>) {
     let (mut direct, mut pooled) = (Vec::new(), Vec::new());
-    for service in services.iter().filter(|service| service.on_kubernetes()) {
+    for service in services.filter(|service| service.on_kubernetes()) {
         let mut needs = service.needs.iter();
         let Some(need) = needs.find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name) else { continue };
         let share = Share {
             service: service.name.clone(),
             reference: need.reference.clone(),
-            pods: regions.iter().map(|region| u64::from(service.replicas(region).1)).sum(),
+            pods: match service.spec.is_job() {
+                true => 1,
+                false => regions.iter().map(|region| u64::from(service.replicas(region).1)).sum(),
+            },
             each: need.spec.pool_size.map(u64::from),
         };
         if cluster.has_pool() && need.spec.via != Some(raw::Via::Direct) {

@@ -281,7 +281,10 @@ impl Files {
 fn typed(document: &Document, environment: Option<&str>) -> (Option<Blueprint>, Vec<Diagnostic>) {
     match <raw::Blueprint as serde::Deserialize>::deserialize(&document.root) {
         Ok(spec) => {
+            let of_jobs = resolve::jobs::written_replicas(&spec, document);
             let (blueprint, mut problems) = resolve::resolve(spec, environment.map(str::to_owned));
+            let blueprint = blueprint.filter(|_| of_jobs.is_empty());
+            problems.extend(of_jobs);
             problems.extend(blueprint.as_ref().and_then(nothing));
             (blueprint, problems)
         }

@@ -67,9 +67,10 @@ fn shares(out: &mut String, shares: &[Share], document: &Document, from: &impl F
         let service = path!["services", &share.service];
         let replicas = service.key("replicas");
         let each = service.key("needs").key(&share.reference).key("poolSize");
-        // Without a maximum the minimum is all there is.
-        let most = replicas.key("max");
-        let pods = if resolved::written(document, &most).is_some() { most } else { replicas.key("min") };
+        // A job has one pod. Without a maximum, the minimum is all there is.
+        let deciding = [service.key("schedule"), service.key("job"), replicas.key("max")];
+        let pods = deciding.into_iter().find(|at| resolved::written(document, at).is_some());
+        let pods = pods.unwrap_or_else(|| replicas.key("min"));
         match share.each {
             Some(each_is) => {
                 let what = format!("{}: {} pods × {each_is}", share.service, share.pods);

@@ -2,8 +2,19 @@
 
 use super::Resolver;
 use crate::blueprint::raw;
-use crate::document::Path;
+use crate::diagnostics::{Diagnostic, Place};
+use crate::document::{Document, Path};
 use crate::path;
+
+/// Reports the jobs whose `replicas` are written with the default value. Only the document tells that from none.
+pub(crate) fn written_replicas(spec: &raw::Blueprint, document: &Document) -> Vec<Diagnostic> {
+    let is_usual = |it: &raw::Replicas| it.max.is_none() && it.min == raw::Replicas::default().min;
+    let jobs = spec.services.iter().filter(|(_, it)| it.is_job() && is_usual(&it.replicas));
+    let written = jobs.map(|(name, _)| path!["services", name, "replicas"]).filter(|at| document.root.locate(at).whole);
+    let problem =
+        |at| Diagnostic::error("BP510", Place::Key(at), "`replicas` has no effect on a job").fix("leave it out");
+    written.map(problem).collect()
+}
 
 impl Resolver<'_> {
     pub(super) fn jobs(&mut self) {

@@ -12,9 +12,9 @@ const LEAST: u32 = 10;
 
 impl Resolver<'_> {
     /// Gives the pools that say no size as many connections as fit.
-    pub(super) fn pool_sizes(&mut self, clusters: &mut [Postgres], services: &[Service]) {
+    pub(super) fn pool_sizes(&mut self, clusters: &mut [Postgres], clients: (&[Service], &[Service])) {
         for cluster in clusters.iter_mut().filter(|cluster| cluster.is_own() && cluster.spec.pool.size.is_none()) {
-            let Some(budget) = Budget::of(&self.regions, cluster, services) else { continue };
+            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else { continue };
             let fits = budget.fits().and_then(|fits| u32::try_from(fits).ok());
             let Some(fits) = fits.filter(|fits| (LEAST..Pool::SIZE).contains(fits)) else { continue };
             let because = format!("{} pools share `max_connections` {} (X-PG-6)", budget.pools, budget.most);
@@ -23,11 +23,11 @@ impl Resolver<'_> {
         }
     }
 
-    /// Holds the pools of all regions, and the services that go past them, against the server.
-    pub(super) fn connection_budget(&mut self, clusters: &[Postgres], services: &[Service]) {
+    /// Holds the pools of all regions, and the services and jobs that go past them, against the server.
+    pub(super) fn connection_budget(&mut self, clusters: &[Postgres], clients: (&[Service], &[Service])) {
         for cluster in clusters.iter().filter(|cluster| cluster.is_own()) {
             let at = path!["postgres", &cluster.name];
-            let Some(budget) = Budget::of(&self.regions, cluster, services) else { continue };
+            let Some(budget) = Budget::with_jobs(&self.regions, cluster, clients) else { continue };
             let Budget { most, pools, size, .. } = budget;
             if budget.wanted() <= most {
                 continue;

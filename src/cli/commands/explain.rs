@@ -66,7 +66,7 @@ fn of_blueprint(args: &Explain, output: &mut Output) -> Result<ExitStatus, Failu
         return Err(Failure::new(format!("no pool of `{name}` is rendered: hagen does not render the cluster"))
             .hint("look up the connection limits in the configuration of its manager"));
     }
-    match Budget::of(&blueprint.regions, cluster, &blueprint.services) {
+    match Budget::with_jobs(&blueprint.regions, cluster, (&blueprint.services, &blueprint.jobs)) {
         Some(budget) => output.result(&report::budget::text(&budget, &loaded.document)),
         None => return Err(Failure::new(format!("max_connections of `{name}` is not a number"))),
     }
