@@ -1,4 +1,4 @@
-//! `hagen diff --ready`, on dumps that the tests make from rendered objects.
+//! `hagen diff --ready`. The consumer `cloudnative-pg` runs it against the real operator.
 
 use serde::Deserialize;
 use serde_json::{Value, json};

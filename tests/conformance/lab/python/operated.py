@@ -55,6 +55,28 @@ def no_difference(me, *regions):
         expect(not found, f"{region.name}: hagen diff finds nothing in what the operator has written", json.dumps(found, indent=1))
 
 
+def gate(me, region, status, says):
+    """Whether the gate before a deployment answers so. It reads what the operator reports, which lags, so callers wait for it."""
+    return me.type(f"hagen diff {' '.join(me.files)} --live kubernetes --region {region.name} --ready", status, says)
+
+
+def gate_opens(me):
+    for region in me.east, me.west:
+        wait(f"{region.name}: the gate is open", PATIENCE, lambda: gate(me, region, 0, f"ready: postgres.main in {region.name}"))
+
+
+def gate_closes(me):
+    """After `fail_over`, east lacks a member. west is whole, and loses the record of its backups."""
+    wait("east: the gate is closed without a standby", PATIENCE, lambda: gate(me, me.east, 1, "has 1 of 2 members ready"))
+
+    def without_backup():
+        # The plugin may write the record again at any time, so each attempt removes it.
+        for store in me.west.kubectl("get", "objectstores", "-o", "name").split():
+            me.west.kubectl("patch", store, "--subresource=status", "--type=merge", "-p", '{"status": {"serverRecoveryWindow": null}}')
+        return gate(me, me.west, 1, "not ready: postgres.main in west: the sources show no successful backup")
+    wait("west: the gate is closed without a backup", PATIENCE, without_backup)
+
+
 def has_every_row(me, *regions):
     for region in regions:
         lost = me.missing_rows(region)
