@@ -193,7 +193,7 @@ fn a_schedule_may_have_the_words_that_kubernetes_takes() {
 #[test]
 fn the_connection_budget_counts_a_job_as_one_pod() {
     let shell = Shell::new();
-    shell.write("b.yaml", include_str!("blueprints/own/cloudnative-pg.yaml"));
+    shell.write("b.yaml", include_str!("conformance/blueprints/own/cloudnative-pg.yaml"));
     let image = format!("registry.example.com/report:1@sha256:{}", "ab".repeat(32));
     let with = |connections: u32| {
         let need = format!("postgres.main: {{via: direct, poolSize: {connections}}}");
