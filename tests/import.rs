@@ -155,6 +155,8 @@ fn a_credential_in_code_is_not_kept() {
     ] {
         assert!(!with_script(script).read("b.yaml").contains("Hunter22"), "{script}");
     }
+    let later = imported(&LEDGER.replace("[close]", r#"[-c, "password = decode('x')", --token=Hunter22]"#));
+    assert!(!later.read("b.yaml").contains("Hunter22"));
 }
 
 #[test]

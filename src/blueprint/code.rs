@@ -26,8 +26,12 @@ static REFERENCE: LazyLock<Option<Regex>> = LazyLock::new(|| {
 static CALL: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"^(?:process\.env\.|[A-Za-z_][\w.]*[\[(]b?\\?["'])"#).ok());
 static NAME: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^([A-Za-z_]\w*)[ \t]*(?:$|[,)}\r\n])").ok());
+/// At the start of a statement, or of the script behind `python -c`.
 static ASSIGNMENT: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"(?m)(?:^|;)[ \t]*(?:(?:const|let|var) )?([A-Za-z_]\w*)[ \t]*=[ \t]*").ok());
+    LazyLock::new(|| Regex::new(r"(?m)(?:^|;| -[ce] )[ \t]*(?:(?:const|let|var) )?([A-Za-z_]\w*)[ \t]*=[ \t]*").ok());
+
+/// How far back an assignment is looked for, so that a long text takes no quadratic time.
+const NEAR: usize = 4096;
 
 fn fetches(text: &str) -> bool {
     REFERENCE.as_ref().is_some_and(|form| form.is_match(text))
@@ -35,8 +39,9 @@ fn fetches(text: &str) -> bool {
 
 /// Whether the value that begins at this byte of a text only refers to a credential.
 pub(crate) fn is_reference(text: &str, at: usize) -> bool {
-    let value = &text[at..];
-    fetches(value) || NAME.as_ref().and_then(|form| form.captures(value)).is_some_and(|name| is_fetched(text, &name[1]))
+    let (before, value) = (&text[text.ceil_char_boundary(at.saturating_sub(NEAR))..at], &text[at..]);
+    fetches(value)
+        || NAME.as_ref().and_then(|form| form.captures(value)).is_some_and(|name| is_fetched(before, &name[1]))
 }
 
 /// Whether a text assigns references to a variable, and nothing else.

@@ -41,11 +41,12 @@ fn in_words(words: &[String]) -> Vec<Vec<Range<usize>>> {
     let mut found = Vec::new();
     for word in words {
         let end = start + word.len();
-        let later = &all[all.partition_point(|range| range.start < start)..];
+        let later = &all[all.partition_point(|range| range.end <= start)..];
+        // One that runs on from an earlier word may cover others.
         let own = later.iter().take_while(|range| range.start < end);
         found.push(match !word.starts_with('-') && credential::may_hold_one(option, word) {
             true => std::iter::once(0..word.len()).collect(),
-            false => own.map(|range| range.start - start..range.end.min(end) - start).collect(),
+            false => own.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
         });
         (start, option) = (end + 1, if word.starts_with('-') && !word.contains('=') { word } else { "" });
     }

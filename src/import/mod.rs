@@ -58,7 +58,13 @@ impl<'a> Objects<'a> {
         {
             let key @ (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
             let Some((before, known)) = all.insert(key, (source, *object)) else { continue };
-            if ["spec", "data"].iter().any(|part| known[part] != object[part]) {
+            // Two dumps of one object differ in what the server writes.
+            let mut parts = object
+                .as_object()
+                .into_iter()
+                .flatten()
+                .filter(|(part, _)| !["metadata", "status"].contains(&part.as_str()));
+            if parts.any(|(part, value)| known[part] != *value) {
                 conflicts
                     .insert(key, format!("{kind} {name} differs between {before} and {source}. The last one counts."));
             }
