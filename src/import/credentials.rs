@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 
 use super::rest::{Fields, each};
 use super::{items, text};
-use crate::blueprint::{credential, secrets};
+use crate::blueprint::{code, credential, secrets};
 
 /// The probes of a blueprint, and the hooks of a container.
 const WHOLE: [&str; 5] = ["readiness", "liveness", "startup", "postStart", "preStop"];
 
 /// Whether a blueprint would refuse this text.
 fn is_refused(text: &str) -> bool {
-    credential::in_text(text).is_some() || credential::is_placeholder(text)
+    credential::in_text(text).is_some()
 }
 
 /// Where credentials stand in a text, in order and without overlaps.
@@ -22,10 +22,14 @@ fn inside(text: &str) -> Vec<Range<usize>> {
     for found in secrets::find(text, 0..text.len(), &[]) {
         let start = found.end - text[found.clone()].trim_start_matches(['"', '\'']).len();
         let value = text[start..found.end].trim_end_matches(['"', '\'']);
-        let is_reference = value.is_empty() || value.starts_with(['$', '`', '{', '%']);
+        // A backslash alone escapes the quote before the value.
+        let is_reference = matches!(value, "" | "\\")
+            || value.starts_with(['$', '`', '{', '%'])
+            || code::is_reference(text, found.start);
         let is_prose = text[..start].ends_with("Basic ") && value.chars().all(char::is_lowercase);
         if !is_reference && !is_prose && all.last().is_none_or(|last| last.end <= start) {
-            all.push(start..start + value.len());
+            let line = text[start..].lines().next().unwrap_or_default();
+            all.push(start..start + if code::is_expression(&text[found.start..]) { line.len() } else { value.len() });
         }
     }
     all
@@ -37,11 +41,12 @@ fn in_words(words: &[String]) -> Vec<Vec<Range<usize>>> {
     let mut found = Vec::new();
     for word in words {
         let end = start + word.len();
-        let later = &all[all.partition_point(|range| range.start < start)..];
+        let later = &all[all.partition_point(|range| range.end <= start)..];
+        // One that runs on from an earlier word may cover others.
         let own = later.iter().take_while(|range| range.start < end);
         found.push(match !word.starts_with('-') && credential::may_hold_one(option, word) {
             true => std::iter::once(0..word.len()).collect(),
-            false => own.map(|range| range.start - start..range.end.min(end) - start).collect(),
+            false => own.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
         });
         (start, option) = (end + 1, if word.starts_with('-') && !word.contains('=') { word } else { "" });
     }
@@ -92,7 +97,8 @@ impl Moved<'_> {
         for variable in env.iter_mut().filter(|it| it["value"].is_string() || it["value"].is_number()) {
             let (name, value) = (text(&variable["name"]).to_owned(), words([&variable["value"]]).concat());
             let ranges = inside(&value);
-            if credential::may_hold_one(&name, &value) || (ranges.is_empty() && is_refused(&value)) {
+            let is_unfilled = credential::names_one(&name) && credential::is_placeholder(&value);
+            if is_unfilled || credential::may_hold_one(&name, &value) || (ranges.is_empty() && is_refused(&value)) {
                 *variable = self.variable(&name, "");
             } else if !ranges.is_empty() {
                 variable["value"] = self.replaced(&value, &ranges, &name).into();
@@ -135,7 +141,7 @@ pub(super) fn of_pod(pod: &mut Fields, secret: &str) -> Vec<String> {
     keys
 }
 
-/// Removes every other field that holds a credential or a placeholder, and returns their names.
+/// Removes every other field that holds a credential, and returns their names.
 pub(super) fn remaining(map: &mut Fields) -> Vec<String> {
     fn holds(key: &str, value: &Value) -> bool {
         match value {

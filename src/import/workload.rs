@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use super::container::{self, port_number, seconds};
 use super::rest::{self, Fields, put, take, take_if};
 use super::{Objects, credentials, is_name, items, text};
-use crate::blueprint::cron::Schedule;
+use crate::blueprint::credential::is_placeholder;
+use crate::blueprint::cron::{self, Schedule};
+use crate::blueprint::raw::{SpreadMode, kept_apart};
 
 /// Programs that keep data, by a word in the name of their image.
 const STORES: [&str; 9] =
@@ -88,6 +90,11 @@ impl Workload {
         if !["apps/v1", "batch/v1"].contains(&text(&object["apiVersion"])) {
             return Err(format!("Kubernetes does not serve it as {}", text(&object["apiVersion"])));
         }
+        let hook = text(&object["metadata"]["annotations"]["helm.sh/hook"]);
+        // Applying a hook for a deletion, a rollback or a test would run it at the wrong time.
+        if !hook.is_empty() && !hook.contains("install") && !hook.contains("upgrade") {
+            return Err(format!("Helm runs it only as a hook ({hook})"));
+        }
         let mut spec = object["spec"].clone();
         rest::without_nulls(&mut spec);
         let mut spec = spec.as_object().cloned().unwrap_or_default();
@@ -96,6 +103,10 @@ impl Workload {
         let mut template = take(if kind == "CronJob" { &mut job } else { &mut spec }, "template");
         let (mut metadata, mut pod) = (take(&mut template, "metadata"), take(&mut template, "spec"));
         let mut own = Self { pod: Value::Object(pod.clone()), ..Self::default() };
+        let ports = items(&own.pod["containers"]).iter().flat_map(|it| items(&it["ports"]));
+        if let Some(port) = ports.filter_map(|it| it["containerPort"].as_str()).next() {
+            return Err(format!("its port is the text `{port}`, and Kubernetes takes only a number"));
+        }
         rest::plain_pod(&mut pod);
         own.credentials(&mut pod, name);
         let first = pod
@@ -122,7 +133,7 @@ impl Workload {
                 own.service(taken, name, (&labels, &selector), &first);
                 own.replicas(taken.scalers.get(&(kind, name)).copied(), (kind, name), &mut spec);
                 container::probes(&mut first, &mut own.fields);
-                own.placement(&pod, &first);
+                own.placement((&pod, &labels), &first);
                 put(&mut own.fields, "selector", selector);
             }
         }
@@ -139,12 +150,16 @@ impl Workload {
         for field in
             [&mut own.fields, &mut own.rest].into_iter().flat_map(credentials::remaining).collect::<BTreeSet<_>>()
         {
-            own.notes.push(format!(
-                "`{field}` is left out, because it holds a credential or a placeholder. Add it again before you apply."
-            ));
+            own.notes
+                .push(format!("`{field}` is left out, because it holds a credential. Add it again before you apply."));
         }
+        let unfilled = own.rest.values().flat_map(placeholders).collect::<BTreeSet<_>>();
+        let notes = unfilled.into_iter().map(|word| format!("`{word}` looks like a placeholder. It is kept as it is."));
+        own.notes.extend(notes);
         own.public(taken);
-        if object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "Helm" {
+        if !hook.is_empty() {
+            own.notes.push(format!("Helm runs it as a hook ({hook}). Applied with the tree, it runs at once and in no order. Leave it to Helm, or use `job.before`."));
+        } else if object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "Helm" {
             own.notes.push(
                 "Helm manages it. Its next upgrade undoes what you apply, so take it out of the release first."
                     .to_owned(),
@@ -158,7 +173,9 @@ impl Workload {
         let keys = credentials::of_pod(pod, &secret);
         if !keys.is_empty() {
             let keys = keys.join(", ");
-            self.notes.push(format!("A blueprint holds no credential and no placeholder. Before you apply, create the Secret {secret} with: {keys}."));
+            self.notes.push(format!(
+                "A blueprint holds no credential. Before you apply, create the Secret {secret} with: {keys}."
+            ));
         }
     }
 
@@ -186,9 +203,11 @@ impl Workload {
 
     fn timed(&mut self, spec: &mut Fields, job: &mut Fields) -> Result<(), String> {
         let written = spec.get("schedule").map_or("", text).to_owned();
-        let plain =
-            plain_schedule(&written).ok_or_else(|| format!("hagen does not understand its schedule `{written}`"))?;
-        if plain == written {
+        let plain = written.split_whitespace().collect::<Vec<_>>().join(" ");
+        if cron::in_numbers(&plain).and_then(|it| Schedule::parse(&it)).ok().and_then(|it| it.longest_gap()).is_none() {
+            return Err(format!("hagen does not understand its schedule `{written}`"));
+        }
+        if cron::of_job(&plain) == written {
             spec.shift_remove("schedule");
         } else {
             self.notes.push("`adopted.spec.schedule` keeps the schedule in its own words, and wins. Remove it when you change the time.".to_owned());
@@ -265,9 +284,20 @@ impl Workload {
     }
 
     fn replicas(&mut self, scaler: Option<&Value>, (kind, name): (&str, &str), spec: &mut Fields) {
-        let written = take_if(spec, "replicas", |it| {
-            it.as_u64().filter(|count| (1..=10_000).contains(count) || scaler.is_some())
+        // KEDA scales to zero and back by itself. Under another autoscaler, zero means that somebody stopped the workload.
+        let may_idle = scaler.is_some_and(|it| {
+            it["kind"] == "ScaledObject"
+                || it["spec"]["minReplicas"] == 0
+                || !items(&it["metadata"]["ownerReferences"]).is_empty()
         });
+        let written = take_if(spec, "replicas", |it| {
+            it.as_u64().filter(|count| if *count == 0 { may_idle } else { *count <= 10_000 || scaler.is_some() })
+        });
+        if spec.get("replicas").is_some_and(|count| *count == 0) {
+            self.notes.push(
+                "It is stopped. `adopted.spec.replicas` keeps it at 0, and wins. Remove that to start it.".to_owned(),
+            );
+        }
         let mut least = written.unwrap_or(1).clamp(1, 10_000);
         let mut replicas = json!({"min": least});
         if let Some(scaler) = scaler {
@@ -282,6 +312,7 @@ impl Workload {
             if let Some((targets, most)) = targets.zip(scaler["spec"]["maxReplicas"].as_u64()) {
                 replicas["max"] = most.into();
                 put(&mut self.fields, "autoscale", targets);
+                put(&mut self.rest, "autoscalerMetadata", rest::metadata(scaler));
                 self.objects.push(("HorizontalPodAutoscaler", own.to_owned()));
             } else {
                 self.notes.push(format!("The autoscaler {own} sets its replicas and stays yours, because the blueprint cannot say all of it."));
@@ -307,13 +338,14 @@ impl Workload {
     }
 
     /// Writes Kubernetes' own behaviour where hagen's defaults differ from it.
-    fn placement(&mut self, pod: &Fields, container: &Fields) {
+    fn placement(&mut self, (pod, labels): (&Fields, &Value), container: &Fields) {
         let constraints = pod.get("topologySpreadConstraints").map_or(&[][..], items);
-        let mode = |key: &str| match constraints.iter().find(|it| it["topologyKey"] == key) {
-            Some(found) if found["whenUnsatisfiable"] == "DoNotSchedule" => "hard",
-            Some(_) => "soft",
-            None => "none",
-        };
+        let mode =
+            |key: &str| match (constraints.iter().find(|it| it["topologyKey"] == key), kept_apart(pod, labels, key)) {
+                (Some(found), _) if found["whenUnsatisfiable"] == "DoNotSchedule" => SpreadMode::Hard,
+                (Some(_), SpreadMode::None) => SpreadMode::Soft,
+                (_, by_affinity) => by_affinity,
+            };
         put(
             &mut self.fields,
             "spread",
@@ -349,30 +381,19 @@ fn backends(value: &Value) -> Vec<&str> {
     own.chain(inner.flat_map(backends)).collect()
 }
 
+/// The texts in a value that may never have been filled in.
+fn placeholders(value: &Value) -> Vec<&str> {
+    let own = value.as_str().filter(|text| is_placeholder(text));
+    let inner = items(value).iter().chain(value.as_object().into_iter().flat_map(Fields::values));
+    own.into_iter().chain(inner.flat_map(placeholders)).collect()
+}
+
 /// The settings of one run of a job.
 fn run(job: &mut Fields) -> Fields {
     let mut settings = Fields::new();
     put(&mut settings, "deadline", take_if(job, "activeDeadlineSeconds", |it| seconds(it).filter(|_| *it != 0)));
     put(&mut settings, "retries", take_if(job, "backoffLimit", |it| it.as_u64().filter(|count| *count <= 100)));
     settings
-}
-
-/// A schedule in numbers alone.
-fn plain_schedule(written: &str) -> Option<String> {
-    let whole = match written {
-        "@hourly" => "0 * * * *",
-        "@daily" | "@midnight" => "0 0 * * *",
-        "@weekly" => "0 0 * * 0",
-        "@monthly" => "0 0 1 * *",
-        "@yearly" | "@annually" => "0 0 1 1 *",
-        other => other,
-    };
-    let mut plain = whole.to_lowercase().replace('?', "*").split_whitespace().collect::<Vec<_>>().join(" ");
-    let months = (1..).zip(["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]);
-    for (number, name) in (0..).zip(["sun", "mon", "tue", "wed", "thu", "fri", "sat"]).chain(months) {
-        plain = plain.replace(name, &format!("{number}"));
-    }
-    Schedule::parse(&plain).ok()?.longest_gap().map(|_| plain)
 }
 
 /// The targets of an autoscaler, if it has nothing that the language lacks.

@@ -30,11 +30,24 @@ pub fn run(args: &Import, output: &mut Output) -> Result<ExitStatus, Failure> {
         Some(file) => init::create(file, &imported.text).map_err(|error| Failure::system("write", file, &error))?,
         None => output.result(&imported.text),
     }
+    if output.failed() {
+        return Ok(ExitStatus::CouldNotRun);
+    }
+    imported.conflicts.iter().for_each(|conflict| output.note(&report::one_line(&format!("note: {conflict}"))));
+    if !imported.conflicts.is_empty() {
+        output.note("note: `hagen diff` exits with 2 on these sources; name only the files that are deployed");
+    }
     let (covered, all) = imported.workloads;
     let loaded = rendering::loaded(vec![Decoded::new(name.clone(), imported.text.into_bytes(), None)], None)?;
     if loaded.blueprint.is_none() && covered > 0 {
         rendering::show_problems(&loaded, output);
         output.note(&format!("{name} is written, but is not valid yet: correct these errors"));
+        return Ok(ExitStatus::DoesNotPass);
+    }
+    let faults = loaded.blueprint.as_ref().map(rendering::faults).transpose()?.unwrap_or_default();
+    if !faults.is_empty() {
+        faults.iter().for_each(|fault| output.aside(&format!("{}\n", report::one_line(&Masks::default().text(fault)))));
+        output.note(&format!("{name} is written, but does not render yet: correct these values from the sources"));
         return Ok(ExitStatus::DoesNotPass);
     }
     let against = if args.live { "--live".to_owned() } else { format!("--against {}", args.dumps.join(" ")) };

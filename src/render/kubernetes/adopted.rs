@@ -9,7 +9,7 @@ use super::common::{self, Identity, Labels, drop_empty};
 use super::connections::Settings;
 use super::release::Release;
 use super::{connections, workload};
-use crate::blueprint::cron::portable;
+use crate::blueprint::cron;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, STARTUP};
 use crate::blueprint::{Blueprint, Region, Service, names};
@@ -83,7 +83,10 @@ impl Kept<'_> {
         all.extend(self.autoscaler(kind).map(|spec| Object {
             version: "autoscaling/v2",
             kind: "HorizontalPodAutoscaler",
-            metadata: released(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
+            metadata: merged(
+                released(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
+                &rest.autoscaler_metadata.0,
+            ),
             spec,
         }));
         all
@@ -108,7 +111,7 @@ impl Kept<'_> {
                 return ("batch/v1", "Job", run);
             };
             let timed = json!({
-                "schedule": portable(schedule.as_str()),
+                "schedule": cron::of_job(schedule.as_str()),
                 "suspend": suspend,
                 "concurrencyPolicy": job.concurrency.map(raw::Concurrency::policy),
                 "successfulJobsHistoryLimit": job.history,
@@ -142,11 +145,16 @@ impl Kept<'_> {
     fn template(&self) -> Value {
         let (service, spec) = (self.service, &self.service.spec);
         let stays = !spec.is_job() && self.rest.kind != WorkloadKind::DaemonSet;
-        let is_spread = stays && (spec.spread.zone, spec.spread.node) != (SpreadMode::None, SpreadMode::None);
+        let metadata = merged(json!({"labels": self.selector()}), &self.rest.pod_metadata.0);
+        // What the pod's own anti-affinity does already needs no constraint.
+        let [zone, node] = [(names::ZONE, spec.spread.zone), (names::HOSTNAME, spec.spread.node)].map(|(key, mode)| {
+            if mode == raw::kept_apart(&self.rest.pod.0, &metadata["labels"], key) { SpreadMode::None } else { mode }
+        });
+        let is_spread = stays && (zone, node) != (SpreadMode::None, SpreadMode::None);
         let derived = json!({
             "priorityClassName": spec.tier.as_ref().map(|tier| names::priority_class(&self.blueprint.namespace, tier.as_str())),
             "terminationGracePeriodSeconds": Some(service.grace.secs()).filter(|grace| *grace != 30),
-            "topologySpreadConstraints": is_spread.then(|| common::spread(spec.spread.zone, spec.spread.node, &self.selector(), service.is_deployment())),
+            "topologySpreadConstraints": is_spread.then(|| common::spread(zone, node, &self.selector(), service.is_deployment())),
             "tolerations": (stays && service.toleration.secs() != 300).then(|| common::tolerations(service.toleration)),
         });
         let mut pod = merged(derived, &self.rest.pod.0);
@@ -157,8 +165,7 @@ impl Kept<'_> {
         prepend(&mut container, "volumeMounts", mounts);
         prepend(&mut pod, "volumes", volumes);
         prepend(&mut pod, "containers", vec![container]);
-        let mut template =
-            json!({"metadata": merged(json!({"labels": self.selector()}), &self.rest.pod_metadata.0), "spec": pod});
+        let mut template = json!({"metadata": metadata, "spec": pod});
         drop_empty(&mut template);
         template
     }
@@ -212,10 +219,17 @@ impl Kept<'_> {
         let data = settings.data.iter().filter(|(name, _)| !is_computed(name) && !settings.secrets.contains_key(*name));
         let mut all: Vec<Value> =
             items(&self.rest.container.0, "env").chain(data.map(plain)).chain(workload::env(settings)).collect();
+        // A name may stand twice, and each one takes the next of its places.
+        let mut places: Vec<Option<&str>> = self.rest.order.iter().map(|name| Some(name.as_str())).collect();
         all.sort_by_cached_key(|variable| {
             let name = variable["name"].as_str().unwrap_or_default();
-            let place = self.rest.order.iter().position(|known| known == name).unwrap_or(usize::MAX);
-            (place, is_computed(name), if is_computed(name) { String::new() } else { name.to_owned() })
+            let place = places.iter().position(|known| *known == Some(name));
+            place.into_iter().for_each(|at| places[at] = None);
+            (
+                place.unwrap_or(usize::MAX),
+                is_computed(name),
+                if is_computed(name) { String::new() } else { name.to_owned() },
+            )
         });
         all
     }
