@@ -96,7 +96,7 @@ mod tests {
     use crate::blueprint::schema::{SCHEMA, follow};
 
     /// Where a suggestion is pasted: the first of them in which the field makes sense. They have the names that suggestions use.
-    fn bases() -> [String; 13] {
+    fn bases() -> [String; 14] {
         let one_service = include_str!("../../../examples/one-service/blueprint.yaml");
         [
             include_str!("../../../blueprints/minimal.yaml").to_owned(),
@@ -122,6 +122,7 @@ mod tests {
                 "    port: 8080\n    env: {DATABASE: {from: postgres.main, text: '{host}'}}\n",
                 1,
             ),
+            include_str!("../../../tests/blueprints/virtual-address.yaml").to_owned(),
         ]
     }
 
