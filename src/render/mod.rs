@@ -26,6 +26,7 @@ mod redis;
 mod runbooks;
 mod selection;
 mod terraform;
+mod upkeep;
 
 use std::sync::OnceLock;
 
@@ -83,6 +84,7 @@ pub(crate) fn render_assessed(
     let (times, of_families) =
         rayon::join(|| docs::times(blueprint, renderer, assessment), || of_families.collect::<Vec<_>>());
     let mut jobs: Vec<Job> = of_families.into_iter().flatten().chain(times).collect();
+    jobs.extend(upkeep::pages(&plan, renderer, assessment));
     docs::kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
     docs::readme(&plan, renderer, &mut jobs);

@@ -15,7 +15,7 @@ mod scripts;
 mod secrets;
 mod sentinel;
 mod settings;
-mod upkeep;
+pub(super) mod upkeep;
 
 use serde::Serialize;
 

@@ -12,6 +12,7 @@ mod procedures;
 mod router;
 mod site;
 mod units;
+pub(in crate::render) mod upkeep;
 
 use crate::blueprint::{Blueprint, Postgres};
 use crate::plan::{Plan, RegionPlan};
@@ -39,6 +40,7 @@ fn cluster_in_region(blueprint: &Blueprint, cluster: &Postgres, here: &RegionPla
             member::files(&mut out, host, member);
             backup::files(&mut out, host, member);
             procedures::files(&mut out, host, member);
+            upkeep::files(&mut out, host, member);
         }
         if let Some(etcd) = &host.etcd {
             etcd::files(&mut out, host, etcd);

@@ -14,7 +14,7 @@ use crate::render::patroni::login::Login;
 
 /// What all of them know.
 #[derive(Serialize)]
-struct Common {
+pub(super) struct Common {
     bin: String,
     data: String,
     run: String,
@@ -83,7 +83,7 @@ pub fn files(out: &mut Output<'_, '_, '_>, host: &Host, member: &Member) {
     }
 }
 
-fn common(site: &Site<'_>, member: &Member) -> Common {
+pub(super) fn common(site: &Site<'_>, member: &Member) -> Common {
     Common {
         bin: member.bin.clone(),
         data: member.data.clone(),
