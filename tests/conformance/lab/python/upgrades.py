@@ -16,7 +16,7 @@ UNIT = "hagen-main-"
 
 
 class Postgres:
-    STEPS = ("boot", "kill", "power", "crash", "minor", "patroni", "etcd", "haproxy", "pgbouncer", "pgbackrest", "major", "back", "major_in_place")
+    STEPS = ("boot", "form", "kill", "power", "crash", "minor", "patroni", "etcd", "haproxy", "pgbouncer", "pgbackrest", "major", "back", "major_in_place")
 
     def __init__(self, out, following, newer, work):
         self.out, self.following, self.newer = out, following, newer
@@ -66,10 +66,12 @@ class Postgres:
 
     def boot(self):
         self.machines.build("postgresql-15 pgbackrest etcd-server etcd-client haproxy pgbouncer patroni python3-etcd", "libllvm19 libicu76", self.newer)
+
+    def form(self):
         self.machines.run(EAST[0], f"chown -R postgres {BACKUPS}")
         self.install(self.out)
-        each([*EAST, WEST], lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}{{etcd,haproxy,pgbouncer,backup-server}}"))
-        each(EAST, lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}patroni"))
+        each([*EAST, WEST], lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}{{etcd,haproxy,pgbouncer}}"))
+        each(EAST, lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}patroni {UNIT}backup-server"))
         leader = self.healthy()[0]
         self.machines.run(WEST, f"systemctl enable --now {UNIT}patroni")
         self.healthy(WEST)
@@ -172,8 +174,8 @@ class Postgres:
 
     def stop(self, section, leader, others):
         each(EAST, lambda host: self.run(host, section, "haproxy"))
+        self.run(leader, section, "ctl list")
         for host in [WEST, *others, leader]:
-            self.page.run(leader, section, "ctl list") if host == WEST else None
             self.machines.run(host, self.page.script(leader, section, f"stop {UNIT}patroni").splitlines()[-1])
 
     def start(self, first, version):
