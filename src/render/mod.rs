@@ -28,6 +28,7 @@ mod runbooks;
 mod selection;
 mod setup;
 mod terraform;
+mod upkeep;
 
 use std::sync::OnceLock;
 
@@ -85,6 +86,7 @@ pub(crate) fn render_assessed(
     let (times, of_families) =
         rayon::join(|| docs::times(blueprint, renderer, assessment), || of_families.collect::<Vec<_>>());
     let mut jobs: Vec<Job> = of_families.into_iter().flatten().chain(times).collect();
+    jobs.extend(upkeep::pages(&plan, renderer, assessment));
     machines::jobs(&plan, renderer, &mut jobs);
     docs::kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));

@@ -16,7 +16,7 @@ mod secrets;
 mod sentinel;
 mod settings;
 mod setup;
-mod upkeep;
+pub(super) mod upkeep;
 
 use serde::Serialize;
 

@@ -16,6 +16,7 @@ mod setup;
 mod site;
 mod small_site;
 mod units;
+pub(in crate::render) mod upkeep;
 
 use crate::plan::Plan;
 use crate::render::Jobs;
@@ -48,6 +49,7 @@ fn cluster_in_region(site: &Site<'_>, jobs: &mut Jobs<'_>) {
             member::files(&mut out, host, member);
             backup::files(&mut out, host, member);
             procedures::files(&mut out, host, member);
+            upkeep::files(&mut out, host, member);
         }
         if let Some(etcd) = &host.etcd {
             etcd::files(&mut out, host, etcd);
