@@ -5,9 +5,9 @@
 //! error if `replicas` or the autoscaler allow several pods. It is a warning for a one-pod Deployment whose rollout starts the
 //! new pod before the old one stops.
 //!
-//! Two exceptions apply to workloads other than data stores. Pods pinned to one node may share its volume. And the finding is an
-//! info if the class or a matching PersistentVolume is NFS or a node directory, or if the claim has no class and other claims use
-//! such a class.
+//! Two exceptions apply to workloads other than data stores. Pods that are pinned to one node, or that a required affinity keeps
+//! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is NFS or a node
+//! directory, or if the claim has no class and other claims use such a class.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
 //! fields that a kustomize patch in the files may change.
@@ -34,7 +34,7 @@
 //! Kubernetes, Persistent Volumes, access modes; Deployments, strategy.
 
 use super::bound_to_one_node::host;
-use super::objects::{at, text_at};
+use super::objects::{at, list_at, text_at, texts};
 use super::volumes::{Single, is_store, single};
 use super::workloads::{Share, Workload, settled, shown};
 use crate::rules::prelude::*;
@@ -58,7 +58,7 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
         let Some(single) = single(estate, workload) else { continue };
         let store = is_store(workload);
         let by_node = single.mode.scalar().is_some_and(|mode| &*mode.text == "ReadWriteOnce");
-        if by_node && !store && host(workload.template).is_some() {
+        if by_node && !store && (host(workload.template).is_some() || stays_together(workload)) {
             continue;
         }
         let doubt = by_node && !store && single.may_be_shared;
@@ -85,6 +85,18 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
             findings.push(found);
         }
     }
+}
+
+/// Whether a required affinity puts each pod on the node of the others.
+fn stays_together(workload: &Workload<'_>) -> bool {
+    let own = texts(at(workload.template, &["metadata", "labels"]));
+    let path = ["spec", "affinity", "podAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
+    list_at(workload.template, &path).any(|term| {
+        let asked = texts(at(term, &["labelSelector", "matchLabels"]));
+        text_at(term, &["topologyKey"]) == Some("kubernetes.io/hostname")
+            && !asked.is_empty()
+            && asked.iter().all(|(key, value)| own.get(key) == Some(value))
+    })
 }
 
 /// A rollout whose new pod needs what the old one holds.

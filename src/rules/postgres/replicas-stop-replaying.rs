@@ -1,4 +1,4 @@
-//! A recovery target stops replay on the replicas.
+//! A recovery target is set for the replicas.
 //!
 //! # What it finds
 //! A patroni.yml with a recovery target (`recovery_target`, `_time`, `_xid`, `_lsn`, `_name`) in the `recovery_conf` of the
@@ -6,8 +6,8 @@
 //! `bootstrap.pgbackrest.recovery_conf`, a target is correct.
 //!
 //! # Why it matters
-//! Patroni applies `recovery_conf` to every replica. A replica that reaches the target stops replaying. It falls behind and
-//! cannot be promoted when the primary fails.
+//! This `recovery_conf` is for replicas. Patroni 4 drops a target from it, so a restore that relies on the target replays past
+//! it. Old releases passed it on: a replica that reached the target stopped replaying and could not take over.
 //!
 //! # Example
 //! ```yaml
@@ -21,7 +21,8 @@
 //! Remove the target. For a restore, put it in the `recovery_conf` of the method in `bootstrap`.
 //!
 //! # Source
-//! Patroni, docs/replica_bootstrap.rst; PostgreSQL, recovery target settings.
+//! Patroni, docs/replica_bootstrap.rst and `build_recovery_params` in patroni/postgresql/config.py (4.1.5);
+//! PostgreSQL, recovery target settings.
 
 use super::configured::at;
 use crate::rules::prelude::*;
@@ -30,7 +31,7 @@ pub static RULE: Rule = Rule {
     id: "PG108",
     name: "replicas-stop-replaying",
     group: Group::Postgres,
-    level: Level::Error,
+    level: Level::Warning,
     security: false,
     fields: &[],
     check: Check::Files(find_recovery_targets_on_replicas),
@@ -47,10 +48,10 @@ fn find_recovery_targets_on_replicas(estate: &View<'_>, findings: &mut Vec<Diagn
             let set = TARGETS.iter().filter_map(|name| conf.entry(name));
             for entry in set.filter(|entry| entry.value.scalar().is_some_and(|text| !text.text.trim().is_empty())) {
                 findings.push(
-                    RULE.finding(Place::Span(entry.key_span), "replicas stop replaying, and never take over")
-                        .label("replay stops at this target")
+                    RULE.finding(Place::Span(entry.key_span), "a recovery target is set for the replicas")
+                        .label("no restore uses this target")
                         .because(
-                            "`recovery_conf` applies to every replica, and a replica replays nothing after its target",
+                            "Patroni 4 ignores it; old releases gave it to every replica, which then stopped replaying",
                         )
                         .fix("remove it; for a restore write it in the `recovery_conf` of the method in `bootstrap`"),
                 );
