@@ -123,7 +123,49 @@ pub fn level_of_advice(file: &Node) -> Level {
 
 /// Whether a configuration of Alertmanager shows that somebody is on call: it has a pager, or it routes alerts differently.
 pub fn has_on_call(file: &Node) -> bool {
+    list_at(file, &["route", "routes"]).next().is_some() || has_pager(file)
+}
+
+fn has_pager(file: &Node) -> bool {
     const PAGERS: [&str; 4] = ["opsgenie_configs", "pagerduty_configs", "pushover_configs", "victorops_configs"];
-    list_at(file, &["route", "routes"]).next().is_some()
-        || list_at(file, &["receivers"]).any(|receiver| PAGERS.iter().any(|key| receiver.get(key).is_some()))
+    list_at(file, &["receivers"]).any(|receiver| PAGERS.iter().any(|key| receiver.get(key).is_some()))
+}
+
+/// Whether a configuration of Alertmanager shows that somebody is to be woken. Many teams send `critical` to a chat on purpose.
+pub(crate) fn means_to_wake(file: &Node) -> bool {
+    const WORDS: [&str; 8] = ["emergency", "oncall", "p0", "p1", "page", "pager", "sev1", "urgent"];
+    let says = |text: &str| {
+        let text = text.to_ascii_lowercase().replace("on-call", "oncall");
+        text.split(|c: char| !c.is_ascii_alphanumeric()).any(|word| WORDS.contains(&word))
+    };
+    let mut names = ["route", "receivers"].into_iter().filter_map(|key| file.get(key)).flat_map(scalars);
+    has_pager(file) || names.any(|(key, text)| !matches!(key, "body" | "html" | "message" | "text") && says(text))
+}
+
+/// Whether a configuration of Alertmanager has a placeholder for an address, and no address that looks real.
+pub(crate) fn is_unfilled(file: &Node) -> bool {
+    const MARKS: [&str; 9] =
+        ["example.", "your", "xxx", "changeme", "replace", "@company.", "@domain.", "localhost", "127.0.0.1"];
+    let is_address =
+        |key: &str| matches!(key, "to" | "url" | "chat_id") || key.ends_with("_url") || key.ends_with("_key");
+    let is_placeholder = |text: &str| {
+        let text = text.to_ascii_lowercase();
+        MARKS.iter().any(|mark| text.contains(mark)) || text.ends_with(".local")
+    };
+    let addresses: Vec<_> =
+        scalars(file).into_iter().filter(|(key, _)| is_address(key) || key.ends_with("_file")).collect();
+    // A local webhook may be a bridge to a chat, so it proves nothing either way.
+    addresses.iter().all(|(_, text)| is_placeholder(text))
+        && addresses.iter().any(|(key, text)| *key != "url" || text.contains("example."))
+}
+
+/// Every text below a node, with the nearest key above it.
+fn scalars(node: &Node) -> Vec<(&str, &str)> {
+    let (mut found, mut open) = (Vec::new(), vec![("", node)]);
+    while let Some((key, node)) = open.pop() {
+        found.extend(node.scalar().map(|scalar| (key, &*scalar.text)));
+        open.extend(node.map().unwrap_or_default().iter().map(|entry| (&*entry.key, &entry.value)));
+        open.extend(list_at(node, &[]).map(|item| (key, item)));
+    }
+    found
 }

@@ -5,7 +5,8 @@
 //! mail and chat are missing too, BP221 reports it. In Alertmanager's configuration: the route for `severity` critical or page,
 //! or the only route, has a receiver with only mail or chat, or with nothing. A webhook is accepted, because it may lead to a
 //! pager. If no receiver sends anything yet, the level is info.
-//! It is also an info if there is neither a pager nor a route below the root.
+//! A warning needs a sign that somebody is to be woken: a pager in another receiver, or routes with a word such as `page`, `on-call`
+//! or `P1`. Without one, or if all addresses are placeholders, the finding is an info.
 //!
 //! # Why it matters
 //! A message sent at night is not read until the morning. A recovery that needs an operator can then take any time, regardless of
@@ -28,7 +29,7 @@
 use std::collections::BTreeMap;
 
 use crate::document::Node;
-use crate::estate::prometheus::{has_on_call, level_of_advice};
+use crate::estate::prometheus::{has_on_call, is_unfilled, level_of_advice, means_to_wake};
 use crate::rules::kubernetes::objects::{list_at, text_at};
 use crate::rules::prelude::*;
 
@@ -82,8 +83,10 @@ fn find_critical_alerts_without_pager_in_files(estate: &View<'_>, findings: &mut
                 .also(Place::Span(receiver.span), "has no pager")
                 .because("a message sent at night is not read until the morning, which delays every recovery that needs an operator (X-HU-1)")
                 .fix("give the receiver a pager (pagerduty_configs, opsgenie_configs, …) in addition to the chat");
-            if !has_on_call(file) {
+            if !has_on_call(file) || !means_to_wake(file) {
                 lower(&mut found, Level::Info, "the file shows no sign of an on-call rotation");
+            } else if !estate.is_whole() && is_unfilled(file) {
+                lower(&mut found, Level::Info, "the addresses of the receivers are placeholders");
             }
             findings.push(found);
         }

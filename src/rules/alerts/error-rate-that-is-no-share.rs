@@ -6,6 +6,8 @@
 //! status, or whose name says `error` or `fail` as well. Comparisons with 0 are correct for jobs and archivers, and are skipped.
 //! The rule also skips a number that `and` joins to a ratio with a threshold (a minimum traffic condition), and the status 429
 //! alone, which means that the client sent too many requests. The rule reads hand-written rule files and PrometheusRule objects.
+//! The finding is a warning if a ratio seems intended: the threshold is below 1, the name says rate, ratio or percent, or the
+//! metric counts all requests. Otherwise it is an info.
 //!
 //! # Why it matters
 //! A fixed number does not suit both high and low traffic. At 1000 requests per second, a threshold of 0.05 errors per second
@@ -39,12 +41,20 @@ pub static RULE: Rule = Rule {
 fn find_absolute_error_thresholds(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for alert in estate.alerts() {
         let Some((series, number)) = counted(&alert.expression) else { continue };
-        findings.push(
-            RULE.finding(alert.place(), format!("`{}` uses the number of errors, not the error ratio", alert.name))
-                .label(format!("{number}, regardless of traffic"))
-                .because("it fires on a tiny error ratio at high traffic, and misses a total failure at low traffic (R-AL-03)")
-                .fix(instead(&series.name)),
-        );
+        let mut found = RULE
+            .finding(alert.place(), format!("`{}` uses the number of errors, not the error ratio", alert.name))
+            .label(format!("{number}, regardless of traffic"))
+            .because(
+                "it fires on a tiny error ratio at high traffic, and misses a total failure at low traffic (R-AL-03)",
+            )
+            .fix(instead(&series.name));
+        let name = alert.name.to_ascii_lowercase();
+        let counts_failures = ["fail", "error"].iter().any(|word| series.name.contains(word));
+        let names_a_ratio = ["rate", "ratio", "percent"].iter().any(|word| name.contains(word));
+        if number >= 1.0 && counts_failures && !names_a_ratio && !estate.is_whole() {
+            lower(&mut found, Level::Info, "the alert may be meant to count failures");
+        }
+        findings.push(found);
     }
 }
 

@@ -3,6 +3,7 @@
 //! # What it finds
 //! A Deployment or StatefulSet has a `nodeName`, or its `nodeSelector` or required node affinity names a single
 //! `kubernetes.io/hostname`. For a single pod that stores data the finding is an info, because its volume may be on that node.
+//! For another single pod it is a warning only if the path or the metadata mentions production: the choice is mostly deliberate.
 //!
 //! Pods that use a directory or device of that node are exempt. The rule skips examples, tests and fields that a kustomize patch
 //! in the files may change.
@@ -28,6 +29,7 @@ use super::services::is_later;
 use super::volumes::keeps_data;
 use super::workloads::{Workload, settled, shown};
 use crate::document::Node;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -58,7 +60,8 @@ fn find_pods_pinned_to_one_node(estate: &View<'_>, findings: &mut Vec<Diagnostic
             continue;
         }
         let alone = workload.most().is_some_and(|most| most.count == 1);
-        let level = if alone && keeps_data(workload) { Level::Info } else { RULE.level };
+        let is_meant = keeps_data(workload) || !estate.is_whole() && !is_production(estate, workload.object);
+        let level = if alone && is_meant { Level::Info } else { RULE.level };
         findings.push(
             RULE.finding_as(
                 level,

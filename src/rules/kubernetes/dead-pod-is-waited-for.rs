@@ -2,6 +2,7 @@
 //!
 //! # What it finds
 //! `proxy-connect-timeout` is above 5 s, in an Ingress annotation or in the ConfigMap of the ingress-nginx controller.
+//! The finding is an info unless the path or the metadata mentions production.
 //!
 //! # Why it matters
 //! A pod on a lost node does not respond, not even to refuse the connection. Until its endpoint is removed, each request to it
@@ -21,6 +22,7 @@
 use super::ingress_nginx::{configs, seconds, setting};
 use super::objects::{Object, at, int_at, of_kind};
 use crate::document::Node;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -41,20 +43,26 @@ const TRIES: i64 = 3;
 fn find_long_connect_timeouts(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for ingress in of_kind(estate, "Ingress") {
         let tries = setting(ingress, "proxy-next-upstream-tries").and_then(seconds);
-        judge(ingress, setting(ingress, "proxy-connect-timeout"), tries, findings);
+        judge(estate, ingress, setting(ingress, "proxy-connect-timeout"), tries, findings);
     }
     for config in configs(estate) {
         let tries = int_at(config.node, &["data", "proxy-next-upstream-tries"]);
-        judge(config, at(config.node, &["data", "proxy-connect-timeout"]), tries, findings);
+        judge(estate, config, at(config.node, &["data", "proxy-connect-timeout"]), tries, findings);
     }
 }
 
-fn judge(object: Object<'_>, timeout: Option<&Node>, tries: Option<i64>, findings: &mut Vec<Diagnostic>) {
+fn judge(
+    estate: &Estate,
+    object: Object<'_>,
+    timeout: Option<&Node>,
+    tries: Option<i64>,
+    findings: &mut Vec<Diagnostic>,
+) {
     let Some(node) = timeout else { return };
     let Some(seconds) = seconds(node).filter(|seconds| *seconds > ENOUGH) else { return };
     let tries = tries.filter(|tries| *tries > 0).unwrap_or(TRIES);
-    findings.push(
-        RULE.finding(
+    let mut found = RULE
+        .finding(
             Place::Span(node.span),
             format!("`{}` waits {seconds} s to connect to a lost pod", object.name().escape_debug()),
         )
@@ -63,6 +71,9 @@ fn judge(object: Object<'_>, timeout: Option<&Node>, tries: Option<i64>, finding
             "a request to a lost node waits for the connect timeout on each of {tries} tries: up to {} s (R-K8-32)",
             seconds.saturating_mul(tries)
         ))
-        .fix("write 2 to 5, or remove it to get the default of 5"),
-    );
+        .fix("write 2 to 5, or remove it to get the default of 5");
+    if !estate.is_whole() && !is_production(estate, object) {
+        lower(&mut found, Level::Info, "nothing shows that the minutes after a lost node matter here");
+    }
+    findings.push(found);
 }

@@ -7,7 +7,7 @@
 //! In files, the startup time is unknown. The rule reports a container without a startup probe whose liveness probe gives up
 //! after 15 s or less (`initialDelaySeconds + failures × period`). A database needs five minutes, because it replays its log
 //! after a crash. Jenkins and Keycloak have no such log and need two minutes. The finding is an info if a database already gets
-//! 90 s, unless it is known to start slowly, as Elasticsearch is, or its path or metadata mentions production.
+//! 60 s, unless it is known to start slowly, as Elasticsearch is, or its path or metadata mentions production.
 //!
 //! TCP probes are exempt, because most programs open their port first. So are load balancers and caches, which start at once. The
 //! rule skips examples, tests and fields that a kustomize patch in the files may change.
@@ -93,7 +93,7 @@ const QUICK: i64 = 15;
 const SLOW: i64 = 120;
 
 /// Seconds in which a small database recovers.
-const SMALL_RECOVERY: i64 = 90;
+const SMALL_RECOVERY: i64 = 60;
 
 fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let enough = i64::from(STARTUP.period) * i64::from(STARTUP.failures);

@@ -5,9 +5,10 @@
 //! Startup probes are exempt, because only their total time matters (K8017).
 //!
 //! In files: a liveness probe that the process must answer has no `timeoutSeconds`, so it waits 1 s. A garbage collection pause
-//! or a busy node then counts as a failure, and a few failures in a row kill the container. The finding is a warning for a data
-//! store, or if a pause under 10 s is enough. Otherwise it is an info, and only for workloads with external traffic. If the pause
-//! must last 30 s or more, the rule reports nothing.
+//! or a busy node then counts as a failure, and a few failures in a row kill the container. The finding is a warning if a pause
+//! under 10 s is enough, and for a data store that has several pods, is marked as production or is probed with `mongosh` or `mongo`.
+//! Otherwise it is an info, and only for data stores and workloads with external traffic. If the pause must last 30 s or more,
+//! the rule reports nothing.
 //!
 //! In files, TCP probes are exempt because the kernel answers them. So are readiness probes: a failure only stops traffic
 //! briefly, as intended. The rule skips examples, tests and fields that a kustomize patch in the files may change.
@@ -30,12 +31,14 @@
 //! # Source
 //! F-K8-04: Kubernetes, Configure Liveness, Readiness and Startup Probes.
 
+use super::objects::{list_at, text_at};
 use super::probes::Probe;
 use super::traffic::Traffic;
 use super::volumes::runs_alone;
 use super::workloads::{containers, settled, shown_container};
 use crate::blueprint::service::{LIVENESS, READINESS};
 use crate::document::Node;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -89,16 +92,19 @@ fn find_bad_probe_timeouts_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         if estate.places().is_sample(workload.object.node.span.file) {
             continue;
         }
-        let all = containers(workload.template);
-        let found = all.filter_map(|container| liveness(&shown_container(workload.object, container), container));
-        // Of what nobody waits for, only what is likely to hurt is said.
-        let told = |found: &Diagnostic| found.level < Level::Info || traffic.outside_traffic(workload).is_some();
-        findings.extend(found.filter(told));
+        let is_busy = is_production(estate, workload.object) || workload.most().is_some_and(|most| most.count > 1);
+        for container in containers(workload.template) {
+            let found = liveness(&shown_container(workload.object, container), container, is_busy);
+            // Of what nobody waits for, only what is likely to hurt is said.
+            findings.extend(found.filter(|found| {
+                found.level < Level::Info || runs_alone(container) || traffic.outside_traffic(workload).is_some()
+            }));
+        }
     }
 }
 
 /// A liveness probe that gives a process one second.
-fn liveness(whose: &str, container: &Node) -> Option<Diagnostic> {
+fn liveness(whose: &str, container: &Node, is_busy: bool) -> Option<Diagnostic> {
     let probe = Probe::of(container, "livenessProbe")?;
     let asked = ["exec", "grpc", "httpGet"].iter().any(|key| probe.entry.value.get(key).is_some());
     if !asked || probe.written("timeoutSeconds").is_some() {
@@ -118,6 +124,14 @@ fn liveness(whose: &str, container: &Node) -> Option<Diagnostic> {
         .fix("write `timeoutSeconds: 5`");
     if soonest >= PAUSE && !runs_alone(container) {
         found.level = Level::Info;
+    } else if soonest >= PAUSE && !is_busy && !starts_a_runtime(&probe.entry.value) {
+        lower(&mut found, Level::Info, "nothing shows that this store is busy enough to pause for so long");
     }
     Some(found)
+}
+
+/// Whether a probe runs MongoDB's shell, whose start alone can take the second.
+fn starts_a_runtime(probe: &Node) -> bool {
+    let words = list_at(probe, &["exec", "command"]).filter_map(|word| text_at(word, &[]));
+    words.flat_map(|word| word.split([' ', '/'])).any(|word| matches!(word, "mongo" | "mongosh"))
 }
