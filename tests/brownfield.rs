@@ -166,9 +166,9 @@ fn a_missing_archive_is_an_error_where_it_is_certain() {
 
 #[test]
 fn of_a_condition_in_a_template_the_first_branch_is_read() {
-    let text = "scope: a\npostgresql:\n  recovery_conf:\n{% if back %}\n    recovery_target: immediate\n\
-                {% else %}\n    recovery_target: 'ä'\n{% endif %}\n";
-    assert_eq!(levels("PG108", &[("patroni.yml.j2", text)]), [Level::Warning]);
+    let text = "scope: a\npostgresql:\n  parameters:\n{% if fast %}\n    fsync: 'off'\n\
+                {% else %}\n    fsync: 'ä'\n{% endif %}\n";
+    assert_eq!(levels("PG101", &[("patroni.yml.j2", text)]), [Level::Warning]);
     assert!(Estate::read([("patroni.yml.j2".to_owned(), text.replace("{% endif %}", ""))]).files.is_empty());
 }
 

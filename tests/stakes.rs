@@ -137,8 +137,8 @@ fn advice_on_idle_and_small_workloads_is_an_info() {
         ("K8002", "a.yaml", job.replace("true", "false"), Warning),
         ("K8016", "a.yaml", probed(1), Info),
         ("K8016", "a.yaml", probed(2), Warning),
-        ("K8017", "a.yaml", database(59, "postgres"), Warning),
-        ("K8017", "a.yaml", database(60, "postgres"), Info),
+        ("K8017", "a.yaml", database(29, "postgres"), Warning),
+        ("K8017", "a.yaml", database(30, "postgres"), Info),
         ("K8017", "prod.yaml", database(60, "postgres"), Warning),
         ("K8017", "a.yaml", database(60, "elasticsearch"), Warning),
     ] {
@@ -215,7 +215,7 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
     use Level::{Error, Info, Warning};
     let text = web(2, "", "") + "---\n" + OLD;
     for (name, other, expected) in [
-        ("legacy_tools/production.yaml", "notes", [Info, Warning]),
+        ("legacy_tools/production.yaml", "notes", [Info, Info]),
         ("legacy-api/a.yaml", "legacy-api/kustomization.yaml", [Warning, Error]),
         ("prod/legacy-api/a.yaml", "notes", [Warning, Error]),
         ("gold/a.yaml", "notes", [Warning, Error]),
@@ -264,4 +264,155 @@ fn a_retired_controller_and_a_single_pod_matter_in_service() {
         ["a.yaml", "prod.yaml"].map(|name| levels("K8024", &[(name, &text)])),
         [[Level::Info], [Level::Warning]]
     );
+}
+
+#[test]
+fn pods_that_an_affinity_keeps_together_may_share_a_volume() {
+    let claim =
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {accessModes: [ReadWriteOnce]}}";
+    for (app, expected) in [("web", &[][..]), ("other", &[Level::Error])] {
+        let pod = format!(
+            "volumes: [{{name: a, persistentVolumeClaim: {{claimName: a}}}}], affinity: {{podAffinity: \
+             {{requiredDuringSchedulingIgnoredDuringExecution: \
+             [{{topologyKey: kubernetes.io/hostname, labelSelector: {{matchLabels: {{app: {app}}}}}}}]}}}}"
+        );
+        assert_eq!(levels("K8102", &[("a.yaml", &web(2, "", &pod)), ("b.yaml", claim)]), expected, "{app}");
+    }
+}
+
+#[test]
+fn a_recovery_target_that_patroni_drops_is_no_error() {
+    let text = "scope: a\npostgresql: {recovery_conf: {recovery_target: immediate}}\n";
+    assert_eq!(levels("PG108", &[("patroni.yml", text)]), [Level::Warning]);
+}
+
+#[test]
+fn a_duplicate_key_blocks_only_if_something_is_lost() {
+    for (first, level) in [("", Level::Warning), ("    a: b\n", Level::Warning), ("    e: f\n", Level::Error)] {
+        let text =
+            format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  labels:\n{first}  labels:\n    a: b\n    c: d\n");
+        let problems = Estate::read([("./a.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems;
+        assert_eq!(problems.iter().map(|problem| problem.level).collect::<Vec<_>>(), [level], "{first}");
+    }
+}
+
+#[test]
+fn a_database_may_lose_its_data_where_the_author_says_so() {
+    use Level::{Error, Info, Warning};
+    let mount = "volumeMounts: [{name: a, mountPath: /var/lib/postgresql/data}]";
+    let text = web(1, mount, "volumes: [{name: a, emptyDir: {}}]").replace("shop/web", "postgres");
+    let excused = text.replace("{}}]}\n", "{}}]} # use a claim in production\n");
+    for (name, text, level) in [
+        ("a.yaml", text.clone(), Error),
+        ("a.yaml", format!("# For development only.\n{text}"), Info),
+        ("prod.yaml", format!("# For development only.\n{text}"), Error),
+        ("a.yaml", excused.clone(), Info),
+        ("prod.yaml", excused, Error),
+    ] {
+        assert_eq!(levels("K8101", &[(name, &text)]), [level], "{name} {text}");
+    }
+    let list = "resources: [a.yaml]\n";
+    let files = [
+        ("d/a.yaml", &*text),
+        ("a/kustomization.yaml", list),
+        ("b/kustomization.yaml", list),
+        ("c/kustomization.yaml", list),
+    ];
+    assert_eq!([levels("K8101", &files[..3]), levels("K8101", &files)], [[Error], [Warning]]);
+}
+
+#[test]
+fn tuning_is_a_warning_only_with_a_sign_that_it_matters() {
+    use Level::{Info, Warning};
+    let probed = |pods, image, command| {
+        web(pods, &format!("livenessProbe: {{exec: {{command: [{command}]}}}}"), "").replace("shop/web", image)
+    };
+    let ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, \
+                   metadata: {name: a, annotations: {nginx.ingress.kubernetes.io/proxy-connect-timeout: '60'}}}";
+    let balancer = |more: &str| {
+        format!(
+            "{{apiVersion: v1, kind: Service, spec: {{type: LoadBalancer}}, \
+             metadata: {{name: a, annotations: {{service.beta.kubernetes.io/aws-load-balancer-type: nlb, {more}}}}}}}"
+        )
+    };
+    for (id, name, text, level) in [
+        ("K8015", "a.yaml", probed(1, "postgres", "pg_isready"), Info),
+        ("K8015", "prod.yaml", probed(1, "postgres", "pg_isready"), Warning),
+        ("K8015", "a.yaml", probed(3, "postgres", "pg_isready"), Warning),
+        ("K8015", "a.yaml", probed(1, "mongo", "mongosh"), Warning),
+        ("K8105", "a.yaml", web(1, "", "nodeName: a"), Info),
+        ("K8105", "prod.yaml", web(1, "", "nodeName: a"), Warning),
+        ("K8105", "a.yaml", web(2, "", "nodeName: a"), Warning),
+        ("K8032", "a.yaml", ingress.to_owned(), Info),
+        ("K8032", "prod.yaml", ingress.to_owned(), Warning),
+        ("LB008", "a.yaml", balancer(""), Info),
+        ("LB008", "a.yaml", balancer("service.beta.kubernetes.io/aws-load-balancer-cross-zone: 'true'"), Warning),
+    ] {
+        assert_eq!(levels(id, &[(name, &text)]), [level], "{id} {name} {text}");
+    }
+}
+
+#[test]
+fn alerts_are_held_to_what_their_author_meant() {
+    use Level::{Info, Warning};
+    let rule = |name, above| {
+        format!("groups: [{{name: a, rules: [{{alert: {name}, expr: 'rate(request_failures_total[5m]) > {above}'}}]}}]")
+    };
+    for (name, above, level) in
+        [("WritesFail", "5", Info), ("WritesFail", "0.05", Warning), ("ErrorRate", "5", Warning)]
+    {
+        assert_eq!(levels("AL003", &[("a.yml", &rule(name, above))]), [level], "{name} {above}");
+    }
+    for (to, expected) in [
+        ("team@shop.org", [Warning, Info]),
+        ("on-call@shop.org", [Warning, Warning]),
+        ("on-call@example.com", [Info, Info]),
+    ] {
+        let text = format!(
+            "route: {{receiver: a, routes: [{{match: {{severity: critical}}}}]}}\n\
+             receivers: [{{name: a, email_configs: [{{to: {to}}}]}}]\n"
+        );
+        let files = [("a.yml", &*rule("A", "5")), ("b.yml", &text)];
+        assert_eq!(["AL012", "AL018"].map(|id| levels(id, &files)[0]), expected, "{to}");
+    }
+}
+
+#[test]
+fn a_course_is_known_by_its_title_or_its_parts() {
+    let text = web(2, "", "");
+    for (title, level) in [
+        ("# kubernetes-course", Level::Info),
+        ("# Learn K8s", Level::Info),
+        ("# Course shop on Kubernetes", Level::Warning),
+        ("# My home Kubernetes lab", Level::Warning),
+    ] {
+        assert_eq!(levels("K8103", &[("a.yaml", &text), ("README.md", title)]), [level], "{title}");
+    }
+    let names = ["part1/a.yaml", "part2/a.yaml", "part3/a.yaml", "part4/a.yaml"];
+    assert_eq!(levels("K8103", &names.map(|name| (name, &*text))), [Level::Info; 4]);
+    let copies = web(3, "", "").replace("shop/web", "redis");
+    assert_eq!(levels("RD101", &[("a.yaml", &copies), ("README.md", "# Kubernetes course")]), [Level::Info]);
+    assert_eq!(levels("K8103", &[("a.yaml", &text.replace("web", "shopdemo"))]), []);
+}
+
+#[test]
+fn a_doubt_about_a_file_out_of_service_is_an_info() {
+    let ingress =
+        "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {defaultBackend: {service: {name: billing}}}}\n";
+    let text = web(2, "", "") + ingress;
+    assert_eq!(
+        ["a.yaml", "dev/a.yaml"].map(|name| levels("K8040", &[(name, &text)])),
+        [[Level::Warning], [Level::Info]]
+    );
+    // An old file that Kubernetes still accepts may run.
+    let database = web(1, "", "").replace("shop/web", "postgres");
+    assert_eq!(levels("K8101", &[("legacy/a.yaml", &database)]), [Level::Warning]);
+    assert_eq!(levels("K8101", &[("legacy/a.yaml", &(database + "---\n" + OLD))]), [Level::Info]);
+}
+
+#[test]
+fn sentinels_on_one_machine_are_a_demonstration() {
+    let compose = "services: {redis: {image: redis}, sentinel-1: {image: redis}}\n";
+    let files = [("redis.conf", "port 6379\nrequirepass shop_password_2024\n"), ("compose.yaml", compose)];
+    assert_eq!([levels("PG022", &files[..1]), levels("PG022", &files)], [[Level::Warning], [Level::Info]]);
 }

@@ -1,4 +1,4 @@
-//! Finds PostgreSQL clusters that Docker Compose or Vagrant runs on one machine. Such a cluster demonstrates failover and survives no lost host.
+//! Finds PostgreSQL and Redis clusters that Docker Compose or Vagrant runs on one machine. Such a cluster demonstrates failover and survives no lost host.
 
 use std::collections::BTreeSet;
 
@@ -6,21 +6,34 @@ use super::objects::{at, text_at};
 use super::{Estate, Kind};
 use crate::document::{Node, Source, yaml};
 
-/// The Patroni and PostgreSQL files beside such a Compose file, or up to two directories below it; and those below such a Vagrantfile.
+/// The Patroni, PostgreSQL, Redis and Sentinel files beside such a Compose file, or up to two directories below it; and those below such a Vagrantfile.
 pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
-    let mut files: BTreeSet<u32> =
-        estate.of(Kind::Patroni).chain(estate.of(Kind::Postgres)).map(|tree| tree.span.file).collect();
+    let mut files: BTreeSet<u32> = [Kind::Patroni, Kind::Postgres, Kind::Redis, Kind::Sentinel]
+        .into_iter()
+        .flat_map(|kind| estate.of(kind))
+        .map(|tree| tree.span.file)
+        .collect();
     for object in estate.of(Kind::Kubernetes) {
         files.remove(&object.span.file);
     }
     if files.is_empty() {
         return files;
     }
-    let directories: Vec<&str> = estate.sources.iter().filter_map(directory_of_cluster).collect();
+    let of_redis: BTreeSet<u32> =
+        estate.of(Kind::Redis).chain(estate.of(Kind::Sentinel)).map(|tree| tree.span.file).collect();
+    // A demonstration of one store says nothing about the other store beside it.
+    let directories = [false, true].map(|is_redis| {
+        if files.iter().all(|file| of_redis.contains(file) != is_redis) {
+            return Vec::new();
+        }
+        estate.sources.iter().filter_map(|source| directory_of_cluster(source, is_redis)).collect()
+    });
     let labs: Vec<&str> = estate.sources.iter().filter_map(|source| directory_of_lab(estate, source)).collect();
     files.retain(|file| {
         let name = estate.sources.get(*file as usize).map_or("", |source| &source.name);
-        let mut below = directories.iter().filter_map(|directory| name.strip_prefix(directory));
+        let mut below = directories[usize::from(of_redis.contains(file))]
+            .iter()
+            .filter_map(|directory| name.strip_prefix(directory));
         // Compose renders no Jinja templates.
         !name.ends_with(".j2") && below.any(|rest| rest.matches('/').count() <= 2)
             || labs.iter().any(|lab| name.starts_with(lab))
@@ -37,22 +50,27 @@ fn directory_of_lab<'a>(estate: &Estate, source: &'a Source) -> Option<&'a str> 
 }
 
 /// The directory of a Compose file that runs a cluster, with its final `/`.
-fn directory_of_cluster(source: &Source) -> Option<&str> {
+fn directory_of_cluster(source: &Source, is_redis: bool) -> Option<&str> {
     let names = ["docker-compose.yml", "docker-compose.yaml", "compose.yml", "compose.yaml"];
     let directory = names.iter().find_map(|name| source.name.strip_suffix(name))?;
     let is_default = directory.is_empty() || directory.ends_with('/');
-    (is_default && yaml::parse_foreign(source, 0).0.iter().any(runs_two_members)).then_some(directory)
+    (is_default && yaml::parse_foreign(source, 0).0.iter().any(|compose| runs_two_members(compose, is_redis)))
+        .then_some(directory)
 }
 
 /// Whether two services share an image and are members of one cluster. Swarm may place them on several hosts.
-fn runs_two_members(compose: &Node) -> bool {
+fn runs_two_members(compose: &Node, is_redis: bool) -> bool {
     let services = compose.get("services").and_then(Node::map).unwrap_or_default();
     let mut seen = BTreeSet::new();
     services.iter().filter(|service| at(&service.value, &["deploy", "placement"]).is_none()).any(|service| {
         let paths: [&[&str]; 3] = [&["image"], &["build"], &["build", "context"]];
         let Some(image) = paths.iter().find_map(|path| text_at(&service.value, path)) else { return false };
         let has = |words: &[&str]| words.iter().any(|word| image.contains(word) || service.key.contains(word));
-        let is_member = has(&["patroni", "spilo"]) || has(&["postgres"]) && has(&["replica", "slave", "standby"]);
+        let is_member = if is_redis {
+            has(&["redis", "valkey"]) && has(&["sentinel"])
+        } else {
+            has(&["patroni", "spilo"]) || has(&["postgres"]) && has(&["replica", "slave", "standby"])
+        };
         !has(&["etcd", "exporter", "haproxy"]) && !seen.insert(image) && is_member
     })
 }

@@ -173,7 +173,7 @@ fn is_shown(name: &str) -> bool {
     const PARTS: [&str; 6] = ["demos", "example", "guestbook", "helloworld", "sample", "tutorial"];
     const WORDS: [&str; 6] = ["demo", "echo", "hello", "podinfo", "quickstart", "whoami"];
     PARTS.iter().any(|part| name.contains(part))
-        || name.split(['-', '_', '.', '/', ':']).any(|word| WORDS.contains(&word))
+        || name.split(['-', '_', '.', '/', ':']).any(|word| WORDS.contains(&word) || word.ends_with("demo"))
 }
 
 /// The directories of which most workloads are made to show something. Official images, such as a database beside it, say

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::objects::{Object, at, list_at, objects, text_at, texts};
 use super::places::Places;
 use super::{Estate, Kind, compose};
+use crate::document::Span;
 
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +30,8 @@ pub enum Purpose {
     SingleHost,
     /// The title of a README above it calls it an example.
     Described,
+    /// The comment at its top says that it is not for production.
+    Disclaimed,
     /// It is part of a collection of exercises.
     Exercise,
     /// It is for a developer's machine or environment.
@@ -66,11 +69,30 @@ const MORE_TOPICS: &str = "clusterip cronjob daemonset deployment emptydir headl
 /// So many features make a course, at whatever depth their directories are.
 const SYLLABUS: usize = 8;
 /// Words that number the units of a course: `day03`, `lab-2-volumes`.
-const UNITS: &str = "ch class day lab lecture module section session week";
+const UNITS: &str = "ch class day lab lecture module part section session week";
 /// Endings of the copies that people and editors leave behind.
 const COPIES: &str = ".bak .bck .bckp .bk .bkp .conf.backup .disabled .old .orig .save .yaml.backup .yml.backup ~";
 /// Commands that a note tells its reader to type.
 const COMMANDS: &str = "$ apt apt-get cat chmod chown dnf docker kubectl mkdir nano psql su sudo systemctl vi vim yum";
+/// Words that mark a course if they stand next to its subject. Alone, they may name a product: `course-shop`, `home lab`.
+const STUDY: &str = "bootcamp course courses lab labs learn learning practice study training";
+/// The subjects of such courses.
+const SUBJECTS: &str = "devops docker k8s kubernetes patroni postgres postgresql prometheus redis sentinel";
+/// How an author says that a file is not for production.
+const DISCLAIMERS: [&str; 12] = [
+    "demo only",
+    "demo purposes",
+    "demonstration purposes",
+    "dev only",
+    "development only",
+    "do not use in production",
+    "not for production",
+    "not intended for production",
+    "not suitable for production",
+    "only for development",
+    "only for testing",
+    "testing only",
+];
 /// Words that mark production.
 const PRODUCTION: &str = "prd prod production";
 
@@ -98,7 +120,8 @@ impl<'a> Purposes<'a> {
             let mut head = name.eq_ignore_ascii_case("README.md").then(|| source.text.lines().take(10))?;
             let title = head.find(|line| line.starts_with("# "))?;
             // `example.com` replaces a real name.
-            title.split(' ').any(|word| !word.contains('.') && has_word(word, EXAMPLE)).then_some(directory)
+            let is_example = title.split(' ').any(|word| !word.contains('.') && has_word(word, EXAMPLE));
+            (is_example || names_a_course(title)).then_some(directory)
         });
         let extensions = ["CustomResourceDefinition", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
         let bundles = extensions.into_iter().flat_map(|kind| estate.objects(kind)).map(|node| node.span.file);
@@ -148,6 +171,7 @@ impl<'a> Purposes<'a> {
             () if self.copies.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Copied),
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
+            () if is_disclaimed(&source.text) => Some(Purpose::Disclaimed),
             () if self.exercises.contains(&file) => Some(Purpose::Exercise),
             () if self.welcome.contains(&file) => Some(Purpose::Welcome),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
@@ -172,6 +196,30 @@ pub fn is_production(estate: &Estate, object: Object<'_>) -> bool {
         ["labels", "annotations"].into_iter().flat_map(|key| texts(at(object.node, &["metadata", key])).into_values());
     marks.any(|text| has_word(text, PRODUCTION))
         || [path, object.name(), object.namespace()].iter().any(|text| has_word(text, PRODUCTION))
+}
+
+/// Whether a comment on the line of a place, or on the line above, says that this is a stopgap: `# use a claim in production`.
+pub(crate) fn is_excused(estate: &Estate, span: Span) -> bool {
+    const WORDS: &str = "demo dev development disposable ephemeral production temporary testing";
+    let Some(source) = estate.sources.get(span.file as usize) else { return false };
+    let lines = source.text.lines().take(source.position(span.start).line);
+    let near = lines.skip(source.position(span.start).line.saturating_sub(2));
+    near.filter_map(|line| line.split_once("# ")).any(|(_, comment)| has_word(comment, WORDS))
+}
+
+/// Whether a title names a course or a lab by its subject: `Kubernetes course`, `learn-k8s`.
+fn names_a_course(title: &str) -> bool {
+    let words: Vec<&str> = title.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let is_pair = |study, subject| is_among(study, STUDY) && is_among(subject, SUBJECTS);
+    // A home lab is in service, and so is a platform for machine learning.
+    !has_word(title, "deep home homelab machine")
+        && words.windows(2).any(|two| is_pair(two[0], two[1]) || is_pair(two[1], two[0]))
+}
+
+/// Whether the comment at the top of a file says that it is not for production.
+fn is_disclaimed(text: &str) -> bool {
+    let head = text.lines().take(10).take_while(|line| line.starts_with('#') || matches!(line.trim(), "" | "---"));
+    head.map(str::to_ascii_lowercase).any(|line| DISCLAIMERS.iter().any(|words| line.contains(words)))
 }
 
 /// Whether a path mentions production.

@@ -25,6 +25,7 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
+        let is_lenient = !strict.contains(&span.file) && !places.is_built(span.file);
         let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
@@ -37,8 +38,10 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {
             (Level::Info, "the value is redacted, so nobody applies the file as it is")
-        } else if problem.primary.text == SAME_VALUE && !strict.contains(&span.file) && !places.is_built(span.file) {
+        } else if is_lenient && problem.primary.text == SAME_VALUE {
             (Level::Warning, "both values are equal; a strict reader still rejects the file")
+        } else if is_lenient && problem.id == "BP002" && loses_nothing(&source.text, problem) {
+            (Level::Warning, "the second value repeats all of the first; a strict reader still rejects the file")
         } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
             && !["nest", "limit"].iter().any(|word| fault.contains(word))
             && libyaml_accepts(&source.text)
@@ -51,6 +54,27 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         problem.level = level;
         problem.why = Some(format!("lowered to {} because {reason}", level.name()));
     }
+}
+
+/// Whether the block below a nested duplicate key begins with the whole block below the first one. kubectl takes the last value.
+fn loses_nothing(text: &str, problem: &Diagnostic) -> bool {
+    let [first, second] = [problem.related.first(), Some(&problem.primary)].map(|label| match label?.place {
+        Place::Span(span) => block(text, span.start as usize),
+        _ => None,
+    });
+    first.zip(second).is_some_and(|(first, second)| second.starts_with(&first))
+}
+
+/// The lines below a nested key that stands alone on its line, without blank lines and comments.
+fn block(text: &str, key: usize) -> Option<Vec<&str>> {
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let start = text.get(..key)?.rfind('\n').map_or(0, |end| end + 1);
+    let lines = text.get(start..)?.lines().map(str::trim_end);
+    let mut lines = lines.filter(|line| !line.is_empty() && !line.trim_start().starts_with('#'));
+    let depth =
+        lines.next().filter(|line| line.ends_with(':')).map(indent).filter(|own| *own > 0 && *own == key - start)?;
+    let is_below = |line: &&str| indent(line) > depth || indent(line) == depth && line.trim_start().starts_with('-');
+    Some(lines.take_while(is_below).collect())
 }
 
 /// Whether asterisks hide the start of a line's value. YAML reads them as an alias.

@@ -54,6 +54,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, "the files do not show who can reach the server");
         } else if found.id == "K8101" && places.is_built(span.file) && !names_production(name(span)) {
             lower(found, Level::Warning, "an overlay elsewhere may replace the volume");
+        } else if found.id == "K8101" && !places.is_built(span.file) && is_left_out(name(span), &lists) {
+            lower(found, Level::Warning, "Kustomizations list the directories beside this one, but not this one");
         } else if found.id.starts_with("K8")
             && !places.is_built(span.file)
             && lists.iter().any(|above| name(span).starts_with(above))
@@ -63,6 +65,13 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, RAW_TEXT);
         }
     }
+}
+
+/// Whether several directories beside that of a file have a Kustomization. `lists` has those directories, each with its final `/`.
+fn is_left_out(path: &str, lists: &[&str]) -> bool {
+    let parent = |path: &str| path.rsplitn(3, '/').nth(2).map(str::to_owned);
+    let own = parent(path);
+    own.is_some() && lists.iter().filter(|list| parent(list) == own).count() >= 3
 }
 
 /// The exported objects that a controller made from another workload.

@@ -2,6 +2,8 @@
 //!
 //! A defect is one wherever it is. Advice on availability and the risk of losing data count only where somebody depends on the system.
 
+use std::collections::BTreeSet;
+
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::Estate;
 use crate::estate::places::Places;
@@ -15,7 +17,7 @@ const ADVICE: [&str; 36] = [
 ];
 
 /// Rules about load, data and access, which an example does not have to protect.
-const RISKS: [&str; 9] = ["K8008", "K8010", "K8011", "K8101", "K8102", "PG101", "PG105", "RD018", "RD102"];
+const RISKS: [&str; 10] = ["K8008", "K8010", "K8011", "K8101", "K8102", "PG101", "PG105", "RD018", "RD101", "RD102"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
 const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];
@@ -23,13 +25,20 @@ const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];
 /// Lowers the findings in these files by the purpose of each file.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
     let purposes = Purposes::of(estate, places);
+    let file = |found: &Diagnostic| if let Place::Span(span) = found.primary.place { Some(span.file) } else { None };
+    let outdated: BTreeSet<u32> = findings.iter().filter(|found| found.id == "K8109").filter_map(file).collect();
     for found in findings {
         if let Place::Span(span) = found.primary.place
             && let Some(purpose) = purposes.get(span.file)
         {
             // Nobody applies the examples that come with another project.
             let is_unused = purpose == Purpose::Copied && places.is_sample(span.file);
-            let level = if is_unused { Level::Info } else { highest(&found.id, found.level, purpose) };
+            // An old file may still run, unless Kubernetes no longer accepts it.
+            let is_dead = purpose == Purpose::Legacy && outdated.contains(&span.file) && found.id != "PG022";
+            // A finding that is in doubt is not worth a look in a file that is not in service.
+            let is_idle = is_doubted(found) && purpose != Purpose::Vendored && found.id != "PG022";
+            let level =
+                if is_unused || is_dead || is_idle { Level::Info } else { highest(&found.id, found.level, purpose) };
             lower(found, level, reason(purpose));
         }
     }
@@ -42,6 +51,11 @@ pub(super) fn lower(found: &mut Diagnostic, level: Level, reason: &str) {
         let before = found.why.take().map(|why| why + "; ").unwrap_or_default();
         found.why = Some(format!("{before}lowered to {} because {reason}", level.name()));
     }
+}
+
+/// Whether [`lower`] has made a finding a warning.
+fn is_doubted(found: &Diagnostic) -> bool {
+    found.why.as_deref().is_some_and(|why| why.contains("lowered to warning because"))
 }
 
 /// The highest level of a finding with this rule and level in a file of this purpose.
@@ -58,7 +72,7 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
         Purpose::Legacy | Purpose::Copied => Level::Warning,
-        Purpose::Example | Purpose::Described | Purpose::Exercise
+        Purpose::Example | Purpose::Described | Purpose::Disclaimed | Purpose::Exercise
             if RISKS.contains(&id) || OPERATIONS.contains(&id) =>
         {
             Level::Info
@@ -81,6 +95,7 @@ const fn reason(purpose: Purpose) -> &'static str {
         Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",
         Purpose::SingleHost => "Compose or Vagrant runs several members of the cluster on one machine",
         Purpose::Described => "the title of a README marks the directory as an example",
+        Purpose::Disclaimed => "the comment at the top says that the file is not for production",
         Purpose::Exercise => "the files look like a collection of exercises",
         Purpose::Development => "the path marks the file as one for development or documentation",
         Purpose::Vendored => "the file looks generated or copied from another project",

@@ -7,6 +7,7 @@
 //! The finding is a warning if the data on an `emptyDir` may be replicated or a cache: Spilo, Cassandra, ClickHouse, CouchDB,
 //! Elasticsearch, OpenSearch, and Redis with `--appendonly yes`. The rule skips examples, tests and fields that a kustomize patch
 //! in the files may change.
+//! It is an info if a comment at the `emptyDir` says that the data is temporary, unless the path or the metadata mentions production.
 //!
 //! # Why it matters
 //! An `emptyDir` is deleted with its pod. After a node drain, an eviction or a rollout, the database is empty. Data outside any
@@ -33,6 +34,7 @@ use super::objects::{at, list_at, text_at};
 use super::volumes::{Store, other_data, volume};
 use super::workloads::{Workload, containers, settled, shown};
 use crate::document::Node;
+use crate::estate::purpose::{is_excused, is_production};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -48,7 +50,13 @@ pub static RULE: Rule = Rule {
 fn find_databases_without_volumes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in settled(estate, &["volumes", "volumeMounts", "volumeClaimTemplates"]) {
         if !estate.places().is_sample(workload.object.node.span.file) {
-            findings.extend(containers(workload.template).filter_map(|container| fault(workload, container)));
+            for mut found in containers(workload.template).filter_map(|container| fault(workload, container)) {
+                let is_known = matches!(found.primary.place, Place::Span(span) if is_excused(estate, span));
+                if is_known && !is_production(estate, workload.object) {
+                    lower(&mut found, Level::Info, "a comment says that this data need not last");
+                }
+                findings.push(found);
+            }
         }
     }
 }
