@@ -227,7 +227,7 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
     };
     let unattached =
         |volume: Object<'_>| ["nfs", "hostPath", "local"].iter().any(|key| at(volume.node, &["spec", key]).is_some());
-    if of_kind(view, "PersistentVolume").filter(fits).any(unattached) {
+    if of_kind(view, "PersistentVolume").filter(fits).any(unattached) || is_local_class(view, class) {
         return true;
     }
     let mut classes = of_kind(view, "PersistentVolumeClaim").filter_map(|other| text_at(other.node, &path));
@@ -235,6 +235,17 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
         || classes.any(|class| LOCAL.contains(&class) || class.contains("nfs")),
         |class| class.contains("nfs"),
     )
+}
+
+/// Whether the files define a class whose volumes are directories of a node, directly or with the chart of such a provisioner.
+fn is_local_class(view: &View<'_>, class: &str) -> bool {
+    let is_local = |name: &str| ["local", "hostpath", "no-provisioner"].iter().any(|word| name.contains(word));
+    of_kind(view, "StorageClass")
+        .any(|own| own.name() == class && text_at(own.node, &["provisioner"]).is_some_and(is_local))
+        || of_kind(view, "HelmRelease").any(|release| {
+            text_at(release.node, &["spec", "values", "storageClass", "name"]) == Some(class)
+                && text_at(release.node, &["spec", "chart", "spec", "chart"]).is_some_and(is_local)
+        })
 }
 
 /// Whether a workload is a data store or looks like one: pods with volumes of their own, or a StatefulSet of the size of a quorum.
