@@ -416,3 +416,38 @@ fn sentinels_on_one_machine_are_a_demonstration() {
     let files = [("redis.conf", "port 6379\nrequirepass shop_password_2024\n"), ("compose.yaml", compose)];
     assert_eq!([levels("PG022", &files[..1]), levels("PG022", &files)], [[Level::Warning], [Level::Info]]);
 }
+
+#[test]
+fn a_class_is_local_if_its_provisioner_is() {
+    let claim = "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, \
+                 spec: {accessModes: [ReadWriteOnce], storageClassName: fast}}\n";
+    let text = web(2, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]") + claim;
+    let class = "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: fast}, provisioner: rancher.io/local-path}";
+    let chart = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, \
+                 spec: {chart: {spec: {chart: local-path-provisioner}}, values: {storageClass: {name: fast}}}}";
+    let disk = class.replace("rancher.io/local-path", "ebs.csi.aws.com");
+    for (other, level) in [(class, Level::Info), (chart, Level::Info), (&*disk, Level::Error)] {
+        assert_eq!(levels("K8102", &[("a.yaml", &text), ("b.yaml", other)]), [level], "{other}");
+    }
+}
+
+#[test]
+fn an_alert_on_targets_needs_evidence_of_what_they_are() {
+    let rule = |name, jobs| {
+        format!(
+            "groups: [{{name: a, rules: [{{alert: {name}, expr: 'up{{job=~\"{jobs}\"}} == 0', labels: {{severity: page}}}}]}}]"
+        )
+    };
+    let jobs =
+        "scrape_configs:\n- job_name: shop-api\n  static_configs: []\n- job_name: pods\n  kubernetes_sd_configs: []\n";
+    for (pattern, count) in [("shop-.*", 0), ("shop-api|pods", 1), ("other-.*", 1)] {
+        assert_eq!(
+            levels("AL001", &[("a.yml", &rule("Down", pattern)), ("prometheus.yml", jobs)]).len(),
+            count,
+            "{pattern}"
+        );
+    }
+    for (name, level) in [("ShopInstanceDown", Level::Info), ("KafkaBrokerDown", Level::Warning)] {
+        assert_eq!(levels("AL002", &[("a.yml", &rule(name, "a"))]), [level], "{name}");
+    }
+}

@@ -8,6 +8,7 @@
 //! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
 //! An alert on the plain `up` is an info unless it selects targets and its name calls them nodes, members or the like: a job may
 //! have one target, and unrelated targets do not replace each other. `critical` is an info too if other alerts have `page`.
+//! So is an alert that no other alert counts and whose name only says `instance` or `worker` after a program's name.
 //!
 //! # Why it matters
 //! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
@@ -96,6 +97,8 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
         .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective");
         if up == "up" && !is_of_a_pool(alert) {
             lower(&mut found, Level::Info, "the rules do not show that these targets replace each other");
+        } else if is_vague(alert) && !is_counted(alert, up, estate.alerts()) {
+            lower(&mut found, Level::Info, "the program may have only one instance");
         } else if has_page && !says_page(alert) {
             lower(&mut found, Level::Info, "other alerts have the severity `page`, so this one may page nobody");
         }
@@ -106,13 +109,20 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
 /// Whether the rules say that there are several of what an alert is about: its name calls it one of them, or another alert counts
 /// them. Of many programs one alone is run, and that one may well wake somebody.
 fn is_one_of_several(alert: &Alert<'_>, up: &str, alerts: &[Alert<'_>]) -> bool {
-    let counted = || {
-        let parts = alerts.iter().flat_map(|alert| alert.expression.all());
-        parts
-            .filter(|part| matches!(part, Expression::Aggregation("count" | "sum" | "avg", ..)))
-            .any(|part| part.series().any(|series| series.name == up && (up != "up" || is_asked_alike(alert, series))))
-    };
-    is_called_a_member(alert) || counted()
+    is_called_a_member(alert) || is_counted(alert, up, alerts)
+}
+
+/// Whether a name speaks of a program's instance or worker, as people also do where there is one: `PostgresInstanceDown`.
+fn is_vague(alert: &Alert<'_>) -> bool {
+    words(alert.name).iter().skip(1).any(|word| matches!(&**word, "instance" | "worker"))
+}
+
+/// Whether another alert counts the instances that an alert is about.
+fn is_counted(alert: &Alert<'_>, up: &str, alerts: &[Alert<'_>]) -> bool {
+    let parts = alerts.iter().flat_map(|alert| alert.expression.all());
+    parts
+        .filter(|part| matches!(part, Expression::Aggregation("count" | "sum" | "avg", ..)))
+        .any(|part| part.series().any(|series| series.name == up && (up != "up" || is_asked_alike(alert, series))))
 }
 
 /// Whether an alert asks for the job of a series.

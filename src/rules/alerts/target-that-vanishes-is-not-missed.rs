@@ -50,8 +50,14 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
-        let fixed =
-            up.matchers.iter().any(|one| one.label == "job" && one.operator == "=" && is_fixed_job(estate, &one.value));
+        let fixed = up.matchers.iter().any(|one| {
+            one.label == "job"
+                && match one.operator {
+                    "=" => is_fixed_job(estate, |name| name == &*one.value),
+                    "=~" => one.value.split('|').all(|pattern| is_fixed_job(estate, |name| fits(pattern, name))),
+                    _ => false,
+                }
+        });
         if up.matchers.is_empty() || fixed {
             continue;
         }
@@ -91,12 +97,12 @@ fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32)
         && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
 }
 
-/// Whether the targets of a job are written down, wherever a job of this name is.
-fn is_fixed_job(estate: &Estate, name: &str) -> bool {
+/// Whether the targets of a job are written down, wherever a job of such a name is.
+fn is_fixed_job(estate: &Estate, is_meant: impl Fn(&str) -> bool) -> bool {
     let jobs =
         estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
     let mut own = jobs
-        .filter(|job| job.split_whitespace().next().is_some_and(|word| word.trim_matches(['"', '\'']) == name))
+        .filter(|job| job.split_whitespace().next().is_some_and(|word| is_meant(word.trim_matches(['"', '\'']))))
         .peekable();
     let lists = |job: &str| {
         job.lines()
@@ -104,6 +110,11 @@ fn is_fixed_job(estate: &Estate, name: &str) -> bool {
             .any(|line| line.trim_start().starts_with("static_configs:"))
     };
     own.peek().is_some() && own.all(|job| lists(job) && !job.contains("_sd_configs:"))
+}
+
+/// Whether a name is a pattern's text, or starts with it if the pattern ends in `.*`. Other patterns fit no name.
+fn fits(pattern: &str, name: &str) -> bool {
+    pattern.strip_suffix(".*").map_or(pattern == name, |start| name.starts_with(start))
 }
 
 /// The `up` that an expression compares with 0 or 1.
