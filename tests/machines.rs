@@ -95,7 +95,8 @@ fn the_primary_region_starts_first_whatever_its_name() {
     let plays = Tree::of(&swapped, &[]).value("out/ansible/site.yaml");
     let steps = plays.as_array().unwrap().iter().filter_map(|play| play["tasks"][0]["vars"]["hagen_step"].as_str());
     let steps: Vec<&str> = steps.filter(|step| step.contains("/postgres/")).collect();
-    let of = |region| ["etcd", "quorum", "patroni", "routers", "upkeep"].map(|it| format!("{region}/postgres/main/{it}"));
+    let of =
+        |region| ["etcd", "quorum", "patroni", "routers", "upkeep"].map(|it| format!("{region}/postgres/main/{it}"));
     assert_eq!(steps, [of("west"), of("east")].concat());
 }
 
@@ -114,12 +115,15 @@ fn secrets_are_made_once_for_exactly_the_files_of_each_machine() {
     }
     assert!(!tree.secrets(&[], 0).contains("changed"));
 
-    let (key, certificate) = ("secrets/machines/west-1/etc/hagen/tls/tls.key", "secrets/machines/west-1/etc/hagen/tls/tls.crt");
+    let (key, certificate) =
+        ("secrets/machines/west-1/etc/hagen/tls/tls.key", "secrets/machines/west-1/etc/hagen/tls/tls.crt");
     let before = tree.text(key);
     tree.secrets(&["--name", "db.example.com"], 0);
     assert!(!tree.secrets(&[], 0).contains("changed") && tree.text(key) == before);
     let shown = tree.run("openssl", &["x509", "-noout", "-text", "-in", certificate], 0);
-    for part in ["postgres-main", "DNS:db.example.com", "IP Address:10.77.0.20", "DNS:10.77.0.22", "Client Authentication"] {
+    for part in
+        ["postgres-main", "DNS:db.example.com", "IP Address:10.77.0.20", "DNS:10.77.0.22", "Client Authentication"]
+    {
         assert!(shown.contains(part), "{part}: {shown}");
     }
     // etcd would let in whatever this authority has signed.
@@ -128,19 +132,29 @@ fn secrets_are_made_once_for_exactly_the_files_of_each_machine() {
 
     tree.run("bash", &["out/global/machines/pack.sh", "secrets", "archives"], 0);
     let listed = tree.run("tar", &["-tzf", "archives/west-1.tar.gz"], 0);
-    assert!(listed.contains("west-1/secrets/etc/patroni/main.env") && !listed.contains("redis") && !listed.contains("ca.key"));
+    assert!(
+        listed.contains("west-1/secrets/etc/patroni/main.env")
+            && !listed.contains("redis")
+            && !listed.contains("ca.key")
+    );
 }
 
 #[test]
 fn secrets_that_cannot_be_made_are_asked_for_and_a_lone_vault_is_kept() {
     let tree = Tree::of(include_str!("../examples/data-on-hosts/blueprint.yaml"), &[]);
     let said = tree.secrets(&[], 1);
-    assert!(said.contains("secrets/passwords/offsite/id\n") && said.contains("secrets/passwords/offsite/key\n"), "{said}");
+    assert!(
+        said.contains("secrets/passwords/offsite/id\n") && said.contains("secrets/passwords/offsite/key\n"),
+        "{said}"
+    );
     std::fs::write(tree.at("secrets/passwords/offsite/id"), "\u{feff}the-id\r\n").unwrap();
     std::fs::write(tree.at("secrets/passwords/offsite/key"), "a \"$b\"").unwrap();
     tree.secrets(&[], 0);
     let variables = tree.text("secrets/machines/pg-2/etc/patroni/main.env");
-    assert!(variables.contains("_S3_KEY=the-id\n") && variables.contains("_SECRET=\"a \\\"\\$b\\\"\"\n"), "{variables}");
+    assert!(
+        variables.contains("_S3_KEY=the-id\n") && variables.contains("_SECRET=\"a \\\"\\$b\\\"\"\n"),
+        "{variables}"
+    );
 
     std::fs::remove_dir_all(tree.at("secrets/passwords")).unwrap();
     std::fs::write(tree.at("secrets/vault.yaml"), "").unwrap();

@@ -82,7 +82,7 @@ fn all_scripts() -> BTreeMap<String, String> {
 }
 
 /// The file names of the scripts that only read, and therefore need no dry run.
-const CHANGE_NOTHING: [&str; 0] = [];
+const CHANGE_NOTHING: [&str; 1] = ["router-check.sh"];
 
 #[test]
 fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does_anything() {

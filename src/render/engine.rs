@@ -276,7 +276,8 @@ fn lint(syntax: Syntax, path: &str, text: &str) -> Vec<TemplateError> {
     for (number, line) in text.lines().enumerate() {
         let number = number + 1;
         // Braces in a raw block belong to the file's own reader, such as Ansible.
-        is_raw = (is_raw || line.contains(" raw ") && line.trim_start().starts_with("{%")) && !line.contains(" endraw ");
+        is_raw =
+            (is_raw || line.contains(" raw ") && line.trim_start().starts_with("{%")) && !line.contains(" endraw ");
         if is_raw {
             continue;
         }

@@ -38,7 +38,11 @@ impl<'a> Tree<'a> {
     }
 
     fn files(&self, directory: &str) -> impl Iterator<Item = (String, &'a str, ArtifactKind)> {
-        self.0.get(directory).into_iter().flatten().map(move |(name, kind)| (format!("{directory}/{name}"), *name, *kind))
+        self.0
+            .get(directory)
+            .into_iter()
+            .flatten()
+            .map(move |(name, kind)| (format!("{directory}/{name}"), *name, *kind))
     }
 }
 

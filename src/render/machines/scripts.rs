@@ -39,7 +39,8 @@ struct Step {
 pub fn install<'a>(system: &'a str, machines: &'a [Machine<'a>]) -> Install<'a> {
     let steps = |machine: &'a Machine<'a>| {
         let step = |id: &str, calls| Step { id: id.to_owned(), calls };
-        let mut steps = vec![step("prepare", prepare(machine)), step("files", files(machine)), step("check", check(machine))];
+        let mut steps =
+            vec![step("prepare", prepare(machine)), step("files", files(machine)), step("check", check(machine))];
         steps.extend(starts(machine));
         Steps { name: &machine.name, address: machine.address, steps }
     };
@@ -52,7 +53,8 @@ fn prepare(machine: &Machine<'_>) -> Vec<Call> {
     let own_units: BTreeSet<&str> = packages.iter().filter_map(|package| package.own_unit).collect();
     let names: BTreeSet<&String> = packages.iter().flat_map(|package| &package.names).collect();
     let source = if packages.iter().any(|it| it.source == Source::Postgresql) { "postgresql" } else { "distribution" };
-    let mut calls = vec![call("mask", own_units), call("packages", [source].into_iter().chain(names.iter().map(|it| it.as_str())))];
+    let mut calls =
+        vec![call("mask", own_units), call("packages", [source].into_iter().chain(names.iter().map(|it| it.as_str())))];
     let accounts: BTreeSet<&str> = machine.hosts.iter().map(|(store, _)| store.account).collect();
     let shared_keys = machine.keys.iter().filter(|key| key.readers.len() > 1);
     let readers: BTreeSet<&str> = shared_keys.flat_map(|key| &key.readers).map(String::as_str).collect();
@@ -62,7 +64,8 @@ fn prepare(machine: &Machine<'_>) -> Vec<Call> {
     if !readers.is_empty() {
         calls.push(call("group", [KEY_GROUP].into_iter().chain(readers)));
     }
-    let of_key = |path: &String| Directory { path: path.clone(), owner: "root".to_owned(), mode: "0755", enforced: false };
+    let of_key =
+        |path: &String| Directory { path: path.clone(), owner: "root".to_owned(), mode: "0755", enforced: false };
     let directories = machine.hosts.iter().flat_map(|(_, host)| host.directories.iter().cloned());
     // The first claim on a path wins. Parents come first, or a child would create them for root.
     let mut first = BTreeMap::new();

@@ -59,7 +59,8 @@ pub fn script<'a>(system: &'a str, stores: &[StoreSetup<'_>], machines: &[Machin
     let certificates = keys.values().map(|key| {
         let own = || key.id.rsplit('/').next().unwrap_or_default().to_owned();
         // A machine that is named like the members' common name must not get their rights.
-        let common_name = key.common_name.clone().unwrap_or_else(|| format!("machine {}", own()).chars().take(64).collect());
+        let common_name =
+            key.common_name.clone().unwrap_or_else(|| format!("machine {}", own()).chars().take(64).collect());
         let head = [key.id.clone(), key.authority.clone(), common_name];
         call("certificate", head.into_iter().chain(key.names.iter().cloned()))
     });

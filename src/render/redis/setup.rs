@@ -155,7 +155,9 @@ fn add_backup(place: &Place<'_>, spec: &RedisBackup, host: &mut HostSetup) {
                 mode: "0700",
                 enforced: false,
             }),
-            DestinationKind::S3 => host.packages.push(Package::new("AWS CLI", &["awscli"], Source::Distribution, "any")),
+            DestinationKind::S3 => {
+                host.packages.push(Package::new("AWS CLI", &["awscli"], Source::Distribution, "any"))
+            }
             DestinationKind::AzureBlob => {
                 host.packages.push(Package::new("Azure CLI", &["azure-cli"], Source::Distribution, "any"));
             }

@@ -91,11 +91,9 @@ fn packages(site: &Site<'_>, program: Program) -> Vec<Package> {
             .map(|it| Package::new("PgBouncer", &["pgbouncer"], Source::Postgresql, newer(it)).with_unit("pgbouncer"))
             .into_iter()
             .collect(),
-        Program::PostgresExporter => optional(
-            POSTGRES_EXPORTER,
-            "prometheus-community/postgres_exporter",
-            "0.16 or newer, but not 0.20.0",
-        ),
+        Program::PostgresExporter => {
+            optional(POSTGRES_EXPORTER, "prometheus-community/postgres_exporter", "0.16 or newer, but not 0.20.0")
+        }
         Program::BackupExporter => optional(BACKUP_EXPORTER, "woblerr/pgbackrest_exporter", "0.23 or newer"),
         Program::PoolExporter => optional(POOL_EXPORTER, "prometheus-community/pgbouncer_exporter", "any"),
         _ => Vec::new(),
@@ -132,7 +130,8 @@ fn secrets(site: &Site<'_>, host: &Host) -> Vec<SecretFile> {
         }
     }
     if host.router.is_some() && site.cluster.has_pool() {
-        let logins = [(site.cluster.user.as_str(), &credentials.application), (dcs::MONITORING, &credentials.monitoring)];
+        let logins =
+            [(site.cluster.user.as_str(), &credentials.application), (dcs::MONITORING, &credentials.monitoring)];
         file(users(host), account, logins.map(|(user, reference)| line(Form::Login, user, reference)).into());
         file(site.pool_environment(host), "root", vec![line(Form::Variable, "PGPASSWORD", &credentials.monitoring)]);
     }
