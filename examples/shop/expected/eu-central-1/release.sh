@@ -1,27 +1,38 @@
 #!/bin/sh
 # Releases shop in eu-central-1: it applies the jobs, waits until they have succeeded, and then applies the services that wait
 # for them. If a job fails, those services keep their former release. Run it again to repeat the job.
+#
+#   release.sh [--dry-run] [KUSTOMIZATION]
+#
+#   --dry-run       ask the API server whether it would accept everything, and change nothing
+#   KUSTOMIZATION   a directory of yours that builds on the rendered one; default: the rendered one
 set -eu
-usage="usage: ${0##*/} [--dry-run] [KUSTOMIZATION]
 
-  --dry-run       ask the API server whether it would accept everything, and change nothing
-  KUSTOMIZATION   a directory of yours that builds on the rendered one; default: the rendered one"
-directory=$(dirname "$0")/kubernetes
-dry=no
-for word; do
-  case $word in
-  --help | -h)
-    echo "$usage"
-    exit 0
-    ;;
-  --dry-run) dry=yes ;;
-  -*)
-    echo "$usage" >&2
-    exit 2
-    ;;
-  *) directory=$word ;;
-  esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
 done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+[ $# -le 1 ] || misused 'expected at most one directory'
+case ${1:-} in -*) misused "unknown argument $1" ;; esac
+directory=${1-$(dirname "$0")/kubernetes}
 
 cluster() { kubectl "$@"; }
 k() { cluster --namespace shop "$@"; }
@@ -56,7 +67,7 @@ await() {
   exit 1
 }
 
-if [ "$dry" = yes ]; then
+if [ "$dry_run" = yes ]; then
   apply --dry-run=server
   exit 0
 fi

@@ -1,10 +1,36 @@
 #!/usr/bin/env bash
 # Returns the objects of a bucket in S3 to an earlier moment. It only adds versions and delete markers, so it can undo itself.
 #
+#   bucket-NAME.sh --to MOMENT (--dry-run | --apply) [--prefix PREFIX] [--keep-new] [--jobs N]
+#
+#   --to MOMENT      the last good second, in UTC and within 30 days: 2026-01-31T14:05:00Z
+#   --dry-run        list what would change, and change nothing
+#   --apply          change shop-example-images
+#   --prefix PREFIX  only the objects whose keys begin with it
+#   --keep-new       keep the objects that did not exist at the moment; otherwise they are hidden
+#   --jobs N         so many calls at a time (8)
+#
 # It needs bash, jq and the AWS CLI (1 or 2), whose credentials and endpoint (AWS_ENDPOINT_URL) it uses.
 # Exit status: 0 done; 1 a call or an object failed; 2 wrong usage, or a program is missing; 3 the bucket cannot go back that far.
 set -euo pipefail
 export LC_ALL=C AWS_PAGER="" AWS_RETRY_MODE="${AWS_RETRY_MODE:-standard}"
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
 
 bucket=shop-example-images
 region=eu-central-1
@@ -16,17 +42,6 @@ die() {
   shift
   printf '%s: %s\n' "${0##*/}" "$*" >&2
   exit "$status"
-}
-usage() {
-  cat <<END
-usage: ${0##*/} --to MOMENT (--dry-run | --apply) [--prefix PREFIX] [--keep-new] [--jobs N]
-  --to MOMENT      the last good second, in UTC and within $days days: 2026-01-31T14:05:00Z
-  --dry-run        list what would change, and change nothing
-  --apply          change $bucket
-  --prefix PREFIX  only the objects whose keys begin with it
-  --keep-new       keep the objects that did not exist at the moment; otherwise they are hidden
-  --jobs N         so many calls at a time (8)
-END
 }
 
 while [ $# -gt 0 ]; do
@@ -41,14 +56,7 @@ while [ $# -gt 0 ]; do
       case $1 in --to) moment=$2 ;; --prefix) prefix=$2 ;; *) jobs=$2 ;; esac
       shift
       ;;
-    -h | --help)
-      usage
-      exit 0
-      ;;
-    *)
-      usage >&2
-      die 2 "unknown argument: $1"
-      ;;
+    *) misused "unknown argument: $1" ;;
   esac
   shift
 done

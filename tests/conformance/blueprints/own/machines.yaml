@@ -43,7 +43,3 @@ redis:
       queue-3: {address: 10.77.0.13, zone: east-c}
 backup:
   share: {kind: directory, path: /tmp/hagen-share, region: east, encryption: aes-256-cbc, passphrase: {secret: share, key: passphrase}}
-environments:
-  changed:
-    postgres: {main: {router: {interval: 1s}, pool: {size: 15}}}
-    redis: {queue: {memory: 96Mi}}

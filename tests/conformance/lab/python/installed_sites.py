@@ -30,7 +30,7 @@ def run(*command, status=0, **options):
 class Sites:
     def __init__(self, work, disks):
         self.work, self.tree, self.disks = work, work / "tree", disks
-        self.render()
+        self.render(BLUEPRINT.read_text())
         (work / "archives").mkdir()
         SHARE.mkdir()
         run("ip", "address", "add", "10.77.0.1/24", "dev", "machines")
@@ -39,9 +39,10 @@ class Sites:
         ssh = f"-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o IdentityFile={self.disks}/id"
         self.admin = Administrator(self.tree, work, "-u", "root", f"--ssh-common-args={ssh}", "-ehagen_wait=240")
 
-    def render(self, *options):
+    def render(self, text):
+        (self.work / "blueprint.yaml").write_text(text)
         templates = ["--templates", os.environ["HAGEN_TEMPLATES"]] if "HAGEN_TEMPLATES" in os.environ else []
-        run(os.environ["HAGEN"], "render", BLUEPRINT, "-o", self.tree, "--force", *templates, *options)
+        run(os.environ["HAGEN"], "render", self.work / "blueprint.yaml", "-o", self.tree, *templates)
 
     def boot(self, name):
         # The machine keeps its output open, so nothing may wait for the end of that.
@@ -143,7 +144,7 @@ def accounts(sites):
 def change(sites):
     admin, writer = sites.admin, Writer(sites)
     sites.redis("east-1", "set", "kept", "yes")
-    sites.render("--environment", "changed")
+    sites.render(BLUEPRINT.read_text().replace("64Mi", "96Mi").replace("pool: {", "pool: {size: 15, ").replace("router:", "router:\n      interval: 1s"))
     admin.make_secrets("--name", "db.example.com")
     said = admin.play("--limit", "east-2", "-vvv", dry=True)
     expect(said, "would change: reload hagen-main-haproxy.service for /etc/patroni/haproxy.cfg", "would change: restart redis-queue.service for /etc/redis/redis.conf")

@@ -1,10 +1,6 @@
 #!/usr/bin/env bash
 # Applies the health checks and record sets in this directory to Route 53. Run it as often as you like.
 #
-#   ./apply.sh --dry-run     show what would change
-#   ./apply.sh               change it
-#   ./apply.sh --help        list the other modes: --check, --healthy, --prune
-#
 # It needs bash, awk, sed and the AWS CLI (1 or 2). It needs no jq, because it reads responses with --query and --output text.
 # It creates and updates, and deletes only with --prune. It lists leftover items for you to review.
 # Credentials, region and endpoint (AWS_ENDPOINT_URL) are those of the AWS CLI.
@@ -12,10 +8,36 @@
 # Exit status: 0 done; 1 an AWS call failed; 2 wrong usage, or a local file or program is missing; 3 wrong hosted zone; 4
 # conflicting records exist, or --prune refuses; 5 Route 53 did not propagate a change in time; 7 a load balancer is a placeholder.
 # With --check and --healthy, 1 means "no", and a failed AWS call gives 6.
+#
+#   apply.sh [--dry-run | --check] [--prune REGION | --healthy REGION] [--zone-id ID] [--timeout SECONDS]
+#   --dry-run          show what would change and change nothing
+#   --check            the same, and exit with 1 if anything would change
+#   --prune REGION     delete the records and health checks of a region that left the blueprint
+#   --healthy REGION   exit with 0 if the health checks of the region pass, else with 1
+#   --zone-id ID       another hosted zone of the same name, for a rehearsal
+#   --timeout SECONDS  how long to wait for each change to reach all name servers (300)
+#   --call-timeout SECONDS  how long one AWS call may take with its retries (120)
 set -euo pipefail
 export LC_ALL=C AWS_PAGER="" AWS_RETRY_MODE="${AWS_RETRY_MODE:-standard}"
 # Route 53 allows five requests per second per account, so the CLI waits and retries (F-DN-12).
 export AWS_MAX_ATTEMPTS="${AWS_MAX_ATTEMPTS:-10}"
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
 
 readonly system=desk
 readonly zone_name=example.com
@@ -37,7 +59,6 @@ mode=apply
 region=""
 failed=1
 differs=false
-here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 tab=$(printf '\t')
 
 say() { printf '%s\n' "$*"; }
@@ -46,16 +67,6 @@ die() {
   shift
   printf 'apply.sh: %s\n' "$*" >&2
   exit "$status"
-}
-usage() {
-  say "usage: apply.sh [--dry-run | --check] [--prune REGION | --healthy REGION] [--zone-id ID] [--timeout SECONDS]"
-  say "  --dry-run          show what would change and change nothing"
-  say "  --check            the same, and exit with 1 if anything would change"
-  say "  --prune REGION     delete the records and health checks of a region that left the blueprint"
-  say "  --healthy REGION   exit with 0 if the health checks of the region pass, else with 1"
-  say "  --zone-id ID       another hosted zone of the same name, for a rehearsal"
-  say "  --timeout SECONDS  how long to wait for each change to reach all name servers (300)"
-  say "  --call-timeout SECONDS  how long one AWS call may take with its retries (120)"
 }
 
 while [ $# -gt 0 ]; do
@@ -78,20 +89,14 @@ while [ $# -gt 0 ]; do
       esac
       shift
       ;;
-    -h | --help)
-      usage
-      exit 0
-      ;;
-    *)
-      usage >&2
-      die 2 "unknown argument: $1"
-      ;;
+    *) misused "unknown argument: $1" ;;
   esac
   shift
 done
 case $zone_id in *[!A-Z0-9]* | "") die 2 "--zone-id: '$zone_id' is not a hosted zone id" ;; esac
 case $timeout in *[!0-9]* | "") die 2 "--timeout: '$timeout' is not a number of seconds" ;; esac
 case $call_timeout in *[!0-9]* | 0* | "") die 2 "--call-timeout: '$call_timeout' is not a number of seconds" ;; esac
+here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 command -v aws >/dev/null || die 2 "the AWS CLI (aws) is not installed"
 [ -r "$here/plan.tsv" ] || die 2 "plan.tsv is missing beside apply.sh: render again"
 

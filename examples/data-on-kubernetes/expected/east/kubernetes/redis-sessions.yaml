@@ -211,7 +211,7 @@ data:
     # rejoins as a replica of its shard.
     #
     #   bootstrap.sh          applies the changes and prints each command
-    #   bootstrap.sh --plan   only prints the commands
+    #   bootstrap.sh --plan   only prints the commands; --dry-run does the same
     #   bootstrap.sh --replace-lost-shard SHARD [--plan]
     #                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
     #                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
@@ -224,25 +224,43 @@ data:
     LC_ALL=C
     export LC_ALL
 
-    plan=no
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    plan=$dry_run
     replace=
     while [ $# -gt 0 ]; do
       case $1 in
       --plan) plan=yes ;;
       --replace-lost-shard)
-        replace="$replace ${2:-}"
         case ${2:-} in
-        '' | *[!0-9]* | 0?*) replace=usage ;;
+        '' | *[!0-9]* | 0?*) misused "$1 needs the number of a shard" ;;
         esac
-        [ $# -lt 2 ] || shift
+        replace="$replace $2"
+        shift
         ;;
-      *) replace=usage ;;
+      *) misused "unknown argument $1" ;;
       esac
       shift
-      if [ "$replace" = usage ]; then
-        echo "usage: ${0##*/} [--replace-lost-shard SHARD]... [--plan]" >&2
-        exit 2
-      fi
     done
 
     # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
@@ -558,7 +576,7 @@ data:
     # Run it when a zone is back. Until then the primaries share too few zones, and the next failure may stop the cluster (R-RD-06).
     #
     #   failback.sh          performs the failback
-    #   failback.sh --plan   only shows what it would do
+    #   failback.sh --plan   only shows what it would do; --dry-run does the same
     #
     # A shard whose declared primary is not reachable or not in sync is left as it is, and the exit status is 1.
     set -eu
@@ -566,15 +584,35 @@ data:
     LC_ALL=C
     export LC_ALL
 
-    plan=no
-    case ${1:-} in
-    '') ;;
-    --plan) plan=yes ;;
-    *)
-      echo "usage: ${0##*/} [--plan]" >&2
-      exit 2
-      ;;
-    esac
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    plan=$dry_run
+    for argument; do
+      case $argument in
+      --plan) plan=yes ;;
+      *) misused "unknown argument $argument" ;;
+      esac
+    done
 
     # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
     layout() {
@@ -768,6 +806,7 @@ data:
     #   restore.sh --check NODE SET   only checks whether the restore is possible
     #   restore.sh --over NODE SET    replaces the keys that the node holds; only the files moved aside remain
     #   restore.sh --finish NODE SET  finishes a run that ended when it stopped the node (in its container)
+    #   --dry-run                     with any of these: makes the same checks, says what it would do, and changes nothing
     #
     # Stop traffic from the services. Run it on the host or in the pod of NODE while the node and the cluster run, one shard at a
     # time. It stops the node, and the supervisor restarts it. Meanwhile failover is blocked, because an empty replica that took over
@@ -778,6 +817,36 @@ data:
     LC_ALL=C
     export LC_ALL
 
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
     mode=
     case ${1:-} in
     --check | --over | --finish)
@@ -785,10 +854,10 @@ data:
       shift
       ;;
     esac
-    [ $# -eq 2 ] || {
-      sed -n '4,7s/^# *//p' "$0" >&2
-      exit 2
-    }
+    for argument; do
+      case $argument in -*) misused "unknown argument $argument" ;; esac
+    done
+    [ $# -eq 2 ] || misused 'expected a node and a set'
     node=$1
     set_dir=$2
 
@@ -988,6 +1057,7 @@ data:
       until_true "$node does not answer" begun
       run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has already finished: run this where the data of $node is stored"
       [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Start again: restore.sh --over $node $set_dir"
+      would "wait until $node has loaded the snapshot and its replicas have copied it" 'allow failover again'
       finish
       exit 0
     fi
@@ -1007,6 +1077,7 @@ data:
       on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
     done <"$work/replicas"
     say "shard $shard: $(told bytes) bytes of $(told node), into $node ($data)"
+    would 'block failover' "move the files in $data aside, with their $keys keys, and install the snapshot" "stop $node, so that it starts with the snapshot"
     [ "$mode" != --check ] || exit 0
 
     # --- 3. Block failover
@@ -1043,24 +1114,45 @@ data:
     # Backs up the Redis Cluster sessions in east. Takes a snapshot of EVERY shard at the same time, because one node holds only
     # part of the keys (R-BK-09). Uses in-sync replicas if possible, and uploads one set. The manifest is uploaded
     # last, so a set without manifest.json is not a valid backup.
+    #
+    #   backup.sh   takes a backup now
+    #   --dry-run   finds the nodes to read, checks the directories, says what it would do, and changes nothing
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
 
-    # Reject arguments, so that a mistyped call does nothing.
-    usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
-    case $#:${1:-} in
-    0:) ;;
-    1:--help | 1:-h)
-      usage
-      exit 0
-      ;;
-    *)
-      usage >&2
-      exit 2
-      ;;
-    esac
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    [ $# -eq 0 ] || misused "unknown argument $1"
 
     # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
     layout() {
@@ -1214,6 +1306,14 @@ data:
     done <"$work/shards"
     covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
     [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
+
+    if [ "$dry_run" = yes ]; then
+      failed=0
+      while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
+      printf 'would write to %s at %s\n' far s3://store-backups-west/redis/store/east/sessions
+      [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
+    fi
+    would 'delete the expired sets, except in a destination that is immutable'
 
     # --- 2. Snapshot all shards at once
     dump() {
@@ -3568,7 +3668,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-cf7cc4cd5e
+  name: redis-sessions-bootstrap-af8de54ccf
   namespace: store
   labels:
     app.kubernetes.io/component: job

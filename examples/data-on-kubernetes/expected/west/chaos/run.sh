@@ -6,12 +6,43 @@
 #   --url URL              probe this address instead
 #   --limit SECONDS        allow an outage of this length instead of the RTO
 #   --mesh-namespace NAME  where Chaos Mesh runs; default: chaos-mesh
+#   --dry-run              check the cluster, say what it would do, and cause no fault; needs no --confirm
 #
 # Exit status 0: passed. 1: failed. 2: wrong usage. 3: refused, and no fault was caused.
 # shellcheck disable=SC2016  # addresses are text, and questions are expanded in the pod
 set -euo pipefail
 
-here=$(dirname -- "$0")
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+
 printf -v region %s west
 mark=hagen.dev/chaos-target
 steady=120
@@ -21,7 +52,6 @@ probes=statuschecks.chaos-mesh.org
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 k() { kubectl --namespace store --request-timeout=30s "$@"; }
 
@@ -35,11 +65,10 @@ remove() {
         k delete "$probes/hagen-chaos-push" "$probes/hagen-chaos" networkpolicy/chaos.allow-probe --ignore-not-found --timeout=60s
 } >/dev/null
 
-name='' service='' confirmed='' own_url='' own_limit='' mesh='chaos-mesh'
+name='' service='' confirmed='' own_url='' own_limit='' mesh='chaos-mesh' stop=no
 while [ $# -gt 0 ]; do
     case $1 in
-        -h | --help) sed -n '2,/^# Exit/s/^# \{0,1\}//p' "$0"; exit 0 ;;
-        --stop) remove || fail 'the experiment could not be removed'; say 'no experiment runs'; exit 0 ;;
+        --stop) stop=yes ;;
         --confirm | --url | --limit | --mesh-namespace)
             [ $# -gt 1 ] || misused "$1 needs a value"
             case $1 in
@@ -78,8 +107,15 @@ case $name in
     consensus-loss-postgres-main) set -- consensus-loss 300 '' \
         app.kubernetes.io/instance=postgres-main,app.kubernetes.io/component=database patroni \
         'curl -fsk -m 3 -o /dev/null https://127.0.0.1:8008/standby-leader' ;;
-    *) misused "there is no experiment '$name'" ;;
+    *) [ "$stop:$name" = yes: ] || misused "there is no experiment '$name'" ;;
 esac
+if [ "$stop" = yes ]; then
+    would 'remove the fault, the probes, their NetworkPolicy and the label of the chosen pod'
+    remove || fail 'the experiment could not be removed'
+    say 'no experiment runs'
+    exit 0
+fi
+here=$(dirname -- "$0")
 drill=$1 limit=$2 url=$3 pods=${4:-} container=${5:-} question=${6:-}
 url=${own_url:-$url} limit=${own_limit:-$limit}
 [[ $url =~ ^https?://[[:graph:]]+$ && $url != *[\"\\]* ]] || misused 'give --url with an HTTP address that shows the outage'
@@ -87,7 +123,7 @@ url=${own_url:-$url} limit=${own_limit:-$limit}
 [[ $mesh =~ ^[-a-z0-9]+$ ]] || misused "'$mesh' is not the name of a namespace"
 [ "$name" != region-loss ] || refuse 'operations.recovery.allowDrills is not set in this environment'
 say "$name: $url may fail for $limit s; the fault ends after $((limit + slack)) s at the latest"
-[ "$confirmed" = "$region" ] || refuse "this causes a real fault: add --confirm $region"
+[ "$dry_run" = yes ] || [ "$confirmed" = "$region" ] || refuse "this causes a real fault: add --confirm $region"
 found=$(k get namespace store --output='jsonpath={.metadata.labels.hagen\.dev/region}') || refuse 'the namespace cannot be read'
 [ "$found" = "$region" ] || refuse "kubectl points at the region '$found', not at $region"
 
@@ -130,6 +166,7 @@ finish() {
 }
 
 k get "$probes" --output=name >/dev/null || refuse 'Chaos Mesh is not installed, or you may not use it'
+would "probe $url from $mesh" "cause the fault of $here/$name.yaml in $region${pods:+, in one pod of $pods}" 'remove the fault and the probe'
 # Only one run can create this object, which keeps two experiments apart.
 create admit.yaml '[{"op": "replace", "path": "/spec/ingress/0/from/0/namespaceSelector/matchLabels/kubernetes.io~1metadata.name", "value": "'"$mesh"'"}]' json >/dev/null ||
     refuse "another experiment may run: wait, or run $0 --stop"

@@ -413,9 +413,41 @@ data:
     #   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
     #                                  Closes connections that were idle for longer, such as those of a pool
     #   login.sh list                  lists the roles that may log in, with their connection counts
+    #   --dry-run                      makes the same checks, reads no password, and changes nothing
     #
     # Passwords go to the server on standard input, with server logging off, so they appear on no command line and in no log.
     set -euo pipefail
+
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
 
     psql=/usr/lib/postgresql/16/bin/psql
     database=store
@@ -423,8 +455,6 @@ data:
     keep='postgres replicator rewinder monitor'
 
     refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
-    usage() { sed -n '4,8s/^# \{0,1\}//p' -- "$0"; }
-    misused() { printf 'login.sh: %s\n' "$*" >&2; usage >&2; exit 2; }
     ask() {
         "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
             --username=postgres --set=role="${role:-}" --set=database="$database" --dbname="$database" "$@"
@@ -439,7 +469,6 @@ data:
             case ${3:-60} in '' | *[!0-9]*) misused "SECONDS must be a number" ;; esac
             case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role name may contain only lower-case letters, digits and underscores" ;; esac
             ;;
-        --help | -h) usage; exit 0 ;;
         *) misused "expected set, add, end or list" ;;
     esac
     export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
@@ -456,6 +485,7 @@ data:
     case $action in
         set)
             [ "$(ask <<<"SELECT count(*) FROM pg_roles WHERE rolname = :'role'")" = 1 ] || refuse "there is no role $role"
+            would "set the password of $role"
             password
             ask <<SQL
     \set password \`printenv NEW_PASSWORD\`
@@ -466,6 +496,7 @@ data:
             ;;
         add)
             case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
+            would "let $role log in with the given password, as the owner of $database"
             password
             ask <<SQL
     \set password \`printenv NEW_PASSWORD\`
@@ -488,6 +519,7 @@ data:
             # A pool keeps idle connections open, so use their last activity to decide whether the role is in use.
             used=$(ask --set=idle="${3:-60}" <<<"SELECT count(*) FROM pg_stat_activity WHERE usename = :'role' AND (state <> 'idle' OR state_change > clock_timestamp() - make_interval(secs => :idle))")
             [ "$used" = 0 ] || refuse "$used connections of $role are in use, or were in the last ${3:-60} s"
+            would "disable the login $role, and close its idle connections"
             ask >/dev/null <<'SQL'
     ALTER ROLE :"role" NOLOGIN PASSWORD NULL;
     SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = :'role';
@@ -511,16 +543,43 @@ data:
     #!/usr/bin/env bash
     # Makes this region a subscriber of the primary one: copies the schema, then subscribes. Run it on the primary member
     # of this region. A subscriber receives neither DDL nor sequences and cannot be promoted (R-PG-28).
+    #
+    #   subscribe.sh   subscribes, unless this region has subscribed already
+    #   --dry-run      makes the same checks here, says what it would do, and changes nothing
     set -euo pipefail
     umask 077
 
-    # Reject arguments, so that a mistyped call does nothing.
-    usage() { echo "usage: ${0##*/}, without arguments: subscribes this region to the primary one"; }
-    case $#:${1:-} in
-        0:) ;;
-        1:--help | 1:-h) usage; exit 0 ;;
-        *) usage >&2; exit 2 ;;
-    esac
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    [ $# -eq 0 ] || misused "unknown argument $1"
     # Without a timeout, each connection to a lost region hangs for more than two minutes.
     export PGCONNECT_TIMEOUT=10
 
@@ -557,6 +616,9 @@ data:
 
     # An earlier run may have stopped after it copied the schema.
     tables=$(here --command="SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'")
+    steps=("advance the slot at $endpoint to the present" "create the subscription $subscription, which copies all rows")
+    [ "$tables" != 0 ] || steps=("copy the schema of $database from $endpoint" "${steps[@]}")
+    would "${steps[@]}"
     if [ "$tables" != 0 ]; then
         echo "there are $tables tables here already: skipping the schema copy; compare the schemas"
     else
@@ -595,6 +657,7 @@ data:
     #   subscriber.sh take-over --fenced
     #                                  drops the subscription and advances every sequence past the highest value in its column; with
     #                                  --fenced you confirm that the other region can no longer accept writes
+    #   --dry-run                      with refresh, sequences or take-over: shows the status and what it would do, and changes nothing
     #
     # Exit status 0: healthy, or done. 1: failed, or differences found. 2: wrong usage.
     set -euo pipefail
@@ -612,11 +675,40 @@ data:
     margin=10000
     tls='sslmode=verify-ca sslrootcert='/etc/hagen/tls/ca.crt
 
-    usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
-    case "${1:-} ${2:-}" in
-        'status ' | 'compare ' | 'refresh ' | 'sequences ' | 'take-over --fenced') ;;
-        '--help ' | '-h ') usage; exit 0 ;;
-        *) usage >&2; exit 2 ;;
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    case $#:$* in
+        1:status | 1:compare | 1:refresh | 1:sequences | '2:take-over --fenced') ;;
+        1:take-over) [ "$dry_run" = yes ] || misused 'take-over needs --fenced' ;;
+        *) misused 'expected status, compare, refresh, sequences or take-over --fenced' ;;
     esac
     variable=APPLICATION_PASSWORD
     application_password=${!variable:?$variable is missing in the environment}
@@ -728,12 +820,19 @@ data:
         echo 'now: add what compare last reported as missing here (roles, large objects). Then send the services here'
     }
 
-    case "${1:-} ${2:-}" in
-        'status ') status ;;
-        'compare ') compare ;;
-        'refresh ') here --command="ALTER SUBSCRIPTION $subscription REFRESH PUBLICATION" && status ;;
-        'sequences ') sequences ;;
-        'take-over --fenced') take_over ;;
+    case $dry_run:$1 in yes:refresh | yes:sequences | yes:take-over) status ;; esac
+    case $1 in
+        status) status ;;
+        compare) compare ;;
+        refresh)
+            would "start to replicate the tables that are new in the publication of $endpoint"
+            here --command="ALTER SUBSCRIPTION $subscription REFRESH PUBLICATION" && status ;;
+        sequences)
+            would "set every sequence here to its value at $endpoint, plus $margin"
+            sequences ;;
+        take-over)
+            would "drop the subscription $subscription" 'advance every sequence past the highest value in its column'
+            take_over ;;
     esac
   # A dead member cannot remove its own role label, so the promoted member does. Otherwise the primary's Service would send half
   # of its clients to the dead pod until the node is marked as lost, for up to 55 s (F-K8-01).

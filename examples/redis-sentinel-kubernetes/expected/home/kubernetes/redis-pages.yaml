@@ -416,7 +416,7 @@ data:
     # assigns no roles: each node gets its role from the sentinels (start.sh).
     #
     #   bootstrap.sh          applies the changes and prints each command
-    #   bootstrap.sh --plan   only prints the commands
+    #   bootstrap.sh --plan   only prints the commands; --dry-run does the same
     #   bootstrap.sh --forget-lost [--plan]
     #                         the same, after EVERY copy is lost and no node runs: the sentinels forget their replicas, so that their
     #                         primary can start empty. THIS ABANDONS ALL DATA IN REDIS. To restore a snapshot, run restore.sh next
@@ -429,16 +429,35 @@ data:
     LC_ALL=C
     export LC_ALL
 
-    plan=no
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    plan=$dry_run
     forget=no
     for option in "$@"; do
       case $option in
       --plan) plan=yes ;;
       --forget-lost) forget=yes ;;
-      *)
-        echo "usage: ${0##*/} [--forget-lost] [--plan]" >&2
-        exit 2
-        ;;
+      *) misused "unknown argument $option" ;;
       esac
     done
 
@@ -706,7 +725,7 @@ data:
     # Makes the declared node (roles.md) the primary of Redis pages in home again, without losing a write that was acknowledged.
     #
     #   failback.sh          performs the failback
-    #   failback.sh --plan   only shows what it would do
+    #   failback.sh --plan   only shows what it would do; --dry-run does the same
     #
     # Sentinel performs the failover. It chooses the replica with the lowest priority, so the script temporarily lowers that
     # of the declared node. Writes pause on the old primary until it follows the new one (CLIENT PAUSE, about 2 s, at most 5000
@@ -717,15 +736,35 @@ data:
     LC_ALL=C
     export LC_ALL
 
-    plan=no
-    case ${1:-} in
-    '') ;;
-    --plan) plan=yes ;;
-    *)
-      echo "usage: ${0##*/} [--plan]" >&2
-      exit 2
-      ;;
-    esac
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    plan=$dry_run
+    for argument; do
+      case $argument in
+      --plan) plan=yes ;;
+      *) misused "unknown argument $argument" ;;
+      esac
+    done
 
     # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
     layout() {
@@ -1333,21 +1372,61 @@ data:
     # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
     # and does not undo a failover.
     #
+    #   sentinel-start.sh [--NAME VALUE]…   the options go to redis-server; its unit or pod calls this
+    #   --dry-run                           says which primary the sentinel would monitor, and changes nothing
+    #
     # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
     # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
+
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    # Only redis-server knows its options, but each has the form --NAME VALUE. Refuse anything else before the state is rewritten.
+    open=
+    for argument; do
+      case $open:$argument in
+      :--?*) open=$argument ;;
+      ?*:--?*) break ;;
+      *) open= ;;
+      esac
+    done
+    [ -z "$open" ] || misused "unknown argument $open: options of redis-server have the form --NAME VALUE"
+    case ${1---none} in --?*) ;; *) misused "unknown argument $1" ;; esac
+
     state=/data/sentinel-state.conf
     config=/etc/redis/sentinel.conf
     store=pages
-    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
-    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
-    {
-      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
-      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
-    } >/run/redis/sentinel-secrets.conf
 
     monitor=
     kept=
@@ -1390,6 +1469,13 @@ data:
       fi
       unset REDISCLI_AUTH
     fi
+    would "write $state, and start a sentinel that monitors $monitor"
+    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
+    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
+    {
+      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
+      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
+    } >/run/redis/sentinel-secrets.conf
 
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
@@ -1452,7 +1538,7 @@ spec:
         topology.kubernetes.io/zone: zone-a
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '3f65f559bd'
+        hagen.dev/configuration: '2b656c7b5d'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -1978,21 +2064,61 @@ data:
     # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
     # and does not undo a failover.
     #
+    #   sentinel-start.sh [--NAME VALUE]…   the options go to redis-server; its unit or pod calls this
+    #   --dry-run                           says which primary the sentinel would monitor, and changes nothing
+    #
     # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
     # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
+
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    # Only redis-server knows its options, but each has the form --NAME VALUE. Refuse anything else before the state is rewritten.
+    open=
+    for argument; do
+      case $open:$argument in
+      :--?*) open=$argument ;;
+      ?*:--?*) break ;;
+      *) open= ;;
+      esac
+    done
+    [ -z "$open" ] || misused "unknown argument $open: options of redis-server have the form --NAME VALUE"
+    case ${1---none} in --?*) ;; *) misused "unknown argument $1" ;; esac
+
     state=/data/sentinel-state.conf
     config=/etc/redis/sentinel.conf
     store=pages
-    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
-    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
-    {
-      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
-      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
-    } >/run/redis/sentinel-secrets.conf
 
     monitor=
     kept=
@@ -2035,6 +2161,13 @@ data:
       fi
       unset REDISCLI_AUTH
     fi
+    would "write $state, and start a sentinel that monitors $monitor"
+    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
+    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
+    {
+      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
+      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
+    } >/run/redis/sentinel-secrets.conf
 
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
@@ -2097,7 +2230,7 @@ spec:
         topology.kubernetes.io/zone: zone-b
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: '330851c443'
+        hagen.dev/configuration: '7e8fc6cabb'
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -2623,21 +2756,61 @@ data:
     # its replicas, the other sentinels and the epochs. So a change to sentinel.conf applies at the next start
     # and does not undo a failover.
     #
+    #   sentinel-start.sh [--NAME VALUE]…   the options go to redis-server; its unit or pod calls this
+    #   --dry-run                           says which primary the sentinel would monitor, and changes nothing
+    #
     # After a lost disk, the script asks the other sentinels for the current primary and its replicas. A sentinel that knows no
     # replica could be elected to lead a failover, and would fail.
     set -eu
     umask 077
     LC_ALL=C
     export LC_ALL
+
+    # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+    usage() {
+        while IFS= read -r help_line; do
+            case $help_line in
+                '#!'* | '# shellcheck '*) ;;
+                '#') echo ;;
+                '# '*) printf '%s\n' "${help_line#??}" ;;
+                *) break ;;
+            esac
+        done <"$0"
+    }
+    misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+    # Look for --help first, so that no argument before it has an effect.
+    for argument; do
+        case $argument in --help | -h) usage; exit 0 ;; esac
+    done
+    # --dry-run may stand anywhere, so take it out of the arguments.
+    dry_run=no
+    for argument; do
+        shift
+        if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+    done
+    # would STEP…: a dry run prints the steps and ends here. A real run goes on.
+    would() {
+        [ "$dry_run" = yes ] || return 0
+        printf 'would %s\n' "$@"
+        echo 'dry run: nothing was changed'
+        exit 0
+    }
+
+    # Only redis-server knows its options, but each has the form --NAME VALUE. Refuse anything else before the state is rewritten.
+    open=
+    for argument; do
+      case $open:$argument in
+      :--?*) open=$argument ;;
+      ?*:--?*) break ;;
+      *) open= ;;
+      esac
+    done
+    [ -z "$open" ] || misused "unknown argument $open: options of redis-server have the form --NAME VALUE"
+    case ${1---none} in --?*) ;; *) misused "unknown argument $1" ;; esac
+
     state=/data/sentinel-state.conf
     config=/etc/redis/sentinel.conf
     store=pages
-    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
-    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
-    {
-      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
-      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
-    } >/run/redis/sentinel-secrets.conf
 
     monitor=
     kept=
@@ -2680,6 +2853,13 @@ data:
       fi
       unset REDISCLI_AUTH
     fi
+    would "write $state, and start a sentinel that monitors $monitor"
+    # sentinel.conf expands no variables: the password of sentinel goes into a file in memory that it includes.
+    quoted=$(sed 's/[\\"]/\\&/g' /run/secrets/redis/sentinel-password | tr -d '\n')
+    {
+      printf 'sentinel auth-pass %s "%s"\n' "$store" "$quoted"
+      printf 'sentinel sentinel-pass "%s"\n' "$quoted"
+    } >/run/redis/sentinel-secrets.conf
 
     {
       echo "# Generated by sentinel-start.sh at every start, rewritten by Sentinel. Do not edit."
@@ -2742,7 +2922,7 @@ spec:
         topology.kubernetes.io/zone: zone-c
       annotations:
         # A configuration change creates a new revision, so that roll.sh finds the outdated pods.
-        hagen.dev/configuration: d5f44d8958
+        hagen.dev/configuration: f7e90a01eb
     spec:
       automountServiceAccountToken: false
       # Variables such as REDIS_PORT for every Service would reach redis_exporter.
@@ -3023,7 +3203,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-98c13e1c38
+  name: redis-pages-bootstrap-1f2deb7d00
   namespace: cache
   labels:
     app.kubernetes.io/component: job

@@ -2,24 +2,45 @@
 # Backs up the Redis Cluster sessions in east. Takes a snapshot of EVERY shard at the same time, because one node holds only
 # part of the keys (R-BK-09). Uses in-sync replicas if possible, and uploads one set. The manifest is uploaded
 # last, so a set without manifest.json is not a valid backup.
+#
+#   backup.sh   takes a backup now
+#   --dry-run   finds the nodes to read, checks the directories, says what it would do, and changes nothing
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
-case $#:${1:-} in
-0:) ;;
-1:--help | 1:-h)
-  usage
-  exit 0
-  ;;
-*)
-  usage >&2
-  exit 2
-  ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# -eq 0 ] || misused "unknown argument $1"
 
 # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
 layout() {
@@ -173,6 +194,14 @@ while read -r shard; do
 done <"$work/shards"
 covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
 [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
+
+if [ "$dry_run" = yes ]; then
+  failed=0
+  while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
+  printf 'would write to %s at %s\n' far s3://orders-backups-west/redis/orders/east/sessions
+  [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
+fi
+would 'delete the expired sets, except in a destination that is immutable'
 
 # --- 2. Snapshot all shards at once
 dump() {

@@ -3,6 +3,7 @@
 # Redis does not reload them automatically. Until you run this, it serves the old certificate (F-RD-21).
 #
 #   certificates.sh      run it when the new files are on every host
+#   --dry-run            asks who answers, says what it would do, and changes nothing
 #
 # Existing connections stay open.
 set -eu
@@ -10,19 +11,37 @@ umask 077
 LC_ALL=C
 export LC_ALL
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: every node loads the certificate on its host"; }
-case $#:${1:-} in
-0:) ;;
-1:--help | 1:-h)
-  usage
-  exit 0
-  ;;
-*)
-  usage >&2
-  exit 2
-  ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# -eq 0 ] || misused "unknown argument $1"
 
 # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
 layout() {
@@ -130,6 +149,15 @@ table() {
     printf '%-6s %-14s %-24s %-14s %-9s %-9s %s\n' "$shard" "$first-$last" "$name" "$zone" "$declared" "$now" "$host:$port"
   done <"$work/layout"
 }
+
+if [ "$dry_run" = yes ]; then
+  answering=
+  while read -r name rest; do
+    if on "$name" ping >/dev/null; then answering="$answering $name"; else say "$name does not answer" >&2; fi
+  done <"$work/layout"
+  [ -n "$answering" ] || fail 'no node answers'
+  would "make these nodes load the files on their hosts:$answering"
+fi
 
 # Skip nodes that are down. They load the files when they start.
 left=

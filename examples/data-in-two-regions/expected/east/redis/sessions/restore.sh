@@ -5,6 +5,7 @@
 #   restore.sh --check NODE SET   only checks whether the restore is possible
 #   restore.sh --over NODE SET    replaces the keys that the node holds; only the files moved aside remain
 #   restore.sh --finish NODE SET  finishes a run that ended when it stopped the node (in its container)
+#   --dry-run                     with any of these: makes the same checks, says what it would do, and changes nothing
 #
 # Stop traffic from the services. Run it on the host or in the pod of NODE while the node and the cluster run, one shard at a
 # time. It stops the node, and the supervisor restarts it. Meanwhile failover is blocked, because an empty replica that took over
@@ -15,6 +16,36 @@ umask 077
 LC_ALL=C
 export LC_ALL
 
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 mode=
 case ${1:-} in
 --check | --over | --finish)
@@ -22,10 +53,10 @@ case ${1:-} in
   shift
   ;;
 esac
-[ $# -eq 2 ] || {
-  sed -n '4,7s/^# *//p' "$0" >&2
-  exit 2
-}
+for argument; do
+  case $argument in -*) misused "unknown argument $argument" ;; esac
+done
+[ $# -eq 2 ] || misused 'expected a node and a set'
 node=$1
 set_dir=$2
 
@@ -225,6 +256,7 @@ if [ "$mode" = --finish ]; then
   until_true "$node does not answer" begun
   run_id=$(cat "$data/restore.run" 2>/dev/null) || refuse "nothing was begun in $data here, or it has already finished: run this where the data of $node is stored"
   [ "$(info "$node" server run_id)" != "$run_id" ] || refuse "$node still runs as before: it was not stopped, and holds its old keys. Start again: restore.sh --over $node $set_dir"
+  would "wait until $node has loaded the snapshot and its replicas have copied it" 'allow failover again'
   finish
   exit 0
 fi
@@ -244,6 +276,7 @@ while read -r replica; do
   on "$replica" ping >/dev/null 2>&1 || refuse "$replica does not answer: it could take over, empty, when it comes back"
 done <"$work/replicas"
 say "shard $shard: $(told bytes) bytes of $(told node), into $node ($data)"
+would 'block failover' "move the files in $data aside, with their $keys keys, and install the snapshot" "stop $node, so that it starts with the snapshot"
 [ "$mode" != --check ] || exit 0
 
 # --- 3. Block failover

@@ -3,7 +3,7 @@
 # rejoins as a replica of its shard.
 #
 #   bootstrap.sh          applies the changes and prints each command
-#   bootstrap.sh --plan   only prints the commands
+#   bootstrap.sh --plan   only prints the commands; --dry-run does the same
 #   bootstrap.sh --replace-lost-shard SHARD [--plan]
 #                         the same, after a shard has lost every copy and its nodes have started empty: the others forget
 #                         the lost nodes, and the declared nodes take the slots. THIS ABANDONS THE DATA OF THE SHARD. Repeat the
@@ -16,25 +16,43 @@ umask 077
 LC_ALL=C
 export LC_ALL
 
-plan=no
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+plan=$dry_run
 replace=
 while [ $# -gt 0 ]; do
   case $1 in
   --plan) plan=yes ;;
   --replace-lost-shard)
-    replace="$replace ${2:-}"
     case ${2:-} in
-    '' | *[!0-9]* | 0?*) replace=usage ;;
+    '' | *[!0-9]* | 0?*) misused "$1 needs the number of a shard" ;;
     esac
-    [ $# -lt 2 ] || shift
+    replace="$replace $2"
+    shift
     ;;
-  *) replace=usage ;;
+  *) misused "unknown argument $1" ;;
   esac
   shift
-  if [ "$replace" = usage ]; then
-    echo "usage: ${0##*/} [--replace-lost-shard SHARD]... [--plan]" >&2
-    exit 2
-  fi
 done
 
 # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.

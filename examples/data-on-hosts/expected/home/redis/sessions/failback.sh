@@ -5,7 +5,7 @@
 # Run it when a zone is back. Until then the primaries share too few zones, and the next failure may stop the cluster (R-RD-06).
 #
 #   failback.sh          performs the failback
-#   failback.sh --plan   only shows what it would do
+#   failback.sh --plan   only shows what it would do; --dry-run does the same
 #
 # A shard whose declared primary is not reachable or not in sync is left as it is, and the exit status is 1.
 set -eu
@@ -13,15 +13,35 @@ umask 077
 LC_ALL=C
 export LC_ALL
 
-plan=no
-case ${1:-} in
-'') ;;
---plan) plan=yes ;;
-*)
-  echo "usage: ${0##*/} [--plan]" >&2
-  exit 2
-  ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+plan=$dry_run
+for argument; do
+  case $argument in
+  --plan) plan=yes ;;
+  *) misused "unknown argument $argument" ;;
+  esac
+done
 
 # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
 layout() {

@@ -2,27 +2,54 @@
 # Creates the secret files of the Redis Cluster sessions, with random passwords that hagen never sees. Run it once, on a trusted host.
 #
 #   secrets.sh DIRECTORY
+#   --dry-run   says which files it would write, and changes nothing
 #
 # Existing passwords are kept, and users.acl is regenerated from them. To change a password, delete its file and run this again.
 set -eu
 umask 077
-usage() { echo "usage: ${0##*/} DIRECTORY"; }
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 case $#:${1:-} in
-1:--help | 1:-h)
-  usage
-  exit 0
-  ;;
-1: | 1:-*)
-  usage >&2
-  exit 2
-  ;;
-1:*) ;;
-*)
-  usage >&2
-  exit 2
-  ;;
+1:-*) misused "unknown argument $1" ;;
+1:?*) ;;
+*) misused 'expected one directory' ;;
 esac
 directory=$1
+if [ "$dry_run" = yes ]; then
+  for file in app-password replica-password operator-password monitor-password; do
+    [ -s "$directory/$file" ] || echo "would make a password in $directory/$file"
+  done
+fi
+would "write users.acl and the other files that come from the passwords, in $directory"
 mkdir -p "$directory"
 cd "$directory"
 

@@ -5,22 +5,52 @@
 #   CANDIDATE is a member name from patronictl list. By default Patroni chooses the best one.
 #   Clients are held for at most 45 s, even if the switchover fails or this script is interrupted, killed or disconnected.
 #   The switchover aborts transactions that take longer than 2 s, and sessions that bypass the pool.
+#   --dry-run finds the primary and the pools, says what it would do, and changes nothing.
 #
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 
 pods=(postgres-main-0 postgres-main-1 postgres-main-2 )
 names=(postgres-main-0-east postgres-main-1-east postgres-main-2-east )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 k() { kubectl --namespace store "$@"; }
 
 candidate=()
 case ${1:-} in
-    -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
     '') ;;
     -*) misused "unknown argument $1" ;;
     *) candidate=(--candidate "$1") ;;
@@ -45,6 +75,7 @@ primary() {
 old=$(primary) || refuse 'there is no primary: check patronictl list'
 found=$(k get pods --selector=app.kubernetes.io/component=pool,app.kubernetes.io/instance=postgres-main,app.kubernetes.io/name=pgbouncer,app.kubernetes.io/part-of=store --field-selector=status.phase=Running --output='jsonpath={.items[*].metadata.name}') || fail 'the pods of the pool cannot be listed'
 read -r -a pools <<<"$found"
+would "hold the clients in ${pools[*]}, for at most 45 s" "hand over from ${names[old]} to ${1:-the member that Patroni chooses}"
 
 # SIGUSR1 is PAUSE and SIGUSR2 is RESUME: a pool releases its server connections and makes clients wait. A timer in each pod ends
 # the pause, even if this host fails.

@@ -3,23 +3,38 @@
 # because each holds one node, so nothing else would stop two copies of a shard from restarting at once.
 #
 #   roll.sh          restarts them
-#   roll.sh --plan   only shows which pods are outdated
+#   roll.sh --plan   only shows which pods it would restart; --dry-run does the same
 set -eu
 
-plan=no
-usage() { echo "usage: ${0##*/} [--plan]"; }
-case $#:${1:-} in
-0:) ;;
-1:--plan) plan=yes ;;
-1:--help | 1:-h)
-  usage
-  exit 0
-  ;;
-*)
-  usage >&2
-  exit 2
-  ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+plan=$dry_run
+for argument; do
+  case $argument in
+  --plan) plan=yes ;;
+  *) misused "unknown argument $argument" ;;
+  esac
+done
 kube() { kubectl --namespace store "$@"; }
 say() { printf '%s\n' "$*"; }
 

@@ -6,6 +6,8 @@
 #   recover.sh --end-look                    stops and removes that copy
 #   recover.sh TARGET [FROM] --replace       stops the cluster itself, keeps its volumes, and restores one member for you to check
 #   recover.sh --go-on                       after your check: takes a full backup, starts the other members, lets clients in
+#   recover.sh --archive-now                 archives the newest WAL of the primary, so that a restore reaches the last minutes
+#   --dry-run                                with any of these: chooses the backup, says what it would do, and changes nothing
 #
 # TARGET  --time 'YYYY-MM-DD HH:MM:SS+00'    the last moment that is kept
 #         --lsn LSN | --name RESTORE_POINT   the same, by position or by the name of a restore point
@@ -20,6 +22,37 @@
 # what this script stops. Run it where kubectl reaches the cluster; the README explains how.
 set -euo pipefail
 umask 077
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 
 object=postgres-catalog
 selector=app.kubernetes.io/component=database,app.kubernetes.io/instance=postgres-catalog,app.kubernetes.io/name=postgres,app.kubernetes.io/part-of=store
@@ -36,9 +69,7 @@ pgbackrest=(pgbackrest --stanza=catalog)
 say() { printf '%s\n' "$*"; }
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 kube() { kubectl "$@"; }
 k() { kube --namespace store "$@"; }
 # The same command as text, for messages that you can paste.
@@ -47,7 +78,7 @@ printf -v pasted '%q ' kubectl --namespace store
 # This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
 
-actions='--list --look --end-look --replace --go-on'
+actions='--list --look --end-look --replace --go-on --archive-now'
 restore=() action='' target='' from=()
 while [ $# -gt 0 ]; do
     case $1 in '' | *' '*) misused "unknown argument '$1'" ;; esac
@@ -206,6 +237,28 @@ inside() {
 # shellcheck disable=SC2016  # expanded in the pod
 ask() { inside "$1" sh -c 'PGPASSWORD=$PATRONI_SUPERUSER_PASSWORD exec /usr/lib/postgresql/16/bin/psql --no-psqlrc --host=/run/postgresql --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$0"' "$2"; }
 
+# PostgreSQL recognises a target time only by a later commit, and archives a WAL file only when it is full or archive_timeout ends.
+# archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
+archive_now() {
+    local segment deadline=$((SECONDS + 120))
+    would 'commit an empty transaction on the primary, switch to a new WAL file, and wait until the former one is archived'
+    ask "$1" 'SELECT txid_current()' >/dev/null
+    segment=$(ask "$1" 'SELECT pg_walfile_name(pg_switch_wal())')
+    until [ "$(ask "$1" "SELECT last_archived_wal COLLATE \"C\" >= '$segment' FROM pg_stat_archiver")" = t ]; do
+        [ "$SECONDS" -lt "$deadline" ] || fail "$segment is not archived after 120 s: the log of PostgreSQL says why archive_command fails"
+        sleep 1
+    done
+    say "the archive reaches the present ($segment): repeat the restore"
+}
+
+# unreached LOG: fails with the next step if PostgreSQL stopped because the archive ends before the target.
+unreached() {
+    case $1 in
+        *'recovery ended before configured recovery target was reached'*)
+            fail "the archive does not reach the target. After a recent mistake, its WAL is still on the primary: run ${0##*/} --archive-now (on hosts, on the primary member), then repeat this command. If that does not help, the target lies in the future or behind a gap: see --list" ;;
+    esac
+}
+
 # Runs pgBackRest in the pod that `witness` chose. Unsets the restore options, which a newly restored pod still has.
 reader=()
 backrest() {
@@ -260,8 +313,10 @@ looking() {
     until shown=$(k exec "job/$look" --container=look -- "$@" 2>/dev/null); do
         failed=$(k get job "$look" --output='jsonpath={.status.failed}')
         if [ "${failed:-0}" != 0 ]; then
-            k logs "job/$look" --tail=20 >&2
-            fail 'the job failed; "recovery ended before configured recovery target was reached" means that the archive ends before the target'
+            shown=$(k logs "job/$look" --tail=20) || true
+            say "$shown" >&2
+            unreached "$shown"
+            fail 'the job failed: its log is above'
         fi
         sleep 2
         waited=$((waited + 2))
@@ -271,10 +326,14 @@ looking() {
     done
 }
 
+# What the action does, for a dry run.
+steps=('list the backups')
+
 # witness POD: chooses where to read the repositories: in POD, or in an idle look job if no member runs.
 witness() {
     reader=("$1" --container=patroni)
     [ -z "$1" ] || return 0
+    would "create the job $look to read the repositories, because no member runs" "${steps[@]}"
     say 'no member runs: a job reads the repositories'
     end_look
     borrowed=yes
@@ -298,8 +357,10 @@ checked() {
 
 look() {
     local environment pod
+    steps=("restore up to $target in the job $look, in place of any earlier copy")
     pod=$(running) || pod=
     checked "$pod"
+    would "${steps[@]}"
     mapfile -d '' environment < <(settings pause)
     end_look
     k create job "$look" --from="cronjob/$look" --dry-run=client --output=yaml |
@@ -389,8 +450,11 @@ replace() {
     local environment pod waited=0 restarts
     k get "statefulset/$object" >/dev/null || refuse "there is no StatefulSet $object: apply it first"
     # Run all checks before stopping anything.
+    steps=("stop all members of $object, and suspend its CronJobs" 'keep their volumes, and delete the claims'
+        'delete the keys of the cluster from the consensus store' "restore ${pods[0]} up to $target, on a new timeline; all later writes are lost")
     pod=$(running) || pod=
     checked "$pod"
+    would "${steps[@]}"
     mapfile -d '' environment < <(settings promote)
     if [ -n "$pod" ]; then
         save "$pod"
@@ -504,6 +568,7 @@ go_on() {
         *) [ -n "$(recorded timeline)" ] || refuse 'nothing was replaced' ;;
     esac
     [ "$(recorded pending)" = no ] || refuse '--replace has not finished: repeat that command to continue'
+    would 'take a full backup' "start the other $followers members, and replace the pod ${pods[0]}" 'resume the CronJobs'
     # Back up before the others start. They are restored from the newest backup, and one from the abandoned history cannot follow.
     job=$full-tl$(ask "$leader" 'SELECT timeline_id FROM pg_control_checkpoint()')
     k get job "$job" >/dev/null 2>&1 || k create job "$job" --from="cronjob/$full" >/dev/null
@@ -527,7 +592,12 @@ case $action in
         witness "$pod"
         backrest info ;;
     --look) look ;;
-    --end-look) end_look ;;
+    --end-look)
+        would "delete the job $look, if there is one"
+        end_look ;;
     --replace) replace ;;
     --go-on) go_on ;;
+    --archive-now)
+        pod=$(primary) || refuse 'there is no primary: check patronictl list'
+        archive_now "$pod" ;;
 esac

@@ -1,24 +1,45 @@
 #!/bin/sh
 # Backs up Redis pages in home. Takes a snapshot of all keys, from an in-sync replica if there is one, and uploads it as
 # a set. The manifest is uploaded last, so a set without manifest.json is not a valid backup.
+#
+#   backup.sh   takes a backup now
+#   --dry-run   finds the nodes to read, checks the directories, says what it would do, and changes nothing
 set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: takes a backup now"; }
-case $#:${1:-} in
-0:) ;;
-1:--help | 1:-h)
-  usage
-  exit 0
-  ;;
-*)
-  usage >&2
-  exit 2
-  ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# -eq 0 ] || misused "unknown argument $1"
 
 # The declared layout: name host port bus shard rank first-slot last-slot zone. Rank 0 is the primary.
 layout() {
@@ -199,6 +220,29 @@ while read -r replica; do source=$replica; done <"$work/replicas"
 [ "$source" != "$owner" ] || [ "$(info "$owner" replication role)" = master ] || fail "$owner is not a primary yet"
 printf '0 %s 0-16383\n' "$source" >"$work/sources"
 
+# writable NAME DIRECTORY: succeeds if this account can write to the directory, or can create it. Otherwise it says what to do.
+writable() {
+  nearest=$2
+  until [ -e "$nearest" ]; do nearest=$(dirname "$nearest"); done
+  if [ -d "$nearest" ] && [ -w "$nearest" ] && [ -x "$nearest" ]; then return 0; fi
+  account=$(id -un)
+  {
+    say "$1: $account cannot write to $2, because of $nearest ($(stat -L -c '%F of %U, mode %a' "$nearest"))."
+    say "$1: as root, run: install -d -o $account -m 0700 '$2'"
+    say "$1: $account must be able to enter every directory above it. For a network share, create it on the file server, for uid $(id -u)."
+  } >&2
+  return 1
+}
+
+if [ "$dry_run" = yes ]; then
+  failed=0
+  while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
+  printf 'would write to %s at %s\n' disk /srv/redis-backup/redis/cache/home/pages
+  writable disk /srv/redis-backup/redis/cache/home/pages || failed=$((failed + 1))
+  [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
+fi
+would 'delete the expired sets, except in a destination that is immutable'
+
 # --- 2. Snapshot all shards at once
 dump() {
   timeout 3600 redis-cli -e -h "$(field "$2" 2)" -p "$(field "$2" 3)" --user operator --tls --cacert /etc/redis/tls/ca.crt --cert /etc/redis/tls/tls.crt --key /etc/redis/tls/tls.key --rdb "$set_dir/shard-$1.rdb" </dev/null >"$work/dump-$1" 2>&1 ||
@@ -241,6 +285,9 @@ upload_1() (
   export BACKUP_PASSPHRASE
   to=disk
   base=/srv/redis-backup/redis/cache/home/pages
+  writable "$to" "$base"
+  # Other stores may keep their backups below the same directories, so only the last one is private.
+  (umask 022 && mkdir -p "$(dirname "$base")")
   object() {
     mkdir -p "$(dirname "$base/$2")"
     # Rename the file only when it is complete and on disk.

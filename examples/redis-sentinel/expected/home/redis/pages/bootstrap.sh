@@ -3,7 +3,7 @@
 # assigns no roles: each node gets its role from the sentinels (start.sh).
 #
 #   bootstrap.sh          applies the changes and prints each command
-#   bootstrap.sh --plan   only prints the commands
+#   bootstrap.sh --plan   only prints the commands; --dry-run does the same
 #   bootstrap.sh --forget-lost [--plan]
 #                         the same, after EVERY copy is lost and no node runs: the sentinels forget their replicas, so that their
 #                         primary can start empty. THIS ABANDONS ALL DATA IN REDIS. To restore a snapshot, run restore.sh next
@@ -16,16 +16,35 @@ umask 077
 LC_ALL=C
 export LC_ALL
 
-plan=no
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+plan=$dry_run
 forget=no
 for option in "$@"; do
   case $option in
   --plan) plan=yes ;;
   --forget-lost) forget=yes ;;
-  *)
-    echo "usage: ${0##*/} [--forget-lost] [--plan]" >&2
-    exit 2
-    ;;
+  *) misused "unknown argument $option" ;;
   esac
 done
 

@@ -3,6 +3,7 @@
 # after every copy is lost, or to test a backup. Run it on that node's host, before any node has started.
 #
 #   restore.sh NODE SNAPSHOT       SNAPSHOT: shard-0.rdb of a set, with its manifest.json next to it; decrypt it first if needed
+#   --dry-run                      makes the same checks, says what it would do, and changes nothing
 #
 # It refuses (exit 3) if the sentinels name another node or know replicas, or if the directory holds data. Afterwards, start the
 # units of the nodes. The others copy from this one.
@@ -10,10 +11,41 @@ set -eu
 umask 077
 LC_ALL=C
 export LC_ALL
-if [ $# -ne 2 ]; then
-  echo "usage: ${0##*/} NODE SNAPSHOT" >&2
-  exit 2
-fi
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+for argument; do
+  case $argument in -*) misused "unknown argument $argument" ;; esac
+done
+[ $# -eq 2 ] || misused 'expected a node and a snapshot'
 node=$1
 snapshot=$2
 
@@ -214,6 +246,7 @@ known=$(awk '$5 > most { most = $5 } END { print most + 0 }' "$work/named")
 for file in "$data/redis-state.conf" "$data/dump.rdb" "$data/appendonlydir"; do
   [ ! -e "$file" ] || refuse "$file exists: move it away first"
 done
+would "copy $snapshot into $data, for $node to load when it starts"
 # Use the snapshot as the base of the append-only file, because Redis then ignores dump.rdb.
 mkdir "$data/appendonlydir"
 cp "$snapshot" "$data/appendonlydir/appendonly.aof.1.base.rdb"

@@ -1,16 +1,47 @@
 #!/usr/bin/env bash
-# Takes a backup: backup.sh full|diff|incr. Every member has the timer, but only the current primary takes the backup. It reads
+# Takes a backup. Every member has the timer, but only the current primary takes the backup. It reads
 # a standby's files through that member's pgBackRest server, to keep reading and compression off the primary. If no standby can be
 # read, it reads its own files and reports that.
+#
+#   backup.sh full|diff|incr   takes a backup of that type into every repository
+#   --dry-run                  asks Patroni who is primary, says what it would do, and changes nothing
 set -euo pipefail
 umask 077
 
-usage() { echo "usage: ${0##*/} full|diff|incr"; }
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 type=${1:-}
 case $#:$type in
     1:full | 1:diff | 1:incr) ;;
-    1:--help | 1:-h) usage; exit 0 ;;
-    *) usage >&2; exit 2 ;;
+    *) misused 'expected one of full, diff and incr' ;;
 esac
 config=/etc/patroni/pgbackrest.conf
 stanza=catalog
@@ -34,6 +65,9 @@ esac
 
 # The password for the socket connection. Pass it in the environment, never on a command line.
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment file}
+
+would "create the stanza $stanza where it is missing" "take a backup of type $type into each of these repositories: ${repositories[*]}" \
+    'let pgBackRest delete the backups that are older than the retention'
 
 # Succeeds if another pgBackRest holds the lock. An unwritable lock file gives a similar error but never clears. In that case the
 # backup fails, and pgBackRest names the file (F-PG-18).

@@ -7,9 +7,49 @@
 #   After kill -9 the checks stay off. Turn them on with systemctl reload hagen-main-haproxy.
 #   It refuses unless Patroni is paused, because HAProxy would not notice a new primary.
 #   Run it as root on every router host, in a separate terminal.
+#   --dry-run makes the same checks, says what it would do, and changes nothing.
 #
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+seconds=300
+case ${1:-} in
+    '') ;;
+    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
+    *) seconds=$((10#$1)) ;;
+esac
+[ $# -le 1 ] || misused "expected at most one argument"
+if [ "$seconds" -lt 1 ] || [ "$seconds" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
 
 socket=/run/hagen-main-haproxy/admin.sock
 # The Patroni REST URL of each member.
@@ -17,7 +57,6 @@ rests=(https://10.1.1.11:8008 https://10.1.2.11:8008 https://10.1.3.11:8008 )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
 # ask COMMAND: HAProxy's answer.
@@ -61,16 +100,6 @@ paused() {
     return "$status"
 }
 
-seconds=300
-case ${1:-} in
-    -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
-    '') ;;
-    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
-    *) seconds=$((10#$1)) ;;
-esac
-[ $# -le 1 ] || misused "expected at most one argument"
-if [ "$seconds" -lt 1 ] || [ "$seconds" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
-
 [ -S "$socket" ] || fail "$socket does not exist: HAProxy does not run, or has not read this haproxy.cfg yet (systemctl reload hagen-main-haproxy)"
 state=0
 paused || state=$?
@@ -87,6 +116,8 @@ mapfile -t servers <<<"$found"
 if [ "$(printf '%s\n' "${servers[@]}" | grep -c '^primary/')" -gt 1 ]; then
     refuse "HAProxy here sees more than one primary: wait until a change of roles is over"
 fi
+
+would "suspend the health checks of ${servers[*]} until Patroni is resumed, for at most $seconds s"
 
 go_on() {
     local server said bad=0

@@ -4,12 +4,30 @@
 #   start-over.sh                    resets only this member; stop Patroni here first
 #   start-over.sh --forget-cluster   also deletes the cluster's keys from the consensus store, so that the next start creates
 #                                    the cluster from patroni.yml; stop Patroni on all members of this region first
+#   --dry-run                        makes the same checks, says what it would do, and changes nothing
 #
 # Use it when a member cannot rewind, after recover.sh --replace on another member, and when a region returns as a standby.
 # Patroni reads the standby settings only when it creates a cluster (F-PT-11).
 # Run it as the PostgreSQL account, with the environment file. The README explains how.
 set -euo pipefail
 umask 077
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
 
 bin=/usr/lib/postgresql/16/bin
 data=/var/lib/postgresql/16/main
@@ -23,11 +41,7 @@ rests=(https://10.1.1.11:8008 https://10.1.2.11:8008 https://10.1.3.11:8008 )
 say() { printf '%s\n' "$*"; }
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-
-# The comment before the first line of code is the help text.
-usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 
 ctl() { patronictl -c "$configuration" "$@"; }
 
@@ -64,13 +78,12 @@ nobody_runs() {
     esac
 }
 
-# Move old data aside, never delete it: it may hold the only copy of some writes.
-aside() {
-    place=
-    if [ ! -d "$data" ] || [ -z "$(ls -A --ignore=lost+found -- "$data")" ]; then
-        say "there is no data in $data"
-        return 0
-    fi
+# has_data: succeeds if the data directory holds anything.
+has_data() { [ -d "$data" ] && [ -n "$(ls -A --ignore=lost+found -- "$data")" ]; }
+
+# movable: refuses if the old data cannot be moved aside.
+movable() {
+    has_data || return 0
     if [ -L "$data" ] || mountpoint -q -- "$data"; then
         refuse "$data is a link or a mount point, so it cannot be moved aside. Mount an empty volume, and use a directory below the mount point"
     fi
@@ -81,6 +94,16 @@ aside() {
             refuse "a tablespace holds old data: move the content of $(readlink -- "$tablespace") to a safe place, and keep the empty directory"
         fi
     done
+}
+
+# Move old data aside, never delete it: it may hold the only copy of some writes.
+aside() {
+    place=
+    if ! has_data; then
+        say "there is no data in $data"
+        return 0
+    fi
+    movable
     place=$data.$(date -u +%Y%m%dT%H%M%SZ)
     mv -- "$data" "$place" || fail "cannot move $data; its parent directory must belong to the account"
     mkdir -m 0700 -- "$data"
@@ -99,15 +122,32 @@ forget_cluster() {
     esac
 }
 
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
 
 [ $# -le 1 ] || misused 'expected at most one argument'
 case ${1:-} in
     '') nobody_runs ;;
     --forget-cluster)
         nobody_runs everywhere ;;
-    --help | -h) usage; exit 0 ;;
     *) misused "unknown argument $1" ;;
 esac
+movable
+steps=("move nothing, because $data holds no data")
+if has_data; then steps=("move $data to $data.TIME, and leave an empty directory"); fi
+[ -z "${1:-}" ] || steps+=("delete the keys of $scope from the consensus store")
+would "${steps[@]}"
 # Keep this order: an empty member with the old keys only waits, but old data without keys would become the leader.
 aside
 [ -z "${1:-}" ] || forget_cluster

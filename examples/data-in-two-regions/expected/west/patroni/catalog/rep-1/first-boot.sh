@@ -1,16 +1,37 @@
 #!/usr/bin/env bash
 # Prepares host rep-1 for cluster catalog: creates the directories and checks all other prerequisites. It starts nothing and
-# writes no secret, and you can run it again. As root it also sets owners. For a test, run it as an unprivileged
-# user.
+# writes no secret. You can run it again at any time: it leaves alone what is right. As root it also sets owners. For a test, run
+# it as an unprivileged user.
+#
+#   first-boot.sh   prepares this host, and reports what is missing
+#   --dry-run       makes the same checks, says which directories it would create or change, and changes nothing
+#
+# Exit status 0: ready. 1: something is missing. 2: wrong usage.
 set -euo pipefail
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: creates the directories of this host, and reports what is missing"; }
-case $#:${1:-} in
-    0:) ;;
-    1:--help | 1:-h) usage; exit 0 ;;
-    *) usage >&2; exit 2 ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+[ $# -eq 0 ] || misused "unknown argument $1"
 
 problems=0
 complain() {
@@ -24,20 +45,63 @@ if [ "$(id -u)" = 0 ]; then
     root=true
 fi
 
-# directory PATH OWNER MODE
+# as OWNER COMMAND…: runs a command as that account. A network share may give root fewer rights than the account (root squash).
+as() {
+    if "$root"; then (cd / && runuser -u "$1" -- "${@:2}"); else "${@:2}"; fi
+}
+
+# directory PATH OWNER MODE [shared]: changes only what differs. A step may fail, as long as the owner can write there in the end.
 directory() {
-    if "$root"; then
-        if ! id -u "$2" >/dev/null 2>&1; then
-            complain "there is no account $2"
+    local path=$1 owner=$2 mode=$3 shared=${4:-} own state uid has name why=''
+    if ! "$root"; then
+        own=$(id -u)
+        owner=$(id -un 2>/dev/null) || owner=$own
+    elif ! own=$(id -u "$owner" 2>/dev/null); then
+        complain "there is no account $owner"
+        return
+    fi
+    if [ ! -d "$path" ] && ! as "$owner" test -d "$path"; then
+        if [ "$dry_run" = yes ]; then
+            echo "would create $path for $owner, with mode $mode"
             return
         fi
-        # Change the owner of this directory only, not of its parents.
-        mkdir -p -- "$1"
-        chown "$2:" -- "$1"
-    else
-        mkdir -p -- "$1"
+        # On a share, the account tries first: what a squashed root creates belongs to nobody.
+        if ! { [ -n "$shared" ] && as "$owner" mkdir -p -- "$path" 2>/dev/null; } && ! why=$(mkdir -p -- "$path" 2>&1) &&
+            ! as "$owner" mkdir -p -- "$path" 2>/dev/null; then
+            complain "cannot create $path ($why): create it for $owner (uid $own) with mode $mode; for a network share, do that on the file server"
+            return
+        fi
     fi
-    chmod "$3" -- "$1"
+    if ! state=$(stat -L -c '%u %a %U' -- "$path" 2>/dev/null || as "$owner" stat -L -c '%u %a %U' -- "$path"); then
+        complain "cannot look at $path"
+        return
+    fi
+    read -r uid has name <<<"$state"
+    # Never take a shared directory from another account: that may be this account on another member, with another uid.
+    if [ -z "$shared" ] || [ "$uid" = 0 ] || [ "$uid" = "$own" ]; then
+        if "$root" && [ "$uid" != "$own" ]; then
+            if [ "$dry_run" = yes ]; then
+                echo "would give $path to $owner, with mode $mode"
+                return
+            fi
+            # Change the owner of this directory only, not of its parents.
+            if why=$(chown "$owner:" -- "$path" 2>&1); then uid=$own name=$owner; fi
+        fi
+        # chmod keeps a set-group-ID bit that the directory has inherited, so that bit alone is no difference.
+        if [ "$uid" = "$own" ] && [ $((8#$has & (8#$mode | 8#777))) != $((8#$mode)) ]; then
+            if [ "$dry_run" = yes ]; then
+                echo "would change the mode of $path from $has to $mode"
+                return
+            fi
+            if why=$(chmod "$mode" -- "$path" 2>&1 || as "$owner" chmod "$mode" -- "$path" 2>&1); then has=$mode why=''; fi
+        fi
+    fi
+    if ! as "$owner" test -w "$path" || ! as "$owner" test -x "$path"; then
+        complain "$owner (uid $own) cannot write to $path, which belongs to $name (uid $uid) and has mode $has${why:+ ($why)}." \
+            "Give it to uid $own with mode $mode, and let that uid enter the directories above it. For a network share, do that on the file server, and use the same uid on all members"
+    elif [ "$mode" = 0700 ] && { [ "$uid" != "$own" ] || [ $((8#$has & 8#077)) != 0 ]; }; then
+        complain "$path must belong to $owner and have mode 0700, but it belongs to $name and has mode $has${why:+ ($why)}"
+    fi
 }
 
 directory /var/lib/etcd/hagen etcd 0700
@@ -50,7 +114,7 @@ directory /run/postgresql/pgbackrest-catalog postgres 0770
 
 # The account test-restores backups and moves old data aside next to the data directory.
 beside=/var/lib/postgresql/16
-if "$root" && [ "$(stat -c %U -- "$beside")" != "$account" ]; then
+if "$root" && [ -d "$beside" ] && [ "$(stat -c %U -- "$beside")" != "$account" ]; then
     complain "$beside must belong to $account"
 fi
 
@@ -199,8 +263,9 @@ if state=$(curl --silent --fail --max-time 5 --insecure https://10.2.1.21:8008/c
         complain "$confirm standbys confirm commits, and the blueprint requires $wanted or more (replication: $mode): check patronictl list, and synchronous_mode in patronictl show-config"
 fi
 
+[ "$dry_run" = no ] || echo 'dry run: nothing was changed'
 if [ "$problems" -gt 0 ]; then
     echo "first-boot: $problems to fix before the first start" >&2
     exit 1
 fi
-echo 'first-boot: ready'
+[ "$dry_run" = yes ] || echo 'first-boot: ready'

@@ -1,16 +1,43 @@
 #!/usr/bin/env bash
 # Makes this region a subscriber of the primary one: copies the schema, then subscribes. Run it on the primary member
 # of this region. A subscriber receives neither DDL nor sequences and cannot be promoted (R-PG-28).
+#
+#   subscribe.sh   subscribes, unless this region has subscribed already
+#   --dry-run      makes the same checks here, says what it would do, and changes nothing
 set -euo pipefail
 umask 077
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: subscribes this region to the primary one"; }
-case $#:${1:-} in
-    0:) ;;
-    1:--help | 1:-h) usage; exit 0 ;;
-    *) usage >&2; exit 2 ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# -eq 0 ] || misused "unknown argument $1"
 # Without a timeout, each connection to a lost region hangs for more than two minutes.
 export PGCONNECT_TIMEOUT=10
 
@@ -47,6 +74,9 @@ fi
 
 # An earlier run may have stopped after it copied the schema.
 tables=$(here --command="SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'")
+steps=("advance the slot at $endpoint to the present" "create the subscription $subscription, which copies all rows")
+[ "$tables" != 0 ] || steps=("copy the schema of $database from $endpoint" "${steps[@]}")
+would "${steps[@]}"
 if [ "$tables" != 0 ]; then
     echo "there are $tables tables here already: skipping the schema copy; compare the schemas"
 else

@@ -9,6 +9,7 @@
 #   subscriber.sh take-over --fenced
 #                                  drops the subscription and advances every sequence past the highest value in its column; with
 #                                  --fenced you confirm that the other region can no longer accept writes
+#   --dry-run                      with refresh, sequences or take-over: shows the status and what it would do, and changes nothing
 #
 # Exit status 0: healthy, or done. 1: failed, or differences found. 2: wrong usage.
 set -euo pipefail
@@ -26,11 +27,40 @@ subscription=hagen
 margin=10000
 tls='sslmode=verify-full sslrootcert='/etc/hagen/tls/ca.crt
 
-usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
-case "${1:-} ${2:-}" in
-    'status ' | 'compare ' | 'refresh ' | 'sequences ' | 'take-over --fenced') ;;
-    '--help ' | '-h ') usage; exit 0 ;;
-    *) usage >&2; exit 2 ;;
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+case $#:$* in
+    1:status | 1:compare | 1:refresh | 1:sequences | '2:take-over --fenced') ;;
+    1:take-over) [ "$dry_run" = yes ] || misused 'take-over needs --fenced' ;;
+    *) misused 'expected status, compare, refresh, sequences or take-over --fenced' ;;
 esac
 variable=HAGEN_APPLICATION_PASSWORD
 application_password=${!variable:?$variable is missing in the environment}
@@ -142,10 +172,17 @@ take_over() {
     echo 'now: add what compare last reported as missing here (roles, large objects). Then send the services here'
 }
 
-case "${1:-} ${2:-}" in
-    'status ') status ;;
-    'compare ') compare ;;
-    'refresh ') here --command="ALTER SUBSCRIPTION $subscription REFRESH PUBLICATION" && status ;;
-    'sequences ') sequences ;;
-    'take-over --fenced') take_over ;;
+case $dry_run:$1 in yes:refresh | yes:sequences | yes:take-over) status ;; esac
+case $1 in
+    status) status ;;
+    compare) compare ;;
+    refresh)
+        would "start to replicate the tables that are new in the publication of $endpoint"
+        here --command="ALTER SUBSCRIPTION $subscription REFRESH PUBLICATION" && status ;;
+    sequences)
+        would "set every sequence here to its value at $endpoint, plus $margin"
+        sequences ;;
+    take-over)
+        would "drop the subscription $subscription" 'advance every sequence past the highest value in its column'
+        take_over ;;
 esac

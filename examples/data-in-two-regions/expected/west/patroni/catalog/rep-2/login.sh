@@ -6,9 +6,41 @@
 #   login.sh end ROLE [SECONDS]    disables the login; refuses if ROLE was active in the last SECONDS (default: 60).
 #                                  Closes connections that were idle for longer, such as those of a pool
 #   login.sh list                  lists the roles that may log in, with their connection counts
+#   --dry-run                      makes the same checks, reads no password, and changes nothing
 #
 # Passwords go to the server on standard input, with server logging off, so they appear on no command line and in no log.
 set -euo pipefail
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
 
 psql=/usr/lib/postgresql/16/bin/psql
 database=orders
@@ -16,8 +48,6 @@ database=orders
 keep='postgres replicator rewinder monitor'
 
 refuse() { printf 'login.sh: refused: %s\n' "$*" >&2; exit 3; }
-usage() { sed -n '4,8s/^# \{0,1\}//p' -- "$0"; }
-misused() { printf 'login.sh: %s\n' "$*" >&2; usage >&2; exit 2; }
 ask() {
     "$psql" --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 --host=/run/postgresql --port=5432 \
         --username=postgres --set=role="${role:-}" --set=database="$database" --dbname="$database" "$@"
@@ -32,7 +62,6 @@ case $action in
         case ${3:-60} in '' | *[!0-9]*) misused "SECONDS must be a number" ;; esac
         case $role in '' | *[!a-z0-9_]* | [0-9]* | pg_*) misused "a role name may contain only lower-case letters, digits and underscores" ;; esac
         ;;
-    --help | -h) usage; exit 0 ;;
     *) misused "expected set, add, end or list" ;;
 esac
 export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment}
@@ -49,6 +78,7 @@ quiet="SET log_statement = 'none'; SET log_min_duration_statement = -1; SET log_
 case $action in
     set)
         [ "$(ask <<<"SELECT count(*) FROM pg_roles WHERE rolname = :'role'")" = 1 ] || refuse "there is no role $role"
+        would "set the password of $role"
         password
         ask <<SQL
 \set password \`printenv NEW_PASSWORD\`
@@ -59,6 +89,7 @@ SQL
         ;;
     add)
         case " $keep " in *" $role "*) refuse "$role is not a service login" ;; esac
+        would "let $role log in with the given password, as the owner of $database"
         password
         ask <<SQL
 \set password \`printenv NEW_PASSWORD\`
@@ -81,6 +112,7 @@ SQL
         # A pool keeps idle connections open, so use their last activity to decide whether the role is in use.
         used=$(ask --set=idle="${3:-60}" <<<"SELECT count(*) FROM pg_stat_activity WHERE usename = :'role' AND (state <> 'idle' OR state_change > clock_timestamp() - make_interval(secs => :idle))")
         [ "$used" = 0 ] || refuse "$used connections of $role are in use, or were in the last ${3:-60} s"
+        would "disable the login $role, and close its idle connections"
         ask >/dev/null <<'SQL'
 ALTER ROLE :"role" NOLOGIN PASSWORD NULL;
 SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = :'role';

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Promotes this region to primary. Writes in east that this region has not received are lost.
 #
-#   promote.sh --plan      shows the current state and the planned change
+#   promote.sh --plan      shows the current state and the planned change; --dry-run does the same
 #   promote.sh --fenced    promotes; you confirm that the old region can no longer accept writes
 #
 # Two regions that both accept writes cannot be merged again. A silent region may still be running: its clients may still
@@ -10,6 +10,23 @@
 # Run it on any member of this region, as the PostgreSQL account, with the environment file. The README explains how.
 set -euo pipefail
 umask 077
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
 
 bin=/usr/lib/postgresql/16/bin
 data=/var/lib/postgresql/16/main
@@ -23,11 +40,7 @@ rests=(https://10.2.1.11:8008 https://10.2.2.11:8008 https://10.2.3.11:8008 )
 say() { printf '%s\n' "$*"; }
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-
-# The comment before the first line of code is the help text.
-usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 
 ctl() { patronictl -c "$configuration" "$@"; }
 
@@ -64,13 +77,12 @@ nobody_runs() {
     esac
 }
 
-# Move old data aside, never delete it: it may hold the only copy of some writes.
-aside() {
-    place=
-    if [ ! -d "$data" ] || [ -z "$(ls -A --ignore=lost+found -- "$data")" ]; then
-        say "there is no data in $data"
-        return 0
-    fi
+# has_data: succeeds if the data directory holds anything.
+has_data() { [ -d "$data" ] && [ -n "$(ls -A --ignore=lost+found -- "$data")" ]; }
+
+# movable: refuses if the old data cannot be moved aside.
+movable() {
+    has_data || return 0
     if [ -L "$data" ] || mountpoint -q -- "$data"; then
         refuse "$data is a link or a mount point, so it cannot be moved aside. Mount an empty volume, and use a directory below the mount point"
     fi
@@ -81,6 +93,16 @@ aside() {
             refuse "a tablespace holds old data: move the content of $(readlink -- "$tablespace") to a safe place, and keep the empty directory"
         fi
     done
+}
+
+# Move old data aside, never delete it: it may hold the only copy of some writes.
+aside() {
+    place=
+    if ! has_data; then
+        say "there is no data in $data"
+        return 0
+    fi
+    movable
     place=$data.$(date -u +%Y%m%dT%H%M%SZ)
     mv -- "$data" "$place" || fail "cannot move $data; its parent directory must belong to the account"
     mkdir -m 0700 -- "$data"
@@ -99,6 +121,12 @@ forget_cluster() {
     esac
 }
 
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
 
 # The members of all other regions: none of them may be primary.
 other_rests=(https://10.1.1.11:8008 https://10.1.2.11:8008 https://10.1.3.11:8008 )
@@ -108,10 +136,10 @@ old_region=east
 [ $# -le 1 ] || misused 'expected one argument'
 case ${1:-} in
     --plan | --fenced) ;;
-    --help | -h) usage; exit 0 ;;
-    '') usage >&2; exit 2 ;;
+    '') [ "$dry_run" = yes ] || { usage >&2; exit 2; } ;;
     *) misused "unknown argument $1" ;;
 esac
+[ "$dry_run" = no ] || set -- --plan
 
 # leader ROLE: prints the REST URL of the standby leader or primary of this region. Fails if there is none.
 leader() {

@@ -7,9 +7,49 @@
 #   the README describes. Until then it changes nothing. It waits up to SECONDS (default: 600, maximum: 3600).
 #   Clients are held for at most 45 s, even if the switchover fails or this script is interrupted or killed.
 #   The switchover aborts transactions that take longer than 3 s, and sessions that bypass the pool.
+#   --dry-run makes the same checks, says what it would do, and changes nothing.
 #
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 set -euo pipefail
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+patience=600
+case ${1:-} in
+    '') ;;
+    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
+    *) patience=$((10#$1)) ;;
+esac
+[ $# -le 1 ] || misused "expected at most one argument"
+if [ "$patience" -lt 1 ] || [ "$patience" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
 
 socket=/run/hagen-main-haproxy/admin.sock
 pidfile=/run/postgresql/pgbouncer-main.pid
@@ -18,7 +58,6 @@ rests=(https://10.0.1.11:8008 https://10.0.2.11:8008 https://10.0.3.11:8008 )
 
 say() { printf '%s\n' "$*"; }
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
 
 # ask COMMAND: HAProxy's answer.
@@ -71,22 +110,13 @@ leads() {
     [ -n "$leader" ] && [ "$(grep '^primary/' <<<"$found")" = "primary/$leader" ]
 }
 
-patience=600
-case ${1:-} in
-    -h | --help) sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; exit 0 ;;
-    '') ;;
-    *[!0-9]* | ?????*) misused "$1: expected 1 to 3600 seconds" ;;
-    *) patience=$((10#$1)) ;;
-esac
-[ $# -le 1 ] || misused "expected at most one argument"
-if [ "$patience" -lt 1 ] || [ "$patience" -gt 3600 ]; then misused "expected 1 to 3600 seconds"; fi
-
 pid=$(cat -- "$pidfile" 2>/dev/null) || fail "$pidfile does not exist: PgBouncer does not run here"
 kill -0 "$pid" 2>/dev/null || fail "PgBouncer does not run here, or you are neither root nor its account"
 [ -S "$socket" ] || fail "$socket does not exist: HAProxy does not run here"
 state=$(cluster) || refuse "no Patroni answers"
 leads "$state" || refuse "HAProxy here has no primary, or a different one than Patroni: wait until they agree"
 
+would "wait up to $patience s for a scheduled switchover" "pause PgBouncer (process $pid) during it, for at most 45 s"
 say "waits for a switchover that is scheduled"
 end=$((SECONDS + patience))
 until at=$(scheduled "$state") && [ -n "$at" ] && left=$(($(date -d "$at" +%s) - $(date +%s))) && [ "$left" -le 15 ]; do

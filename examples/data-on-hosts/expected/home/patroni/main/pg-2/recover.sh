@@ -5,6 +5,8 @@
 #   recover.sh TARGET [FROM] --look          restores a separate copy on this host up to the target, for you to read
 #   recover.sh --end-look                    stops and removes that copy
 #   recover.sh TARGET [FROM] --replace       restores the cluster itself; stop Patroni on all members first
+#   recover.sh --archive-now                 on the primary: archives the newest WAL, so that a restore reaches the last minutes
+#   --dry-run                                with any of these: chooses the backup, says what it would do, and changes nothing
 #
 # TARGET  --time 'YYYY-MM-DD HH:MM:SS+00'    the last moment that is kept
 #         --lsn LSN | --name RESTORE_POINT   the same, by position or by the name of a restore point
@@ -19,6 +21,23 @@
 set -euo pipefail
 umask 077
 
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+
 bin=/usr/lib/postgresql/16/bin
 data=/var/lib/postgresql/16/main
 configuration=/etc/patroni/patroni.yml
@@ -31,11 +50,7 @@ rests=(https://10.0.1.11:8008 https://10.0.2.11:8008 https://10.0.3.11:8008 )
 say() { printf '%s\n' "$*"; }
 # Exit status 1: failed. 2: wrong usage. 3: refused, and nothing was changed.
 fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
-misused() { printf '%s: %s; see --help\n' "${0##*/}" "$*" >&2; exit 2; }
 refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
-
-# The comment before the first line of code is the help text.
-usage() { sed -n '2,/^[^#]/{/^#/s/^# \{0,1\}//p}' -- "$0"; }
 
 ctl() { patronictl -c "$configuration" "$@"; }
 
@@ -72,13 +87,12 @@ nobody_runs() {
     esac
 }
 
-# Move old data aside, never delete it: it may hold the only copy of some writes.
-aside() {
-    place=
-    if [ ! -d "$data" ] || [ -z "$(ls -A --ignore=lost+found -- "$data")" ]; then
-        say "there is no data in $data"
-        return 0
-    fi
+# has_data: succeeds if the data directory holds anything.
+has_data() { [ -d "$data" ] && [ -n "$(ls -A --ignore=lost+found -- "$data")" ]; }
+
+# movable: refuses if the old data cannot be moved aside.
+movable() {
+    has_data || return 0
     if [ -L "$data" ] || mountpoint -q -- "$data"; then
         refuse "$data is a link or a mount point, so it cannot be moved aside. Mount an empty volume, and use a directory below the mount point"
     fi
@@ -89,6 +103,16 @@ aside() {
             refuse "a tablespace holds old data: move the content of $(readlink -- "$tablespace") to a safe place, and keep the empty directory"
         fi
     done
+}
+
+# Move old data aside, never delete it: it may hold the only copy of some writes.
+aside() {
+    place=
+    if ! has_data; then
+        say "there is no data in $data"
+        return 0
+    fi
+    movable
     place=$data.$(date -u +%Y%m%dT%H%M%SZ)
     mv -- "$data" "$place" || fail "cannot move $data; its parent directory must belong to the account"
     mkdir -m 0700 -- "$data"
@@ -107,6 +131,19 @@ forget_cluster() {
     esac
 }
 
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
 
 pgbackrest=(pgbackrest --config=/etc/patroni/pgbackrest.conf --stanza=main)
 run=/run/postgresql
@@ -115,7 +152,7 @@ look=/var/lib/postgresql/16/main-look
 look_socket=/run/postgresql/look-main
 user=postgres
 
-actions='--list --look --end-look --replace'
+actions='--list --look --end-look --replace --archive-now'
 restore=() action='' target='' from=()
 while [ $# -gt 0 ]; do
     case $1 in '' | *' '*) misused "unknown argument '$1'" ;; esac
@@ -271,6 +308,28 @@ export PGPASSWORD=${PATRONI_SUPERUSER_PASSWORD:?is missing in the environment fi
 
 ask() { "$bin/psql" --no-psqlrc --host="$1" --port="$port" --username="$user" --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$2"; }
 
+# PostgreSQL recognises a target time only by a later commit, and archives a WAL file only when it is full or archive_timeout ends.
+# archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
+archive_now() {
+    local segment deadline=$((SECONDS + 120))
+    would 'commit an empty transaction on the primary, switch to a new WAL file, and wait until the former one is archived'
+    ask "$1" 'SELECT txid_current()' >/dev/null
+    segment=$(ask "$1" 'SELECT pg_walfile_name(pg_switch_wal())')
+    until [ "$(ask "$1" "SELECT last_archived_wal COLLATE \"C\" >= '$segment' FROM pg_stat_archiver")" = t ]; do
+        [ "$SECONDS" -lt "$deadline" ] || fail "$segment is not archived after 120 s: the log of PostgreSQL says why archive_command fails"
+        sleep 1
+    done
+    say "the archive reaches the present ($segment): repeat the restore"
+}
+
+# unreached LOG: fails with the next step if PostgreSQL stopped because the archive ends before the target.
+unreached() {
+    case $1 in
+        *'recovery ended before configured recovery target was reached'*)
+            fail "the archive does not reach the target. After a recent mistake, its WAL is still on the primary: run ${0##*/} --archive-now (on hosts, on the primary member), then repeat this command. If that does not help, the target lies in the future or behind a gap: see --list" ;;
+    esac
+}
+
 end_look() {
     if [ -f "$look/postmaster.pid" ]; then
         "$bin/pg_ctl" --pgdata="$look" --mode=immediate --wait stop >/dev/null || true
@@ -312,6 +371,9 @@ look() {
     temporary=$(mktemp)
     trap 'rm -f -- "$temporary"' EXIT
     checked "$temporary"
+    # A real run first removes an earlier copy, which makes room.
+    if [ "$dry_run" = yes ] && [ ! -d "$look" ]; then room "${look%/*}"; fi
+    would "restore that backup into $look, in place of any earlier copy" "replay the WAL up to $target, in a server without a TCP port"
     end_look
     room "${look%/*}"
     mkdir -p -- "$look" "$look_socket"
@@ -327,12 +389,14 @@ look() {
     if ! "$bin/pg_ctl" --pgdata="$look" --wait --timeout=86400 --log="$look_socket/log" \
         --options="-p $port -c listen_addresses='' -c unix_socket_directories='$look_socket' -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file='$look_socket/hba' -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" start; then
         tail -n 20 -- "$look_socket/log" >&2
-        fail 'PostgreSQL does not start; "recovery ended before configured recovery target was reached" means that the archive ends before the target'
+        unreached "$(cat -- "$look_socket/log")"
+        fail 'PostgreSQL does not start: its log is above'
     fi
     while true; do
         state=$(ask "$look_socket" "SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END") || {
             tail -n 20 -- "$look_socket/log" >&2
-            fail 'PostgreSQL ended: the archive does not reach the target'
+            unreached "$(cat -- "$look_socket/log")"
+            fail 'PostgreSQL ended: its log is above'
         }
         [ -z "$state" ] || break
         sleep 1
@@ -341,6 +405,18 @@ look() {
     say "read it:  $bin/psql --host=$look_socket --port=$port --username=$user --dbname=DATABASE"
     say "one table: $bin/pg_dump --host=$look_socket --port=$port --username=$user --table=TABLE DATABASE"
     say "then:     ${0##*/} --end-look"
+}
+
+# The backup is chosen first, so that you can try a target while the cluster still runs.
+preview() {
+    temporary=$(mktemp)
+    trap 'rm -f -- "$temporary"' EXIT
+    checked "$temporary"
+    if [ -d "$data" ]; then room "$data"; else room "${data%/*}"; fi
+    movable
+    nobody_runs everywhere
+    would "move the data in $data to $data.TIME" "delete the keys of $scope from the consensus store" \
+        "restore that backup up to $target, on a new timeline; all later writes are lost"
 }
 
 replace() {
@@ -402,6 +478,12 @@ replace() {
 case $action in
     --list) "${pgbackrest[@]}" info ;;
     --look) look ;;
-    --end-look) end_look ;;
-    --replace) replace ;;
+    --end-look)
+        would "stop the copy in $look, if there is one, and remove it"
+        end_look ;;
+    --replace) if [ "$dry_run" = yes ]; then preview; else replace; fi ;;
+    --archive-now)
+        state=$(ask "$run" 'SELECT pg_is_in_recovery()') || refuse 'PostgreSQL does not answer here: run this on the primary'
+        [ "$state" = f ] || refuse 'this member is not the primary: patronictl list names it'
+        archive_now "$run" ;;
 esac

@@ -1,16 +1,43 @@
 #!/usr/bin/env bash
 # Restores each repository to a random moment, in a separate directory. Starts PostgreSQL on it without a TCP
 # port, reads every row, runs the data checks, and reports the duration. The running cluster is not affected (R-BK-13).
+#
+#   verify-backup.sh   runs the drill; HAGEN_MOMENT repeats an earlier moment
+#   --dry-run          checks that there is room, says what it would do, and changes nothing
 set -euo pipefail
 umask 077
 
-# Reject arguments, so that a mistyped call does nothing.
-usage() { echo "usage: ${0##*/}, without arguments: restores a random moment into a separate directory, and checks the data"; }
-case $#:${1:-} in
-    0:) ;;
-    1:--help | 1:-h) usage; exit 0 ;;
-    *) usage >&2; exit 2 ;;
-esac
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# --dry-run may stand anywhere, so take it out of the arguments.
+dry_run=no
+for argument; do
+    shift
+    if [ "$argument" = --dry-run ]; then dry_run=yes; else set -- "$@" "$argument"; fi
+done
+# would STEP…: a dry run prints the steps and ends here. A real run goes on.
+would() {
+    [ "$dry_run" = yes ] || return 0
+    printf 'would %s\n' "$@"
+    echo 'dry run: nothing was changed'
+    exit 0
+}
+
+[ $# -eq 0 ] || misused "unknown argument $1"
 
 config=/etc/patroni/pgbackrest.conf
 stanza=main
@@ -159,6 +186,10 @@ stop() {
     rm -rf -- "${data:?}" "${data:?}.tablespaces" "${data:?}.pgbackrest" "${socket:?}" 2>/dev/null ||
         { sleep 5; rm -rf -- "${data:?}" "${data:?}.tablespaces" "${data:?}.pgbackrest" "${socket:?}"; }
 }
+
+# A real run first removes what an interrupted one left, which makes room.
+if [ "$dry_run" = yes ] && [ ! -d "$data" ]; then room "${data%/*}"; fi
+would "verify the files in each of these repositories: ${repositories[*]}" "restore a random moment of each into $data, check the data, and remove the copy"
 trap stop EXIT
 
 # Clean up after an earlier run that a power-off interrupted.

@@ -1,0 +1,181 @@
+# The files of cat-1. `reload` and `restart` name the units that must read a change.
+hagen_files:
+  - src: east/patroni/catalog/cat-1/backup-server.sh
+    dest: /etc/patroni/backup-server.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/backup.sh
+    dest: /etc/patroni/backup.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/etcd.yml
+    dest: /etc/patroni/etcd.yml
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-etcd.service]
+  - src: east/patroni/catalog/cat-1/first-boot.sh
+    dest: /etc/patroni/first-boot.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/hagen-catalog-backup-full.service
+    dest: /etc/systemd/system/hagen-catalog-backup-full.service
+    owner: root
+    group: root
+    mode: '0644'
+  - src: east/patroni/catalog/cat-1/hagen-catalog-backup-full.timer
+    dest: /etc/systemd/system/hagen-catalog-backup-full.timer
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-backup-full.timer]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-backup-server.service
+    dest: /etc/systemd/system/hagen-catalog-backup-server.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-backup-server.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-etcd.service
+    dest: /etc/systemd/system/hagen-catalog-etcd.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-etcd.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-exporter.service
+    dest: /etc/systemd/system/hagen-catalog-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-exporter.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-haproxy.service
+    dest: /etc/systemd/system/hagen-catalog-haproxy.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-haproxy.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-patroni.service
+    dest: /etc/systemd/system/hagen-catalog-patroni.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-patroni.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-pgbackrest-exporter.service
+    dest: /etc/systemd/system/hagen-catalog-pgbackrest-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-pgbackrest-exporter.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-pgbouncer-exporter.service
+    dest: /etc/systemd/system/hagen-catalog-pgbouncer-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-pgbouncer-exporter.service]
+  - src: east/patroni/catalog/cat-1/hagen-catalog-pgbouncer.service
+    dest: /etc/systemd/system/hagen-catalog-pgbouncer.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-catalog-pgbouncer.service]
+  - src: east/patroni/catalog/cat-1/haproxy.cfg
+    dest: /etc/patroni/haproxy.cfg
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-haproxy.service]
+  - src: east/patroni/catalog/cat-1/hold-clients.sh
+    dest: /etc/patroni/hold-clients.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/hold.sh
+    dest: /etc/patroni/hold.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/login.sh
+    dest: /etc/patroni/login.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/patroni.yml
+    dest: /etc/patroni/patroni.yml
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-patroni.service]
+  - src: east/patroni/catalog/cat-1/pgbackrest.conf
+    dest: /etc/patroni/pgbackrest.conf
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-backup-server.service]
+  - src: east/patroni/catalog/cat-1/pgbouncer.ini
+    dest: /etc/patroni/pgbouncer.ini
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-pgbouncer.service]
+  - src: east/patroni/catalog/cat-1/post-init.sh
+    dest: /etc/patroni/post-init.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/recover.sh
+    dest: /etc/patroni/recover.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/start-over.sh
+    dest: /etc/patroni/start-over.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/patroni/catalog/cat-1/upgrade-major.sh
+    dest: /etc/patroni/upgrade-major.sh
+    owner: root
+    group: root
+    mode: '0755'
+
+# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+hagen_vault_files:
+  - guarded: true
+    dest: /etc/patroni/catalog.env
+    owner: root
+    group: root
+    mode: '0600'
+    restart: [hagen-catalog-backup-server.service, hagen-catalog-exporter.service, hagen-catalog-patroni.service, hagen-catalog-pgbackrest-exporter.service]
+  - guarded: true
+    dest: /etc/patroni/userlist.txt
+    owner: postgres
+    group: root
+    mode: '0600'
+    reload: [hagen-catalog-pgbouncer.service]
+  - guarded: true
+    dest: /etc/patroni/catalog-pool.env
+    owner: root
+    group: root
+    mode: '0600'
+    restart: [hagen-catalog-pgbouncer-exporter.service]
+  - guarded: true
+    dest: /etc/hagen/tls/ca.crt
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-backup-server.service, hagen-catalog-haproxy.service, hagen-catalog-patroni.service, hagen-catalog-pgbouncer.service]
+    restart: [hagen-catalog-etcd.service]
+  - guarded: false
+    dest: /etc/hagen/tls/tls.crt
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-catalog-backup-server.service, hagen-catalog-patroni.service, hagen-catalog-pgbouncer.service]
+  - guarded: false
+    dest: /etc/hagen/tls/tls.key
+    owner: root
+    group: hagen-tls
+    mode: '0640'
+    reload: [hagen-catalog-backup-server.service, hagen-catalog-patroni.service, hagen-catalog-pgbouncer.service]

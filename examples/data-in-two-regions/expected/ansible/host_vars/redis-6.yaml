@@ -1,0 +1,99 @@
+# The files of redis-6. `reload` and `restart` name the units that must read a change.
+hagen_files:
+  - src: east/redis/sessions/redis-6/redis-sessions-exporter.service
+    dest: /etc/systemd/system/redis-sessions-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [redis-sessions-exporter.service]
+  - src: east/redis/sessions/redis-6/redis-sessions.service
+    dest: /etc/systemd/system/redis-sessions.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [redis-sessions.service]
+  - src: east/redis/sessions/redis-6/redis.conf
+    dest: /etc/redis/redis.conf
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [redis-sessions.service]
+  - src: east/redis/sessions/backup.sh
+    dest: /etc/redis/backup.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/bootstrap.sh
+    dest: /etc/redis/bootstrap.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/certificates.sh
+    dest: /etc/redis/certificates.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/failback.sh
+    dest: /etc/redis/failback.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/restart.sh
+    dest: /etc/redis/restart.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/restore.sh
+    dest: /etc/redis/restore.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: east/redis/sessions/sysctl.conf
+    dest: /etc/sysctl.d/60-hagen-redis.conf
+    owner: root
+    group: root
+    mode: '0644'
+
+# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+hagen_vault_files:
+  - guarded: true
+    dest: /etc/redis/operator-password
+    owner: redis
+    group: root
+    mode: '0600'
+  - guarded: false
+    dest: /etc/redis/users.acl
+    owner: redis
+    group: root
+    mode: '0600'
+    restart: [redis-sessions.service]
+  - guarded: true
+    dest: /etc/redis/secrets.conf
+    owner: redis
+    group: root
+    mode: '0600'
+    restart: [redis-sessions.service]
+  - guarded: true
+    dest: /etc/redis/exporter.env
+    owner: root
+    group: root
+    mode: '0600'
+    restart: [redis-sessions-exporter.service]
+  - guarded: true
+    dest: /etc/hagen/redis-tls/ca.crt
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [redis-sessions-exporter.service]
+  - guarded: false
+    dest: /etc/hagen/redis-tls/tls.crt
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [redis-sessions-exporter.service]
+  - guarded: false
+    dest: /etc/hagen/redis-tls/tls.key
+    owner: redis
+    group: root
+    mode: '0600'
+    restart: [redis-sessions-exporter.service]

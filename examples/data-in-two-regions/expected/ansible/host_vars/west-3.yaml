@@ -1,0 +1,203 @@
+# The files of west-3. `reload` and `restart` name the units that must read a change.
+hagen_files:
+  - src: west/patroni/main/west-3/backup-server.sh
+    dest: /etc/patroni/backup-server.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/backup.sh
+    dest: /etc/patroni/backup.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/etcd.yml
+    dest: /etc/patroni/etcd.yml
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-etcd.service]
+  - src: west/patroni/main/west-3/first-boot.sh
+    dest: /etc/patroni/first-boot.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/hagen-main-backup-diff.service
+    dest: /etc/systemd/system/hagen-main-backup-diff.service
+    owner: root
+    group: root
+    mode: '0644'
+  - src: west/patroni/main/west-3/hagen-main-backup-diff.timer
+    dest: /etc/systemd/system/hagen-main-backup-diff.timer
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-backup-diff.timer]
+  - src: west/patroni/main/west-3/hagen-main-backup-full.service
+    dest: /etc/systemd/system/hagen-main-backup-full.service
+    owner: root
+    group: root
+    mode: '0644'
+  - src: west/patroni/main/west-3/hagen-main-backup-full.timer
+    dest: /etc/systemd/system/hagen-main-backup-full.timer
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-backup-full.timer]
+  - src: west/patroni/main/west-3/hagen-main-backup-server.service
+    dest: /etc/systemd/system/hagen-main-backup-server.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-backup-server.service]
+  - src: west/patroni/main/west-3/hagen-main-backup-verify.service
+    dest: /etc/systemd/system/hagen-main-backup-verify.service
+    owner: root
+    group: root
+    mode: '0644'
+  - src: west/patroni/main/west-3/hagen-main-backup-verify.timer
+    dest: /etc/systemd/system/hagen-main-backup-verify.timer
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-backup-verify.timer]
+  - src: west/patroni/main/west-3/hagen-main-etcd.service
+    dest: /etc/systemd/system/hagen-main-etcd.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-etcd.service]
+  - src: west/patroni/main/west-3/hagen-main-exporter.service
+    dest: /etc/systemd/system/hagen-main-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-exporter.service]
+  - src: west/patroni/main/west-3/hagen-main-haproxy.service
+    dest: /etc/systemd/system/hagen-main-haproxy.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-haproxy.service]
+  - src: west/patroni/main/west-3/hagen-main-patroni.service
+    dest: /etc/systemd/system/hagen-main-patroni.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-patroni.service]
+  - src: west/patroni/main/west-3/hagen-main-pgbackrest-exporter.service
+    dest: /etc/systemd/system/hagen-main-pgbackrest-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-pgbackrest-exporter.service]
+  - src: west/patroni/main/west-3/hagen-main-pgbouncer-exporter.service
+    dest: /etc/systemd/system/hagen-main-pgbouncer-exporter.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-pgbouncer-exporter.service]
+  - src: west/patroni/main/west-3/hagen-main-pgbouncer.service
+    dest: /etc/systemd/system/hagen-main-pgbouncer.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-pgbouncer.service]
+  - src: west/patroni/main/west-3/haproxy.cfg
+    dest: /etc/patroni/haproxy.cfg
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-haproxy.service]
+  - src: west/patroni/main/west-3/hold-clients.sh
+    dest: /etc/patroni/hold-clients.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/hold.sh
+    dest: /etc/patroni/hold.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/login.sh
+    dest: /etc/patroni/login.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/patroni.yml
+    dest: /etc/patroni/patroni.yml
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-patroni.service]
+  - src: west/patroni/main/west-3/pgbackrest.conf
+    dest: /etc/patroni/pgbackrest.conf
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-backup-server.service]
+  - src: west/patroni/main/west-3/pgbouncer.ini
+    dest: /etc/patroni/pgbouncer.ini
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-pgbouncer.service]
+  - src: west/patroni/main/west-3/post-init.sh
+    dest: /etc/patroni/post-init.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/promote.sh
+    dest: /etc/patroni/promote.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/start-over.sh
+    dest: /etc/patroni/start-over.sh
+    owner: root
+    group: root
+    mode: '0755'
+  - src: west/patroni/main/west-3/verify-backup.sh
+    dest: /etc/patroni/verify-backup.sh
+    owner: root
+    group: root
+    mode: '0755'
+
+# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+hagen_vault_files:
+  - guarded: true
+    dest: /etc/patroni/main.env
+    owner: root
+    group: root
+    mode: '0600'
+    restart: [hagen-main-backup-server.service, hagen-main-exporter.service, hagen-main-patroni.service, hagen-main-pgbackrest-exporter.service]
+  - guarded: true
+    dest: /etc/patroni/userlist.txt
+    owner: postgres
+    group: root
+    mode: '0600'
+    reload: [hagen-main-pgbouncer.service]
+  - guarded: true
+    dest: /etc/patroni/main-pool.env
+    owner: root
+    group: root
+    mode: '0600'
+    restart: [hagen-main-pgbouncer-exporter.service]
+  - guarded: true
+    dest: /etc/hagen/tls/ca.crt
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-backup-server.service, hagen-main-haproxy.service, hagen-main-patroni.service, hagen-main-pgbouncer.service]
+    restart: [hagen-main-etcd.service]
+  - guarded: false
+    dest: /etc/hagen/tls/tls.crt
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-backup-server.service, hagen-main-patroni.service, hagen-main-pgbouncer.service]
+  - guarded: false
+    dest: /etc/hagen/tls/tls.key
+    owner: root
+    group: hagen-tls
+    mode: '0640'
+    reload: [hagen-main-backup-server.service, hagen-main-patroni.service, hagen-main-pgbouncer.service]

@@ -1,0 +1,349 @@
+#!/usr/bin/env bash
+# Makes the passwords and certificates of ledger, and an encrypted vault of them for Ansible. Run it on a trusted machine.
+#
+#   secrets.sh [OPTION…] DIRECTORY
+#
+#   --authority DIR              signs with DIR/ca.crt and DIR/ca.key; without it, the script makes an authority of its own
+#   --name NAME                  adds a DNS name or an address to the certificates, now and in later runs; you may repeat it
+#   --vault-password-file FILE   encrypts the vault with this password; without it, ansible-vault asks for one
+#   --no-vault                   writes no vault, for an installation without Ansible
+#   --dry-run                    says what would change, and changes nothing
+#
+# You can run it again. It keeps every password and key, and it renews a certificate 60 days before its end or when its names change.
+# To choose a password yourself, write it to DIRECTORY/passwords/SECRET/KEY first.
+# Only DIRECTORY/vault.yaml is encrypted. Keep the rest as safe as the database, and keep a copy away from these machines.
+set -euo pipefail
+umask 077
+
+# The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
+usage() {
+    while IFS= read -r help_line; do
+        case $help_line in
+            '#!'* | '# shellcheck '*) ;;
+            '#') echo ;;
+            '# '*) printf '%s\n' "${help_line#??}" ;;
+            *) break ;;
+        esac
+    done <"$0"
+}
+misused() { printf '%s: %s; see --help for the usage\n' "${0##*/}" "$*" >&2; exit 2; }
+# Look for --help first, so that no argument before it has an effect.
+for argument; do
+    case $argument in --help | -h) usage; exit 0 ;; esac
+done
+# Exit status 1: failed. 2: wrong usage. 3: refused.
+fail() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
+refuse() { printf '%s: refused: %s\n' "${0##*/}" "$*" >&2; exit 3; }
+dry=false
+
+# changes WHAT: reports a change. It fails in a dry run, so that the caller leaves the change out.
+changes() {
+    if "$dry"; then printf 'would change: %s\n' "$*"; return 1; fi
+    printf 'changed: %s\n' "$*"
+}
+note() { printf 'note: %s\n' "$*"; }
+
+directory='' given_authority='' vault=true vault_password='' extra_names=''
+while [ $# -gt 0 ]; do
+    case $1 in
+        --authority | --name | --vault-password-file) [ -n "${2:-}" ] || misused "$1 needs a value" ;;
+    esac
+    case $1 in
+        --authority) given_authority=$2; shift ;;
+        --name)
+            [[ $2 =~ ^[A-Za-z0-9*:][-A-Za-z0-9.:]*$ ]] || misused "$2 is neither a DNS name nor an address"
+            extra_names="$extra_names $2"
+            shift
+            ;;
+        --vault-password-file) vault_password=$2; shift ;;
+        --no-vault) vault=false ;;
+        --dry-run) dry=true ;;
+        -* | '') misused "unknown argument $1" ;;
+        *) [ -z "$directory" ] || misused "unknown argument $1"; directory=$1 ;;
+    esac
+    shift
+done
+[ -n "$directory" ] || misused 'name a directory'
+tree=$(cd "$(dirname "$0")/../.." && pwd)
+
+command -v openssl >/dev/null || fail 'openssl is not installed'
+if "$vault"; then
+    command -v ansible-vault >/dev/null || fail 'ansible-vault is not installed: install ansible-core, or pass --no-vault'
+    [ -z "$vault_password" ] || [ -r "$vault_password" ] || fail "cannot read $vault_password"
+fi
+if [ -f "$directory/vault.yaml" ] && [ ! -d "$directory/passwords" ]; then
+    refuse "$directory has a vault, but not the passwords that it was made from. New ones would lock the servers out: restore the whole directory"
+fi
+if [ -n "$given_authority" ]; then
+    for file in ca.crt ca.key; do [ -r "$given_authority/$file" ] || fail "cannot read $given_authority/$file"; done
+    openssl x509 -in "$given_authority/ca.crt" -noout -text 2>/dev/null | grep -F CA:TRUE >/dev/null ||
+        fail "$given_authority/ca.crt does not begin with the certificate of an authority, in PEM form"
+    openssl x509 -in "$given_authority/ca.crt" -noout -checkend 0 >/dev/null || fail "$given_authority/ca.crt has expired"
+fi
+
+# A provider issues these, so the script cannot make them.
+missing=
+for name in offsite/id offsite/key; do
+    [ -s "$directory/passwords/$name" ] && continue
+    "$dry" || mkdir -p "$directory/passwords/${name%/*}"
+    missing="$missing
+  $directory/passwords/$name"
+done
+[ -z "$missing" ] || fail "write each access key of the backup storage into its file, then run this again:$missing"
+
+if ! "$dry"; then
+    mkdir -p "$directory/passwords"
+    # git must see nothing here but the vault.
+    [ -e "$directory/.gitignore" ] || printf '*\n!.gitignore\n!vault.yaml\n' >"$directory/.gitignore"
+fi
+
+# quietly COMMAND…: shows its messages only if it fails.
+quietly() {
+    local said
+    said=$("$@" 2>&1) || fail "$1 $2 failed: $said"
+}
+
+# --- Passwords
+
+for name in postgres-main/application-password postgres-main/monitoring-password postgres-main/replication-password postgres-main/rest-password postgres-main/rewind-password postgres-main/superuser-password redis-sessions/app-password redis-sessions/monitor-password redis-sessions/operator-password redis-sessions/replica-password ''; do
+    file=$directory/passwords/$name
+    if [ -n "$name" ] && [ ! -s "$file" ] && changes "make the password $name"; then
+        mkdir -p "${file%/*}"
+        openssl rand -hex 24 >"$file.new"
+        mv "$file.new" "$file"
+    fi
+done
+
+# --- Certificates
+
+for name in $extra_names; do
+    if ! grep -qsFx -e "$name" "$directory/names" && changes "add $name to the certificates"; then echo "$name" >>"$directory/names"; fi
+done
+if [ -f "$directory/names" ]; then extra_names="$extra_names $(tr '\r\n' '  ' <"$directory/names")"; fi
+
+new_key() {
+    quietly openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$1.new"
+    mv "$1.new" "$1"
+}
+
+authority() {
+    local at=$directory/authorities/$1
+    if [ -n "$given_authority" ]; then
+        # Its key stays where it is.
+        if ! cmp -s "$given_authority/ca.crt" "$at/ca.crt" && changes "use the authority $given_authority for $1"; then
+            [ "$(openssl x509 -in "$given_authority/ca.crt" -noout -pubkey)" = "$(openssl pkey -in "$given_authority/ca.key" -pubout)" ] ||
+                fail "$given_authority/ca.key does not belong to the first certificate in $given_authority/ca.crt"
+            if [ -d "$at" ]; then mv "$at" "$at.$(date -u +%Y%m%dT%H%M%SZ)"; fi
+            mkdir -p "$at"
+            cp "$given_authority/ca.crt" "$at/ca.crt"
+        fi
+    elif [ ! -s "$at/ca.crt" ] && changes "make the authority $1"; then
+        mkdir -p "$at"
+        new_key "$at/ca.key"
+        printf '%s\n' '[req]' distinguished_name=req x509_extensions=authority '[authority]' basicConstraints=critical,CA:TRUE,pathlen:0 \
+            keyUsage=critical,keyCertSign,cRLSign subjectKeyIdentifier=hash >"$at/settings"
+        quietly openssl req -x509 -new -config "$at/settings" -key "$at/ca.key" -days 3650 \
+            -subj "/CN=${1:0:50} $(openssl rand -hex 4)" -out "$at/ca.crt"
+    fi
+}
+
+# certificate ID AUTHORITY COMMON-NAME NAME…: for a server and a client alike, because members connect to each other.
+certificate() {
+    local at=$directory/certificates/$1 signer=$directory/authorities/$2 wanted names='' name key
+    set -f
+    # shellcheck disable=SC2086  # a list of names
+    for name in $(printf '%s\n' "${@:4}" $extra_names | LC_ALL=C sort -u); do
+        # pgBackRest 2.45 reads only DNS names, so an address is listed as both.
+        if [[ $name == *:* || $name =~ ^[0-9.]+$ ]]; then names="$names,IP:$name"; fi
+        names="$names,DNS:$name"
+    done
+    set +f
+    wanted=$(printf '%s\n' "# $3" basicConstraints=critical,CA:FALSE keyUsage=critical,digitalSignature extendedKeyUsage=serverAuth,clientAuth \
+        subjectKeyIdentifier=hash authorityKeyIdentifier=keyid "subjectAltName=${names#,}")
+    if [ -s "$at/tls.key" ] && [ "$(cat "$at/extensions" 2>/dev/null)" = "$wanted" ] &&
+        openssl x509 -in "$at/tls.crt" -noout -checkend $((60 * 86400)) >/dev/null 2>&1 &&
+        openssl verify -partial_chain -CAfile "${given_authority:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
+        return 0
+    fi
+    changes "issue the certificate $1" || return 0
+    key=${given_authority:-$signer}/ca.key
+    [ -r "$key" ] || fail "the authority $2 is your own: pass --authority again"
+    mkdir -p "$at"
+    # A renewal keeps the key. etcd reads both files at every handshake, and could otherwise see a pair that does not match.
+    [ -s "$at/tls.key" ] || new_key "$at/tls.key"
+    echo "$wanted" >"$at/extensions.new"
+    quietly openssl req -new -key "$at/tls.key" -subj "/CN=$3" -out "$at/tls.csr"
+    quietly openssl x509 -req -in "$at/tls.csr" -CA "$signer/ca.crt" -CAkey "$key" -set_serial "0x$(openssl rand -hex 16)" \
+        -days 397 -extfile "$at/extensions.new" -out "$at/tls.crt.new"
+    openssl verify -CAfile "$signer/ca.crt" "$at/tls.crt.new" >/dev/null 2>&1 ||
+        fail "the servers could not verify the certificate $1: ca.crt must also hold every authority above yours, up to the root"
+    mv "$at/tls.crt.new" "$at/tls.crt"
+    mv "$at/extensions.new" "$at/extensions"
+}
+
+authority postgres-main
+authority redis-sessions
+certificate postgres-main/pg-1 postgres-main postgres-main 10.0.1.11 10.0.2.11 10.0.3.11
+certificate postgres-main/pg-2 postgres-main postgres-main 10.0.1.11 10.0.2.11 10.0.3.11
+certificate postgres-main/pg-3 postgres-main postgres-main 10.0.1.11 10.0.2.11 10.0.3.11
+certificate redis-sessions/redis-1 redis-sessions 'machine redis-1' 10.0.1.21
+certificate redis-sessions/redis-2 redis-sessions 'machine redis-2' 10.0.2.21
+certificate redis-sessions/redis-3 redis-sessions 'machine redis-3' 10.0.3.21
+certificate redis-sessions/redis-4 redis-sessions 'machine redis-4' 10.0.1.22
+certificate redis-sessions/redis-5 redis-sessions 'machine redis-5' 10.0.2.22
+certificate redis-sessions/redis-6 redis-sessions 'machine redis-6' 10.0.3.22
+
+if "$dry"; then
+    note "a real run also writes $directory/machines and, unless you pass --no-vault, $directory/vault.yaml"
+    exit 0
+fi
+
+# --- The files of each machine
+
+rm -rf "$directory/made" "$directory/machines.new"
+mkdir "$directory/made" "$directory/machines.new"
+trap 'rm -rf "$directory/made" "$directory/machines.new"' EXIT
+
+# read_value SECRET/KEY: sets $value. An editor may have added a line end or a byte order mark.
+read_value() {
+    value=$(tr -d '\r' <"$directory/passwords/$1")
+    value=${value#$'\xef\xbb\xbf'}
+    if [ -z "$value" ] || [[ $value == *$'\n'* ]]; then fail "$directory/passwords/$1 must hold exactly one line"; fi
+}
+# Each of these writes one line in the syntax of the program that reads it.
+variable() {
+    read_value "$2"
+    if [[ $value =~ ^[-A-Za-z0-9+/=_.]+$ ]]; then
+        printf '%s=%s\n' "$1" "$value"
+    else
+        printf '%s="%s"\n' "$1" "$(printf %s "$value" | sed 's/[\\"`$]/\\&/g')"
+    fi
+}
+login() { read_value "$2"; printf '"%s" "%s"\n' "$1" "${value//\"/\"\"}"; }
+passfile() { read_value "$2"; printf '%s:%s\n' "$1" "$(printf %s "$value" | sed 's/[\\:]/\\&/g')"; }
+whole() { cat "$directory/passwords/$1"; }
+
+{
+    variable PATRONI_SUPERUSER_PASSWORD postgres-main/superuser-password
+    variable PATRONI_REPLICATION_PASSWORD postgres-main/replication-password
+    variable PATRONI_REWIND_PASSWORD postgres-main/rewind-password
+    variable PATRONI_RESTAPI_PASSWORD postgres-main/rest-password
+    variable HAGEN_APPLICATION_PASSWORD postgres-main/application-password
+    variable DATA_SOURCE_PASS postgres-main/monitoring-password
+    variable PGBACKREST_REPO1_S3_KEY offsite/id
+    variable PGBACKREST_REPO1_S3_KEY_SECRET offsite/key
+} >"$directory"/made/1-main.env
+{
+    login ledger postgres-main/application-password
+    login monitor postgres-main/monitoring-password
+} >"$directory"/made/2-userlist.txt
+{
+    variable PGPASSWORD postgres-main/monitoring-password
+} >"$directory"/made/3-main-pool.env
+
+# redis_files STORE SCRIPT SECRET/KEY…: the store's own script knows the users and their rights.
+redis_files() {
+    local at=$directory/made/redis/$1 name
+    mkdir -p "$at"
+    for name in "${@:3}"; do
+        read_value "$name"
+        printf %s "$value" >"$at/${name#*/}"
+    done
+    quietly sh "$tree/$2" "$at"
+}
+redis_files sessions home/redis/sessions/secrets.sh redis-sessions/app-password redis-sessions/replica-password redis-sessions/operator-password redis-sessions/monitor-password
+
+# While an authority is replaced, trusted.crt holds the other one.
+awk 1 "$directory"/authorities/postgres-main/ca.crt >"$directory"/made/postgres-main.crt
+awk 1 "$directory"/authorities/redis-sessions/ca.crt >"$directory"/made/redis-sessions.crt
+if [ -f "$directory/trusted.crt" ]; then
+    for file in "$directory"/made/*.crt; do awk 1 "$directory/trusted.crt" >>"$file"; done
+fi
+
+# give MACHINE DESTINATION FILE
+last=
+give() {
+    mkdir -p "$directory/machines.new/$1${2%/*}"
+    cp "$directory/$3" "$directory/machines.new/$1$2"
+    [ "$1" = "$last" ] || printf '  "%s":\n' "$1"
+    last=$1
+    printf '    "%s": "%s"\n' "$2" "$(openssl base64 -A <"$directory/$3")"
+}
+{
+    echo 'hagen_vault:'
+    give pg-1 /etc/patroni/main.env made/1-main.env
+    give pg-1 /etc/patroni/userlist.txt made/2-userlist.txt
+    give pg-1 /etc/patroni/main-pool.env made/3-main-pool.env
+    give pg-1 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give pg-1 /etc/hagen/tls/tls.crt certificates/postgres-main/pg-1/tls.crt
+    give pg-1 /etc/hagen/tls/tls.key certificates/postgres-main/pg-1/tls.key
+    give pg-2 /etc/patroni/main.env made/1-main.env
+    give pg-2 /etc/patroni/userlist.txt made/2-userlist.txt
+    give pg-2 /etc/patroni/main-pool.env made/3-main-pool.env
+    give pg-2 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give pg-2 /etc/hagen/tls/tls.crt certificates/postgres-main/pg-2/tls.crt
+    give pg-2 /etc/hagen/tls/tls.key certificates/postgres-main/pg-2/tls.key
+    give pg-3 /etc/patroni/main.env made/1-main.env
+    give pg-3 /etc/patroni/userlist.txt made/2-userlist.txt
+    give pg-3 /etc/patroni/main-pool.env made/3-main-pool.env
+    give pg-3 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give pg-3 /etc/hagen/tls/tls.crt certificates/postgres-main/pg-3/tls.crt
+    give pg-3 /etc/hagen/tls/tls.key certificates/postgres-main/pg-3/tls.key
+    give redis-1 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-1 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-1 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-1 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-1 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-1 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-1/tls.crt
+    give redis-1 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-1/tls.key
+    give redis-2 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-2 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-2 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-2 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-2 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-2 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-2/tls.crt
+    give redis-2 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-2/tls.key
+    give redis-3 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-3 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-3 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-3 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-3 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-3 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-3/tls.crt
+    give redis-3 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-3/tls.key
+    give redis-5 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-5 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-5 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-5 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-5 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-5 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-5/tls.crt
+    give redis-5 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-5/tls.key
+    give redis-6 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-6 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-6 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-6 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-6 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-6 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-6/tls.crt
+    give redis-6 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-6/tls.key
+    give redis-4 /etc/redis/operator-password made/redis/sessions/operator-password
+    give redis-4 /etc/redis/users.acl made/redis/sessions/users.acl
+    give redis-4 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
+    give redis-4 /etc/redis/exporter.env made/redis/sessions/exporter.env
+    give redis-4 /etc/hagen/redis-tls/ca.crt made/redis-sessions.crt
+    give redis-4 /etc/hagen/redis-tls/tls.crt certificates/redis-sessions/redis-4/tls.crt
+    give redis-4 /etc/hagen/redis-tls/tls.key certificates/redis-sessions/redis-4/tls.key
+} >"$directory/made/vault"
+if ! diff -r "$directory/machines" "$directory/machines.new" >/dev/null 2>&1; then
+    changes "write $directory/machines"
+    rm -rf "$directory/machines"
+    mv "$directory/machines.new" "$directory/machines"
+fi
+
+# The vault differs with every encryption, so it is written only when its content changes.
+digest=$(openssl dgst -sha256 <"$directory/made/vault")
+if "$vault" && { [ ! -s "$directory/vault.yaml" ] || [ "$(cat "$directory/vault.digest" 2>/dev/null)" != "$digest" ]; }; then
+    ansible-vault encrypt ${vault_password:+--vault-password-file "$vault_password"} --output "$directory/made/encrypted" "$directory/made/vault" >/dev/null
+    changes "write $directory/vault.yaml"
+    mv "$directory/made/encrypted" "$directory/vault.yaml"
+    echo "$digest" >"$directory/vault.digest"
+fi
+echo "$directory is up to date"
