@@ -68,6 +68,9 @@ class Machines:
             install libc6 libssl3t64 {libraries}
             : > /etc/machine-id""")
         self.cut("base")
+        self.copy()
+
+    def copy(self):
         for name in self.addresses:
             upper = self.directory / name / "upper"
             upper.mkdir(parents=True)
@@ -87,11 +90,11 @@ class Page:
         self.blocks = re.findall(r"^```sh\n(.*?)^```", self.text, re.M | re.S)
 
     def script(self, host, section, part, **words):
-        """The first command of the section that contains `part`, with `words` for its placeholders."""
+        """The command of the section that is `part`, or else the first that contains it, with `words` for its placeholders."""
         text = re.search(rf"^#+ {re.escape(section)}\n(.*?)(?=^#+ |\Z)", self.text, re.M | re.S)
         parts = text[1].split("```") if text else []
         commands = [span for prose in parts[::2] for span in prose.split("`")[1::2]] + [block.removeprefix("sh\n") for block in parts[1::2]]
-        command = next((command for command in commands if part in command), None)
+        command = part if part in commands else next((command for command in commands if part in command), None)
         if command is None:
             raise Failure(f"{self.path.name}, {section}: no command with `{part}`")
         for word, value in words.items():

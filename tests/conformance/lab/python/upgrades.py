@@ -184,7 +184,7 @@ class Postgres:
         each(others, lambda host: self.run(host, section, "start-over.sh"))
         wait("the keys are forgotten", 60, lambda: self.run(first, section, "adopt"))
         self.run(first, section, "finish")
-        each(others, lambda host: self.run(host, section, f"start {UNIT}patroni"))
+        each(others, lambda host: self.run(host, section, f"systemctl start {UNIT}patroni"))
         self.healthy()
         each(EAST, lambda host: self.run(host, section, "haproxy"))
         self.run(first, section, "server_version", rf"\b{version}0")
