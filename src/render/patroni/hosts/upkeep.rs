@@ -95,7 +95,6 @@ struct Page<'a> {
 #[derive(Serialize)]
 struct Machine<'a> {
     name: &'a str,
-    address: &'a str,
     config: &'a str,
     data: Option<&'a str>,
     /// Where its own etcd member listens.
@@ -105,7 +104,6 @@ struct Machine<'a> {
 fn machine(host: &Host) -> Machine<'_> {
     Machine {
         name: &host.name,
-        address: &host.address,
         config: &host.config,
         data: host.member.as_ref().map(|member| member.data.as_str()),
         etcd: host.etcd.as_ref().map(|member| host_port(&member.address, member.ports.client)),
