@@ -16,7 +16,8 @@ UNIT = "hagen-main-"
 
 
 class Postgres:
-    STEPS = ("boot", "form", "kill", "power", "crash", "minor", "patroni", "etcd", "haproxy", "pgbouncer", "pgbackrest", "major", "back", "major_in_place")
+    STEPS = ("boot", "form", "kill", "power", "crash", "minor", "patroni", "etcd", "etcd_back", "haproxy", "pgbouncer",
+             "pgbackrest", "major", "back", "major_in_place")
 
     def __init__(self, out, following, newer, work):
         self.out, self.following, self.newer = out, following, newer
@@ -65,7 +66,8 @@ class Postgres:
         return wait(f"the members around {host} stream", 240, probe)
 
     def boot(self):
-        self.machines.build("postgresql-15 pgbackrest etcd-server etcd-client haproxy pgbouncer patroni python3-etcd", "libllvm19 libicu76", self.newer)
+        packages = "postgresql-15 pgbackrest etcd-server etcd-client haproxy pgbouncer patroni python3-etcd"
+        self.machines.build(packages, "libllvm19 libicu76", self.newer)
 
     def form(self):
         self.machines.run(EAST[0], f"chown -R postgres {BACKUPS}")
@@ -155,18 +157,30 @@ class Postgres:
                 member(host)
             self.run(EAST[0], section, "endpoint status", r"(?s)( 3\.5\..*){3}")
 
+    def etcd_back(self):
+        section, leader = "The way back from etcd", self.healthy()[0]
+        old = re.search(r"3\.4\S+", self.machines.run(leader, "apt-cache madison etcd-server"))[0]
+        with writing(self.trial, "etcd goes back"):
+            self.run(leader, section, "ctl pause")
+            for part in ("systemctl stop", "systemctl start"):
+                each(EAST, lambda host, part=part: self.run(host, section, part, OLD=old))
+            wait("Patroni has written its keys", 90, lambda: self.run(leader, section, "ctl list", rf"{leader} .*\| Leader"))
+            self.run(leader, section, "ctl resume")
+            if self.healthy()[0] != leader:
+                raise Failure("the leader changed")
+
     def haproxy(self):
         with writing(self.trial, "HAProxy"):
             for host in EAST:
                 self.run(host, "HAProxy", "upgrade haproxy")
                 self.run(host, "HAProxy", "systemctl restart")
-                self.run(host, "HAProxy", "/exe", "version 3")
+                self.run(host, "HAProxy", "running ", "version 3")
 
     def pgbouncer(self):
         with writing(self.trial, "PgBouncer"):
             for host in EAST:
                 self.run(host, "PgBouncer", "upgrade pgbouncer")
-                self.run(host, "PgBouncer", "/exe", r"PgBouncer 1\.2")
+                self.run(host, "PgBouncer", "running ", r"PgBouncer 1\.2")
 
     def pgbackrest(self):
         each([*EAST, WEST], lambda host: self.run(host, "pgBackRest", "upgrade pgbackrest"))
