@@ -16,6 +16,7 @@ mod cloudnative;
 mod dns;
 mod docs;
 mod epoch;
+mod expected;
 mod exports;
 mod hcl;
 mod jobs;

@@ -4,29 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::machine::{KEY_GROUP, Machine};
+use super::machine::{KEY_GROUP, Machine, Placed};
 use crate::render::artifact::Install;
-use crate::render::setup::{Content, HostSetup, StoreSetup, certificate_files, within};
+use crate::render::setup::{Action, Content, StoreSetup, certificate_files, within};
 use crate::render::{ArtifactKind, Job};
 
-pub const UNITS: &str = "/etc/systemd/system";
-
-/// A file on a machine.
-#[derive(Serialize)]
-pub struct Placed {
-    /// Its path in the tree. A secret file has none.
-    pub source: String,
-    #[serde(flatten)]
-    pub install: Install,
-    /// Whether it holds passwords or authorities that running servers rely on, so that no line of it may vanish by accident.
-    pub guarded: bool,
-}
+const UNITS: &str = "/etc/systemd/system";
 
 /// The rendered files of the stores: name and kind, by directory.
-pub struct Tree<'a>(BTreeMap<&'a str, Vec<(&'a str, ArtifactKind)>>);
+struct Tree<'a>(BTreeMap<&'a str, Vec<(&'a str, ArtifactKind)>>);
 
 impl<'a> Tree<'a> {
-    pub fn new(stores: &[StoreSetup<'_>], rendered: &'a [Job]) -> Self {
+    fn new(stores: &[StoreSetup<'_>], rendered: &'a [Job]) -> Self {
         let mut tree = BTreeMap::<_, Vec<_>>::new();
         for job in rendered.iter().filter(|job| stores.iter().any(|store| store.family == job.family)) {
             if let Some((directory, name)) = job.path.rsplit_once('/') {
@@ -46,8 +35,16 @@ impl<'a> Tree<'a> {
     }
 }
 
+/// Gives each machine its files.
+pub fn place(machines: &mut [Machine<'_>], stores: &[StoreSetup<'_>], jobs: &[Job]) {
+    let tree = Tree::new(stores, jobs);
+    for machine in machines {
+        (machine.files, machine.secrets) = (rendered(machine, &tree), secret(machine));
+    }
+}
+
 /// The rendered files of a machine.
-pub fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
+fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
     let mut all: Vec<Placed> = Vec::new();
     for (store, host) in &machine.hosts {
         let directory = format!("{}/{}", store.directory, host.name);
@@ -79,7 +76,7 @@ pub fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
 }
 
 /// The files of a machine that `secrets.sh` makes.
-pub fn secret(machine: &Machine<'_>) -> Vec<Placed> {
+fn secret(machine: &Machine<'_>) -> Vec<Placed> {
     let mut all = Vec::new();
     let mut seen = BTreeSet::new();
     let mut add = |destination: &str, rights, guarded| {
@@ -108,8 +105,8 @@ pub fn secret(machine: &Machine<'_>) -> Vec<Placed> {
 
 fn install(machine: &Machine<'_>, destination: String, (owner, group, mode): (&str, &str, &str)) -> Install {
     let hosts = machine.hosts.iter().map(|(_, host)| *host);
-    let readers = |files: fn(&crate::render::setup::Action) -> &Vec<String>, is_unit: bool| -> Vec<String> {
-        let actions = hosts.clone().flat_map(|host: &HostSetup| &host.actions);
+    let readers = |files: fn(&Action) -> &Vec<String>, is_unit: bool| -> Vec<String> {
+        let actions = hosts.clone().flat_map(|host| &host.actions);
         let named = actions.map(|action| (machine.unit(&action.unit.file()), action));
         let reading = named.filter(|(unit, action)| {
             files(action).iter().any(|file| file.replace("//", "/") == destination)

@@ -5,8 +5,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 
-use super::files::{self, Placed};
-use crate::render::Job;
+use crate::render::Install;
 use crate::render::setup::{HostSetup, Stage, StoreSetup};
 
 /// Names that mean something else to Ansible.
@@ -27,6 +26,17 @@ pub struct Machine<'a> {
     pub keys: Vec<Key>,
     pub files: Vec<Placed>,
     pub secrets: Vec<Placed>,
+}
+
+/// A file on a machine.
+#[derive(Serialize)]
+pub struct Placed {
+    /// Its path in the tree. A secret file has none.
+    pub source: String,
+    #[serde(flatten)]
+    pub install: Install,
+    /// Whether it holds passwords or authorities that running servers rely on, so that no line of it may vanish by accident.
+    pub guarded: bool,
 }
 
 /// A certificate with its key. It serves every host that names its directory on the machine.
@@ -62,8 +72,8 @@ pub fn step_id(store: &StoreSetup<'_>, stage: Stage) -> String {
     format!("{}/{}/{}/{}", store.region.name, store.section, store.name, stage.words().0)
 }
 
-/// The machines, in the order of their first host.
-pub fn all<'a>(stores: &'a [StoreSetup<'a>], rendered: &[Job]) -> Vec<Machine<'a>> {
+/// The machines, in the order of their first host. They have no files yet.
+pub fn all<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<Machine<'a>> {
     let mut machines: Vec<Machine<'a>> = Vec::new();
     let (mut known, mut taken) = (BTreeMap::new(), BTreeSet::from(RESERVED.map(str::to_owned)));
     for store in stores {
@@ -80,14 +90,11 @@ pub fn all<'a>(stores: &'a [StoreSetup<'a>], rendered: &[Job]) -> Vec<Machine<'a
         }
     }
     let keys = keys(&machines);
-    let tree = files::Tree::new(stores, rendered);
     for machine in &mut machines {
         let directories = machine.hosts.iter().filter_map(|(_, host)| host.certificate.as_ref());
         let directories: BTreeSet<&str> = directories.map(|it| it.directory.trim_end_matches('/')).collect();
         let key = |directory: &str| keys.get(&(machine.place().to_owned(), directory.to_owned())).cloned();
         machine.keys = directories.into_iter().filter_map(key).collect();
-        machine.files = files::rendered(machine, &tree);
-        machine.secrets = files::secret(machine);
     }
     machines
 }

@@ -32,7 +32,8 @@ pub fn jobs(plan: &Plan<'_>, renderer: Renderer<'_>, rendered: &mut Vec<Job>) {
     }
     // The other regions copy from the primary one, so it starts first.
     stores.sort_by_key(|store| plan.regions.iter().position(|here| here.region.name == store.region.name));
-    let machines = machine::all(&stores, rendered);
+    let mut machines = machine::all(&stores);
+    files::place(&mut machines, &stores, rendered);
     let steps = steps(&stores, &machines);
     let mut jobs = Jobs::new(Family::Machines, renderer);
     let mut origins: Vec<_> = stores.iter().map(StoreSetup::origin).collect();

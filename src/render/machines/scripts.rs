@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::files::Placed;
-use super::machine::{KEY_GROUP, Machine, step_id};
+use super::machine::{KEY_GROUP, Machine, Placed, step_id};
 use crate::render::setup::{Directory, Source, Stage};
 
 /// A call of a shell function: its name and arguments.

@@ -8,7 +8,7 @@ use super::scripts::{Script, script};
 use super::settings::{restart_delay, tls};
 use crate::blueprint::Redis;
 use crate::plan::{Plan, Program};
-use crate::render::upkeep::{Assessed, Expected};
+use crate::render::expected::{Assessed, Expected};
 use crate::render::{ArtifactKind, Jobs};
 
 /// What `restart.sh.tera` sees.

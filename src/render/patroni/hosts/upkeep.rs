@@ -9,8 +9,8 @@ use crate::blueprint::raw::{Replication, Watchdog};
 use crate::blueprint::{Member, PostgresRole, names};
 use crate::plan::Plan;
 use crate::plan::address::host_port;
+use crate::render::expected::{Assessed, Expected};
 use crate::render::patroni::dcs;
-use crate::render::upkeep::{Assessed, Expected};
 use crate::render::{ArtifactKind, Jobs};
 
 /// What `upgrade-major.sh.tera` sees.

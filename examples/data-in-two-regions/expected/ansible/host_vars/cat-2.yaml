@@ -1,4 +1,4 @@
-# The files of cat-2. `reload` and `restart` name the units that must read a change.
+# The files of cat-2 (10.1.2.21, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/patroni/catalog/cat-2/backup-server.sh
     dest: /etc/patroni/backup-server.sh

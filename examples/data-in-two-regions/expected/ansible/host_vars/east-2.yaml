@@ -1,4 +1,4 @@
-# The files of east-2. `reload` and `restart` name the units that must read a change.
+# The files of east-2 (10.1.2.11, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/patroni/main/east-2/backup-server.sh
     dest: /etc/patroni/backup-server.sh
@@ -67,6 +67,12 @@ hagen_files:
     group: root
     mode: '0644'
     restart: [hagen-main-haproxy.service]
+  - src: east/patroni/main/east-2/hagen-main-keepalived.service
+    dest: /etc/systemd/system/hagen-main-keepalived.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-keepalived.service]
   - src: east/patroni/main/east-2/hagen-main-patroni.service
     dest: /etc/systemd/system/hagen-main-patroni.service
     owner: root
@@ -107,6 +113,17 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: east/patroni/main/east-2/keepalived.conf
+    dest: /etc/patroni/keepalived.conf
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-keepalived.service]
+  - src: east/patroni/main/east-2/keepalived.sh
+    dest: /etc/patroni/keepalived.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: east/patroni/main/east-2/login.sh
     dest: /etc/patroni/login.sh
     owner: root
@@ -140,6 +157,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: east/patroni/main/east-2/router-check.sh
+    dest: /etc/patroni/router-check.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: east/patroni/main/east-2/start-over.sh
     dest: /etc/patroni/start-over.sh
     owner: root
@@ -150,6 +172,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: east/patroni/main/east-2/sysctl.conf
+    dest: /etc/sysctl.d/60-hagen-main.conf
+    owner: root
+    group: root
+    mode: '0644'
 
 # Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
 hagen_vault_files:

@@ -1,4 +1,4 @@
-# The files of redis-1. `reload` and `restart` name the units that must read a change.
+# The files of redis-1 (10.1.1.31, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/redis/sessions/redis-1/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

@@ -1,4 +1,4 @@
-# The files of redis-3. `reload` and `restart` name the units that must read a change.
+# The files of redis-3 (10.1.3.31, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/redis/sessions/redis-3/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

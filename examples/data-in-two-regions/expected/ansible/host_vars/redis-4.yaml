@@ -1,4 +1,4 @@
-# The files of redis-4. `reload` and `restart` name the units that must read a change.
+# The files of redis-4 (10.1.1.32, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/redis/sessions/redis-4/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

@@ -1,4 +1,4 @@
-# The files of redis-5. `reload` and `restart` name the units that must read a change.
+# The files of redis-5 (10.1.2.32, in east). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: east/redis/sessions/redis-5/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

@@ -1,4 +1,4 @@
-# The files of rep-1. `reload` and `restart` name the units that must read a change.
+# The files of rep-1 (10.2.1.21, in west). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: west/patroni/catalog/rep-1/backup-server.sh
     dest: /etc/patroni/backup-server.sh

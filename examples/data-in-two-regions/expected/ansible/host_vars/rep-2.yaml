@@ -1,4 +1,4 @@
-# The files of rep-2. `reload` and `restart` name the units that must read a change.
+# The files of rep-2 (10.2.2.21, in west). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: west/patroni/catalog/rep-2/backup-server.sh
     dest: /etc/patroni/backup-server.sh

@@ -1,4 +1,4 @@
-# The files of rep-3. `reload` and `restart` name the units that must read a change.
+# The files of rep-3 (10.2.3.21, in west). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: west/patroni/catalog/rep-3/backup-server.sh
     dest: /etc/patroni/backup-server.sh

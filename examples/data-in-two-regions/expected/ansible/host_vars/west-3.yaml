@@ -1,4 +1,4 @@
-# The files of west-3. `reload` and `restart` name the units that must read a change.
+# The files of west-3 (10.2.3.11, in west). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: west/patroni/main/west-3/backup-server.sh
     dest: /etc/patroni/backup-server.sh
@@ -78,6 +78,12 @@ hagen_files:
     group: root
     mode: '0644'
     restart: [hagen-main-haproxy.service]
+  - src: west/patroni/main/west-3/hagen-main-keepalived.service
+    dest: /etc/systemd/system/hagen-main-keepalived.service
+    owner: root
+    group: root
+    mode: '0644'
+    restart: [hagen-main-keepalived.service]
   - src: west/patroni/main/west-3/hagen-main-patroni.service
     dest: /etc/systemd/system/hagen-main-patroni.service
     owner: root
@@ -118,6 +124,17 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: west/patroni/main/west-3/keepalived.conf
+    dest: /etc/patroni/keepalived.conf
+    owner: root
+    group: root
+    mode: '0644'
+    reload: [hagen-main-keepalived.service]
+  - src: west/patroni/main/west-3/keepalived.sh
+    dest: /etc/patroni/keepalived.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: west/patroni/main/west-3/login.sh
     dest: /etc/patroni/login.sh
     owner: root
@@ -151,6 +168,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: west/patroni/main/west-3/router-check.sh
+    dest: /etc/patroni/router-check.sh
+    owner: root
+    group: root
+    mode: '0755'
   - src: west/patroni/main/west-3/start-over.sh
     dest: /etc/patroni/start-over.sh
     owner: root
@@ -161,6 +183,11 @@ hagen_files:
     owner: root
     group: root
     mode: '0755'
+  - src: west/patroni/main/west-3/sysctl.conf
+    dest: /etc/sysctl.d/60-hagen-main.conf
+    owner: root
+    group: root
+    mode: '0644'
 
 # Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
 hagen_vault_files:

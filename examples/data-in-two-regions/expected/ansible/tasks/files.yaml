@@ -1,17 +1,44 @@
 # Puts the files of host_vars in place. The later steps reload or restart the units that read them.
+# One call for all files. The module `copy` alone would take two for each, also when nothing differs.
+- name: Look at the files on the machine
+  ansible.builtin.command:
+    argv: "{{ ['sh', '-c', script, 'look'] + (hagen_vault_files + hagen_files) | map(attribute='dest') | list }}"
+  vars:
+    script: |
+      for file; do
+        if [ -f "$file" ]; then echo "$file $(stat -L -c '%U %G 0%a' "$file") $(sha256sum <"$file")"; fi
+      done
+  register: hagen_found
+  check_mode: false
+  changed_when: false
+  no_log: true
+
+- name: Choose the files that differ
+  ansible.builtin.set_fact:
+    # The first word keeps the text from being empty, which Ansible would turn into null.
+    hagen_differing: |
+      files:
+      {% set vault = (hagen_vault | default({})).get(inventory_hostname, {}) %}
+      {% for file in hagen_vault_files + hagen_files %}
+      {% set text = lookup('file', playbook_dir ~ '/../' ~ file.src, rstrip=false) if file.src is defined else vault[file.dest] | b64decode %}
+      {% if [file.dest, file.owner, file.group, file.mode, text | hash('sha256')] | join(' ') not in hagen_found.stdout %}
+      {{ file.dest }}
+      {% endif %}
+      {% endfor %}
+  no_log: true
+
 - name: Read the passwords and authorities that are in use
   ansible.builtin.slurp:
     src: "{{ item.dest }}"
-  loop: "{{ hagen_vault_files | selectattr('guarded') | list }}"
+  loop: "{{ hagen_vault_files | selectattr('guarded') | selectattr('dest', 'in', hagen_differing.split()) | selectattr('dest', 'in', hagen_found.stdout.split()) | list }}"
   register: hagen_present
-  failed_when: false
   no_log: true
   when: not hagen_replace_secrets | default(false) | bool
 
 - name: Compare them with the vault
   ansible.builtin.set_fact:
     hagen_lost: |
-      {% for file in hagen_present.results if file.content is defined %}
+      {% for file in hagen_present.results | default([]) if file.content is defined %}
       {% if (file.content | b64decode).splitlines() | select | difference((hagen_vault[inventory_hostname][file.item.dest] | b64decode).splitlines()) %}
       {{ file.item.dest }}
       {% endif %}
@@ -31,11 +58,10 @@
     owner: "{{ item.owner }}"
     group: "{{ item.group }}"
     mode: "{{ item.mode }}"
-  loop: "{{ hagen_vault_files }}"
+  loop: "{{ hagen_vault_files | selectattr('dest', 'in', hagen_differing.split()) | list }}"
   loop_control:
     label: "{{ item.dest }}"
   diff: false
-  register: hagen_from_vault
 
 - name: Install the rendered files
   ansible.builtin.copy:
@@ -44,12 +70,6 @@
     owner: "{{ item.owner }}"
     group: "{{ item.group }}"
     mode: "{{ item.mode }}"
-  loop: "{{ hagen_files }}"
+  loop: "{{ hagen_files | selectattr('dest', 'in', hagen_differing.split()) | list }}"
   loop_control:
     label: "{{ item.dest }}"
-  register: hagen_from_tree
-
-- name: Remember what a real run would change
-  ansible.builtin.set_fact:
-    hagen_would_change: "{{ (hagen_from_vault.results + hagen_from_tree.results) | select('changed') | map(attribute='item.dest') | list }}"
-  when: ansible_check_mode

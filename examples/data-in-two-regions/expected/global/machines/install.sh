@@ -695,8 +695,8 @@ cat-3)
 east-1)
     is_this_machine 10.1.1.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -727,6 +727,7 @@ east-1)
         rendered_file east/patroni/main/east-1/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file east/patroni/main/east-1/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file east/patroni/main/east-1/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file east/patroni/main/east-1/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file east/patroni/main/east-1/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file east/patroni/main/east-1/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file east/patroni/main/east-1/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -734,17 +735,22 @@ east-1)
         rendered_file east/patroni/main/east-1/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file east/patroni/main/east-1/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file east/patroni/main/east-1/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file east/patroni/main/east-1/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file east/patroni/main/east-1/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file east/patroni/main/east-1/login.sh /etc/patroni/login.sh root root 0755
         rendered_file east/patroni/main/east-1/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file east/patroni/main/east-1/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file east/patroni/main/east-1/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file east/patroni/main/east-1/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file east/patroni/main/east-1/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file east/patroni/main/east-1/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file east/patroni/main/east-1/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file east/patroni/main/east-1/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
+        rendered_file east/patroni/main/east-1/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step east/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.1.1.11:2379,https://10.1.2.11:2379,https://10.1.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -758,6 +764,7 @@ east-1)
     fi
     if step east/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step east/postgres/main/upkeep; then
@@ -771,8 +778,8 @@ east-1)
 east-2)
     is_this_machine 10.1.2.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -803,6 +810,7 @@ east-2)
         rendered_file east/patroni/main/east-2/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file east/patroni/main/east-2/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file east/patroni/main/east-2/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file east/patroni/main/east-2/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file east/patroni/main/east-2/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file east/patroni/main/east-2/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file east/patroni/main/east-2/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -810,17 +818,22 @@ east-2)
         rendered_file east/patroni/main/east-2/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file east/patroni/main/east-2/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file east/patroni/main/east-2/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file east/patroni/main/east-2/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file east/patroni/main/east-2/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file east/patroni/main/east-2/login.sh /etc/patroni/login.sh root root 0755
         rendered_file east/patroni/main/east-2/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file east/patroni/main/east-2/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file east/patroni/main/east-2/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file east/patroni/main/east-2/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file east/patroni/main/east-2/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file east/patroni/main/east-2/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file east/patroni/main/east-2/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file east/patroni/main/east-2/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
+        rendered_file east/patroni/main/east-2/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step east/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.1.1.11:2379,https://10.1.2.11:2379,https://10.1.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -834,6 +847,7 @@ east-2)
     fi
     if step east/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step east/postgres/main/upkeep; then
@@ -847,8 +861,8 @@ east-2)
 east-3)
     is_this_machine 10.1.3.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -881,6 +895,7 @@ east-3)
         rendered_file east/patroni/main/east-3/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file east/patroni/main/east-3/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file east/patroni/main/east-3/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file east/patroni/main/east-3/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file east/patroni/main/east-3/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file east/patroni/main/east-3/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file east/patroni/main/east-3/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -888,18 +903,23 @@ east-3)
         rendered_file east/patroni/main/east-3/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file east/patroni/main/east-3/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file east/patroni/main/east-3/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file east/patroni/main/east-3/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file east/patroni/main/east-3/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file east/patroni/main/east-3/login.sh /etc/patroni/login.sh root root 0755
         rendered_file east/patroni/main/east-3/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file east/patroni/main/east-3/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file east/patroni/main/east-3/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file east/patroni/main/east-3/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file east/patroni/main/east-3/recover.sh /etc/patroni/recover.sh root root 0755
+        rendered_file east/patroni/main/east-3/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file east/patroni/main/east-3/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file east/patroni/main/east-3/upgrade-major.sh /etc/patroni/upgrade-major.sh root root 0755
         rendered_file east/patroni/main/east-3/verify-backup.sh /etc/patroni/verify-backup.sh root root 0755
+        rendered_file east/patroni/main/east-3/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step east/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.1.1.11:2379,https://10.1.2.11:2379,https://10.1.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -913,6 +933,7 @@ east-3)
     fi
     if step east/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step east/postgres/main/upkeep; then
@@ -1425,8 +1446,8 @@ rep-3)
 west-1)
     is_this_machine 10.2.1.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -1457,6 +1478,7 @@ west-1)
         rendered_file west/patroni/main/west-1/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file west/patroni/main/west-1/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file west/patroni/main/west-1/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file west/patroni/main/west-1/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file west/patroni/main/west-1/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file west/patroni/main/west-1/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file west/patroni/main/west-1/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -1464,16 +1486,21 @@ west-1)
         rendered_file west/patroni/main/west-1/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file west/patroni/main/west-1/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file west/patroni/main/west-1/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file west/patroni/main/west-1/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file west/patroni/main/west-1/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file west/patroni/main/west-1/login.sh /etc/patroni/login.sh root root 0755
         rendered_file west/patroni/main/west-1/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file west/patroni/main/west-1/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file west/patroni/main/west-1/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file west/patroni/main/west-1/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file west/patroni/main/west-1/promote.sh /etc/patroni/promote.sh root root 0755
+        rendered_file west/patroni/main/west-1/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file west/patroni/main/west-1/start-over.sh /etc/patroni/start-over.sh root root 0755
+        rendered_file west/patroni/main/west-1/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step west/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.2.1.11:2379,https://10.2.2.11:2379,https://10.2.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -1487,6 +1514,7 @@ west-1)
     fi
     if step west/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step west/postgres/main/upkeep; then
@@ -1500,8 +1528,8 @@ west-1)
 west-2)
     is_this_machine 10.2.2.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -1532,6 +1560,7 @@ west-2)
         rendered_file west/patroni/main/west-2/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file west/patroni/main/west-2/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file west/patroni/main/west-2/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file west/patroni/main/west-2/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file west/patroni/main/west-2/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file west/patroni/main/west-2/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file west/patroni/main/west-2/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -1539,16 +1568,21 @@ west-2)
         rendered_file west/patroni/main/west-2/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file west/patroni/main/west-2/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file west/patroni/main/west-2/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file west/patroni/main/west-2/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file west/patroni/main/west-2/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file west/patroni/main/west-2/login.sh /etc/patroni/login.sh root root 0755
         rendered_file west/patroni/main/west-2/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file west/patroni/main/west-2/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file west/patroni/main/west-2/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file west/patroni/main/west-2/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file west/patroni/main/west-2/promote.sh /etc/patroni/promote.sh root root 0755
+        rendered_file west/patroni/main/west-2/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file west/patroni/main/west-2/start-over.sh /etc/patroni/start-over.sh root root 0755
+        rendered_file west/patroni/main/west-2/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step west/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.2.1.11:2379,https://10.2.2.11:2379,https://10.2.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -1562,6 +1596,7 @@ west-2)
     fi
     if step west/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step west/postgres/main/upkeep; then
@@ -1575,8 +1610,8 @@ west-2)
 west-3)
     is_this_machine 10.2.3.11
     if step prepare; then
-        mask etcd haproxy patroni pgbouncer postgresql
-        packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
+        mask etcd haproxy keepalived patroni pgbouncer postgresql
+        packages postgresql curl etcd-client etcd-server haproxy iproute2 keepalived patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
         account postgres
         group hagen-tls etcd postgres
@@ -1609,6 +1644,7 @@ west-3)
         rendered_file west/patroni/main/west-3/hagen-main-etcd.service /etc/systemd/system/hagen-main-etcd.service root root 0644
         rendered_file west/patroni/main/west-3/hagen-main-exporter.service /etc/systemd/system/hagen-main-exporter.service root root 0644
         rendered_file west/patroni/main/west-3/hagen-main-haproxy.service /etc/systemd/system/hagen-main-haproxy.service root root 0644
+        rendered_file west/patroni/main/west-3/hagen-main-keepalived.service /etc/systemd/system/hagen-main-keepalived.service root root 0644
         rendered_file west/patroni/main/west-3/hagen-main-patroni.service /etc/systemd/system/hagen-main-patroni.service root root 0644
         rendered_file west/patroni/main/west-3/hagen-main-pgbackrest-exporter.service /etc/systemd/system/hagen-main-pgbackrest-exporter.service root root 0644
         rendered_file west/patroni/main/west-3/hagen-main-pgbouncer-exporter.service /etc/systemd/system/hagen-main-pgbouncer-exporter.service root root 0644
@@ -1616,17 +1652,22 @@ west-3)
         rendered_file west/patroni/main/west-3/haproxy.cfg /etc/patroni/haproxy.cfg root root 0644
         rendered_file west/patroni/main/west-3/hold-clients.sh /etc/patroni/hold-clients.sh root root 0755
         rendered_file west/patroni/main/west-3/hold.sh /etc/patroni/hold.sh root root 0755
+        rendered_file west/patroni/main/west-3/keepalived.conf /etc/patroni/keepalived.conf root root 0644
+        rendered_file west/patroni/main/west-3/keepalived.sh /etc/patroni/keepalived.sh root root 0755
         rendered_file west/patroni/main/west-3/login.sh /etc/patroni/login.sh root root 0755
         rendered_file west/patroni/main/west-3/patroni.yml /etc/patroni/patroni.yml root root 0644
         rendered_file west/patroni/main/west-3/pgbackrest.conf /etc/patroni/pgbackrest.conf root root 0644
         rendered_file west/patroni/main/west-3/pgbouncer.ini /etc/patroni/pgbouncer.ini root root 0644
         rendered_file west/patroni/main/west-3/post-init.sh /etc/patroni/post-init.sh root root 0755
         rendered_file west/patroni/main/west-3/promote.sh /etc/patroni/promote.sh root root 0755
+        rendered_file west/patroni/main/west-3/router-check.sh /etc/patroni/router-check.sh root root 0755
         rendered_file west/patroni/main/west-3/start-over.sh /etc/patroni/start-over.sh root root 0755
         rendered_file west/patroni/main/west-3/verify-backup.sh /etc/patroni/verify-backup.sh root root 0755
+        rendered_file west/patroni/main/west-3/sysctl.conf /etc/sysctl.d/60-hagen-main.conf root root 0644
     fi
     if step check; then
-        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
+        kernel /etc/sysctl.d/60-hagen-main.conf
+        first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-keepalived.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step west/postgres/main/etcd; then
         etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.2.1.11:2379,https://10.2.2.11:2379,https://10.2.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
@@ -1640,6 +1681,7 @@ west-3)
     fi
     if step west/postgres/main/routers; then
         serving hagen-main-haproxy.service '/etc/patroni/haproxy.cfg /etc/hagen/tls/ca.crt' ''
+        serving hagen-main-keepalived.service /etc/patroni/keepalived.conf ''
         serving hagen-main-pgbouncer.service '/etc/patroni/pgbouncer.ini /etc/patroni/userlist.txt /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' ''
     fi
     if step west/postgres/main/upkeep; then

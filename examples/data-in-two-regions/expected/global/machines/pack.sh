@@ -189,6 +189,7 @@ pack east-1 \
     east/patroni/main/east-1/hagen-main-etcd.service \
     east/patroni/main/east-1/hagen-main-exporter.service \
     east/patroni/main/east-1/hagen-main-haproxy.service \
+    east/patroni/main/east-1/hagen-main-keepalived.service \
     east/patroni/main/east-1/hagen-main-patroni.service \
     east/patroni/main/east-1/hagen-main-pgbackrest-exporter.service \
     east/patroni/main/east-1/hagen-main-pgbouncer-exporter.service \
@@ -196,14 +197,18 @@ pack east-1 \
     east/patroni/main/east-1/haproxy.cfg \
     east/patroni/main/east-1/hold-clients.sh \
     east/patroni/main/east-1/hold.sh \
+    east/patroni/main/east-1/keepalived.conf \
+    east/patroni/main/east-1/keepalived.sh \
     east/patroni/main/east-1/login.sh \
     east/patroni/main/east-1/patroni.yml \
     east/patroni/main/east-1/pgbackrest.conf \
     east/patroni/main/east-1/pgbouncer.ini \
     east/patroni/main/east-1/post-init.sh \
     east/patroni/main/east-1/recover.sh \
+    east/patroni/main/east-1/router-check.sh \
     east/patroni/main/east-1/start-over.sh \
-    east/patroni/main/east-1/upgrade-major.sh
+    east/patroni/main/east-1/upgrade-major.sh \
+    east/patroni/main/east-1/sysctl.conf
 pack east-2 \
     east/patroni/main/east-2/backup-server.sh \
     east/patroni/main/east-2/backup.sh \
@@ -217,6 +222,7 @@ pack east-2 \
     east/patroni/main/east-2/hagen-main-etcd.service \
     east/patroni/main/east-2/hagen-main-exporter.service \
     east/patroni/main/east-2/hagen-main-haproxy.service \
+    east/patroni/main/east-2/hagen-main-keepalived.service \
     east/patroni/main/east-2/hagen-main-patroni.service \
     east/patroni/main/east-2/hagen-main-pgbackrest-exporter.service \
     east/patroni/main/east-2/hagen-main-pgbouncer-exporter.service \
@@ -224,14 +230,18 @@ pack east-2 \
     east/patroni/main/east-2/haproxy.cfg \
     east/patroni/main/east-2/hold-clients.sh \
     east/patroni/main/east-2/hold.sh \
+    east/patroni/main/east-2/keepalived.conf \
+    east/patroni/main/east-2/keepalived.sh \
     east/patroni/main/east-2/login.sh \
     east/patroni/main/east-2/patroni.yml \
     east/patroni/main/east-2/pgbackrest.conf \
     east/patroni/main/east-2/pgbouncer.ini \
     east/patroni/main/east-2/post-init.sh \
     east/patroni/main/east-2/recover.sh \
+    east/patroni/main/east-2/router-check.sh \
     east/patroni/main/east-2/start-over.sh \
-    east/patroni/main/east-2/upgrade-major.sh
+    east/patroni/main/east-2/upgrade-major.sh \
+    east/patroni/main/east-2/sysctl.conf
 pack east-3 \
     east/patroni/main/east-3/backup-server.sh \
     east/patroni/main/east-3/backup.sh \
@@ -247,6 +257,7 @@ pack east-3 \
     east/patroni/main/east-3/hagen-main-etcd.service \
     east/patroni/main/east-3/hagen-main-exporter.service \
     east/patroni/main/east-3/hagen-main-haproxy.service \
+    east/patroni/main/east-3/hagen-main-keepalived.service \
     east/patroni/main/east-3/hagen-main-patroni.service \
     east/patroni/main/east-3/hagen-main-pgbackrest-exporter.service \
     east/patroni/main/east-3/hagen-main-pgbouncer-exporter.service \
@@ -254,15 +265,19 @@ pack east-3 \
     east/patroni/main/east-3/haproxy.cfg \
     east/patroni/main/east-3/hold-clients.sh \
     east/patroni/main/east-3/hold.sh \
+    east/patroni/main/east-3/keepalived.conf \
+    east/patroni/main/east-3/keepalived.sh \
     east/patroni/main/east-3/login.sh \
     east/patroni/main/east-3/patroni.yml \
     east/patroni/main/east-3/pgbackrest.conf \
     east/patroni/main/east-3/pgbouncer.ini \
     east/patroni/main/east-3/post-init.sh \
     east/patroni/main/east-3/recover.sh \
+    east/patroni/main/east-3/router-check.sh \
     east/patroni/main/east-3/start-over.sh \
     east/patroni/main/east-3/upgrade-major.sh \
-    east/patroni/main/east-3/verify-backup.sh
+    east/patroni/main/east-3/verify-backup.sh \
+    east/patroni/main/east-3/sysctl.conf
 pack redis-1 \
     east/redis/sessions/redis-1/redis-sessions-exporter.service \
     east/redis/sessions/redis-1/redis-sessions.service \
@@ -428,6 +443,7 @@ pack west-1 \
     west/patroni/main/west-1/hagen-main-etcd.service \
     west/patroni/main/west-1/hagen-main-exporter.service \
     west/patroni/main/west-1/hagen-main-haproxy.service \
+    west/patroni/main/west-1/hagen-main-keepalived.service \
     west/patroni/main/west-1/hagen-main-patroni.service \
     west/patroni/main/west-1/hagen-main-pgbackrest-exporter.service \
     west/patroni/main/west-1/hagen-main-pgbouncer-exporter.service \
@@ -435,13 +451,17 @@ pack west-1 \
     west/patroni/main/west-1/haproxy.cfg \
     west/patroni/main/west-1/hold-clients.sh \
     west/patroni/main/west-1/hold.sh \
+    west/patroni/main/west-1/keepalived.conf \
+    west/patroni/main/west-1/keepalived.sh \
     west/patroni/main/west-1/login.sh \
     west/patroni/main/west-1/patroni.yml \
     west/patroni/main/west-1/pgbackrest.conf \
     west/patroni/main/west-1/pgbouncer.ini \
     west/patroni/main/west-1/post-init.sh \
     west/patroni/main/west-1/promote.sh \
-    west/patroni/main/west-1/start-over.sh
+    west/patroni/main/west-1/router-check.sh \
+    west/patroni/main/west-1/start-over.sh \
+    west/patroni/main/west-1/sysctl.conf
 pack west-2 \
     west/patroni/main/west-2/backup-server.sh \
     west/patroni/main/west-2/backup.sh \
@@ -455,6 +475,7 @@ pack west-2 \
     west/patroni/main/west-2/hagen-main-etcd.service \
     west/patroni/main/west-2/hagen-main-exporter.service \
     west/patroni/main/west-2/hagen-main-haproxy.service \
+    west/patroni/main/west-2/hagen-main-keepalived.service \
     west/patroni/main/west-2/hagen-main-patroni.service \
     west/patroni/main/west-2/hagen-main-pgbackrest-exporter.service \
     west/patroni/main/west-2/hagen-main-pgbouncer-exporter.service \
@@ -462,13 +483,17 @@ pack west-2 \
     west/patroni/main/west-2/haproxy.cfg \
     west/patroni/main/west-2/hold-clients.sh \
     west/patroni/main/west-2/hold.sh \
+    west/patroni/main/west-2/keepalived.conf \
+    west/patroni/main/west-2/keepalived.sh \
     west/patroni/main/west-2/login.sh \
     west/patroni/main/west-2/patroni.yml \
     west/patroni/main/west-2/pgbackrest.conf \
     west/patroni/main/west-2/pgbouncer.ini \
     west/patroni/main/west-2/post-init.sh \
     west/patroni/main/west-2/promote.sh \
-    west/patroni/main/west-2/start-over.sh
+    west/patroni/main/west-2/router-check.sh \
+    west/patroni/main/west-2/start-over.sh \
+    west/patroni/main/west-2/sysctl.conf
 pack west-3 \
     west/patroni/main/west-3/backup-server.sh \
     west/patroni/main/west-3/backup.sh \
@@ -484,6 +509,7 @@ pack west-3 \
     west/patroni/main/west-3/hagen-main-etcd.service \
     west/patroni/main/west-3/hagen-main-exporter.service \
     west/patroni/main/west-3/hagen-main-haproxy.service \
+    west/patroni/main/west-3/hagen-main-keepalived.service \
     west/patroni/main/west-3/hagen-main-patroni.service \
     west/patroni/main/west-3/hagen-main-pgbackrest-exporter.service \
     west/patroni/main/west-3/hagen-main-pgbouncer-exporter.service \
@@ -491,11 +517,15 @@ pack west-3 \
     west/patroni/main/west-3/haproxy.cfg \
     west/patroni/main/west-3/hold-clients.sh \
     west/patroni/main/west-3/hold.sh \
+    west/patroni/main/west-3/keepalived.conf \
+    west/patroni/main/west-3/keepalived.sh \
     west/patroni/main/west-3/login.sh \
     west/patroni/main/west-3/patroni.yml \
     west/patroni/main/west-3/pgbackrest.conf \
     west/patroni/main/west-3/pgbouncer.ini \
     west/patroni/main/west-3/post-init.sh \
     west/patroni/main/west-3/promote.sh \
+    west/patroni/main/west-3/router-check.sh \
     west/patroni/main/west-3/start-over.sh \
-    west/patroni/main/west-3/verify-backup.sh
+    west/patroni/main/west-3/verify-backup.sh \
+    west/patroni/main/west-3/sysctl.conf

@@ -186,15 +186,15 @@ authority redis-sessions
 certificate postgres-catalog/cat-1 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
 certificate postgres-catalog/cat-2 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
 certificate postgres-catalog/cat-3 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
-certificate postgres-catalog/east-1 postgres-catalog postgres-main 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
-certificate postgres-catalog/east-2 postgres-catalog postgres-main 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
-certificate postgres-catalog/east-3 postgres-catalog postgres-main 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-catalog/east-1 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-catalog/east-2 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-catalog/east-3 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
 certificate postgres-catalog/rep-1 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
 certificate postgres-catalog/rep-2 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
 certificate postgres-catalog/rep-3 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
-certificate postgres-catalog/west-1 postgres-catalog postgres-main 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
-certificate postgres-catalog/west-2 postgres-catalog postgres-main 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
-certificate postgres-catalog/west-3 postgres-catalog postgres-main 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-catalog/west-1 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-catalog/west-2 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-catalog/west-3 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
 certificate redis-sessions/redis-1 redis-sessions 'machine redis-1' 10.1.1.31
 certificate redis-sessions/redis-2 redis-sessions 'machine redis-2' 10.1.2.31
 certificate redis-sessions/redis-3 redis-sessions 'machine redis-3' 10.1.3.31

@@ -1,4 +1,4 @@
-# The files of pg-1. `reload` and `restart` name the units that must read a change.
+# The files of pg-1 (10.0.1.11, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/patroni/main/pg-1/backup-server.sh
     dest: /etc/patroni/backup-server.sh

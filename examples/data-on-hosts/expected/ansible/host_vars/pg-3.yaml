@@ -1,4 +1,4 @@
-# The files of pg-3. `reload` and `restart` name the units that must read a change.
+# The files of pg-3 (10.0.3.11, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/patroni/main/pg-3/backup-server.sh
     dest: /etc/patroni/backup-server.sh

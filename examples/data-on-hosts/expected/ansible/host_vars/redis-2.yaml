@@ -1,4 +1,4 @@
-# The files of redis-2. `reload` and `restart` name the units that must read a change.
+# The files of redis-2 (10.0.2.21, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/redis/sessions/redis-2/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

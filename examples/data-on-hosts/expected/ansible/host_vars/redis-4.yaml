@@ -1,4 +1,4 @@
-# The files of redis-4. `reload` and `restart` name the units that must read a change.
+# The files of redis-4 (10.0.1.22, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/redis/sessions/redis-4/redis-sessions-exporter.service
     dest: /etc/systemd/system/redis-sessions-exporter.service

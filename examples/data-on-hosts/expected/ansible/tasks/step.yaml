@@ -9,7 +9,7 @@
     HAGEN_REPOSITORY_KEY: "{{ hagen_repository_key | default('') }}"
     HAGEN_KEEP_UNITS: "{{ hagen_keep_units | default('') }}"
     HAGEN_WAIT: "{{ hagen_wait | default('') }}"
-    HAGEN_WOULD_CHANGE: "{{ hagen_would_change | default([]) | join(' ') }}"
+    HAGEN_WOULD_CHANGE: "{{ (hagen_differing | default('')).split() | join(' ') if ansible_check_mode else '' }}"
   # In check mode the script runs with --dry-run.
   check_mode: false
   register: hagen_result

@@ -1,4 +1,4 @@
-# The files of redis-1. `reload` and `restart` name the units that must read a change.
+# The files of redis-1 (10.0.1.41, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/redis/pages/redis-1/redis-pages-exporter.service
     dest: /etc/systemd/system/redis-pages-exporter.service

@@ -1,4 +1,4 @@
-# The files of redis-3. `reload` and `restart` name the units that must read a change.
+# The files of redis-3 (10.0.3.41, in home). `reload` and `restart` name the units that must read a change.
 hagen_files:
   - src: home/redis/pages/redis-3/redis-pages-exporter.service
     dest: /etc/systemd/system/redis-pages-exporter.service

@@ -127,6 +127,8 @@ command -v curl >/dev/null || complain 'not installed:' curl
 command -v pgbackrest >/dev/null || complain 'not installed:' pgbackrest
 command -v haproxy >/dev/null || complain 'not installed:' haproxy
 command -v pgbouncer >/dev/null || complain 'not installed:' pgbouncer
+command -v keepalived >/dev/null || complain 'not installed:' keepalived
+command -v ip >/dev/null || complain 'not installed:' ip
 
 # Check versions, because older programs reject or silently ignore settings that they do not know.
 # version PROGRAM ARGUMENT: prints the version that the program reports.
@@ -190,6 +192,9 @@ fi
 [ -r /etc/patroni/hold.sh ] || complain 'not copied:' /etc/patroni/hold.sh
 [ -r /etc/patroni/pgbouncer.ini ] || complain 'not copied:' /etc/patroni/pgbouncer.ini
 [ -r /etc/patroni/hold-clients.sh ] || complain 'not copied:' /etc/patroni/hold-clients.sh
+[ -r /etc/patroni/keepalived.conf ] || complain 'not copied:' /etc/patroni/keepalived.conf
+[ -r /etc/patroni/keepalived.sh ] || complain 'not copied:' /etc/patroni/keepalived.sh
+[ -r /etc/patroni/router-check.sh ] || complain 'not copied:' /etc/patroni/router-check.sh
 
 # environment_file PATH VARIABLE…: the README names the variables of each. Values are never printed.
 environment_file() {
@@ -245,6 +250,11 @@ if command -v openssl >/dev/null && [ -r "$certificates/tls.crt" ]; then
     openssl x509 -in "$certificates/tls.crt" -noout -ext subjectAltName 2>/dev/null | tr -d ' ' | tr , '\n' | grep -Fix -e "DNS:$address" >/dev/null ||
         complain "$certificates/tls.crt must name $address as a DNS name, too"
 fi
+
+# Without this setting, HAProxy starts only on the router that holds the virtual address.
+setting=net.ipv4.ip_nonlocal_bind
+[ "$(cat "/proc/sys/${setting//.//}" 2>/dev/null)" = 1 ] ||
+    complain "$setting is not 1: copy sysctl.conf to" /etc/sysctl.d/60-hagen-main.conf 'and run: systemctl restart systemd-sysctl'
 
 # If the cluster is running, check that enough standbys confirm commits. Zero data loss depends on that.
 if state=$(curl --silent --fail --max-time 5 --insecure https://10.1.1.11:8008/cluster 2>/dev/null); then
