@@ -160,3 +160,33 @@ fn secrets_that_cannot_be_made_are_asked_for_and_a_lone_vault_is_kept() {
     std::fs::write(tree.at("secrets/vault.yaml"), "").unwrap();
     assert!(tree.secrets(&[], 3).contains("restore the whole directory"));
 }
+
+#[test]
+fn another_cluster_leaves_the_authority_of_a_running_one_alone() {
+    let tree = Tree::of(SITES, &[]);
+    tree.secrets(&[], 0);
+    let (authority, certificate) =
+        ("secrets/machines/east-1/etc/hagen/tls/ca.crt", "secrets/machines/east-1/etc/hagen/tls/tls.crt");
+    let before = tree.text(authority);
+    let own =
+        "ports: {postgres: 5433, rest: 8009, exporter: 9188}, directories: {config: /etc/other}, pool: {kind: none},
+    consensus: {kind: etcd, data: /var/lib/etcd/other, ports: {client: 2479, peer: 2480}},
+    router: {port: 5100, replicaPort: 5101, syncPort: 5102, metricsPort: 8406}";
+    // First on machines of its own, then on those of the running cluster, in the same directory.
+    for (name, network) in [("analytics", 1), ("audit", 0)] {
+        let hosts = [(1, 'a'), (2, 'b'), (3, 'c')]
+            .map(|(at, zone)| format!("o-{at}: {{address: 10.77.{network}.1{at}, zone: east-{zone}}}"));
+        let other = format!(
+            "postgres:\n  {name}: {{version: 15, platform: hosts, tls: {{certificates: /etc/hagen/tls}}, {own},\n    hosts: {{{}}}}}\n",
+            hosts.join(", ")
+        );
+        std::fs::write(tree.at("b.yaml"), SITES.replace("postgres:\n", &other)).unwrap();
+        tree.run(env!("CARGO_BIN_EXE_hagen"), &["render", "b.yaml", "-o", "out"], 0);
+        tree.secrets(&[], 0);
+        assert_eq!(tree.text(&format!("secrets/authorities/postgres-{name}/ca.crt")) == before, network == 0);
+        let machine = if network == 0 { "o-1" } else { "east-1" };
+        assert_eq!(tree.text(&authority.replace("east-1", machine)), before);
+        let certificate = certificate.replace("east-1", machine);
+        assert!(tree.run("openssl", &["x509", "-noout", "-subject", "-in", &certificate], 0).contains("postgres-main"));
+    }
+}

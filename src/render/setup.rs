@@ -23,6 +23,8 @@ pub struct StoreSetup<'a> {
     pub hosts: Vec<HostSetup>,
     /// The passwords that its own `secrets.sh` turns into files.
     pub scripted: Vec<SecretRef>,
+    /// Whether it starts empty, and people then subscribe it to the primary region.
+    pub subscribes: bool,
 }
 
 impl StoreSetup<'_> {
@@ -46,6 +48,8 @@ pub struct HostSetup {
     pub certificate: Option<Certificate>,
     /// Settings of the kernel: a file of the tree, and its name in `/etc/sysctl.d`.
     pub sysctl: Option<(String, String)>,
+    /// What must hold before any file changes. Their stage is ignored.
+    pub guards: Vec<Action>,
     pub actions: Vec<Action>,
 }
 
@@ -111,8 +115,8 @@ pub enum Content {
     /// A file that the store's own `secrets.sh` writes.
     Scripted {
         file: String,
-        /// A file with hashes and rules may change while the passwords stay.
-        has_passwords: bool,
+        /// Whether it lists users. Their rules may change while their passwords stay.
+        is_acl: bool,
     },
 }
 
@@ -179,7 +183,7 @@ impl Stage {
     pub const fn words(self) -> (&'static str, &'static str) {
         match self {
             Self::Etcd => ("etcd", "start etcd"),
-            Self::Quorum => ("quorum", "wait for a majority of etcd"),
+            Self::Quorum => ("quorum", "wait for a majority of etcd, and restart it where needed"),
             Self::Patroni => ("patroni", "start Patroni"),
             Self::Routers => ("routers", "start the routers"),
             Self::Sentinels => ("sentinels", "start the sentinels"),

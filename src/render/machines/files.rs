@@ -10,6 +10,9 @@ use crate::render::setup::{Action, Content, StoreSetup, certificate_files, withi
 use crate::render::{ArtifactKind, Job};
 
 const UNITS: &str = "/etc/systemd/system";
+/// Patterns that `grep -E` and Python read alike: a line, and a hashed or plain password in Redis' list of users.
+const LINE: &str = ".+";
+const ACL_PASSWORD: &str = "#[0-9a-f]{64}|>[!-~]+";
 
 /// The rendered files of the stores: name and kind, by directory.
 struct Tree<'a>(BTreeMap<&'a str, Vec<(&'a str, ArtifactKind)>>);
@@ -69,7 +72,7 @@ fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
                 let Some(stem) = destination.strip_suffix("/first-boot.sh") else { continue };
                 destination = format!("{stem}/first-boot-{}.sh", host.name);
             }
-            all.push(Placed { source, install: install(machine, destination, ("root", "root", mode)), guarded: false });
+            all.push(Placed { source, install: install(machine, destination, ("root", "root", mode)), keeps: None });
         }
     }
     all
@@ -79,26 +82,26 @@ fn rendered(machine: &Machine<'_>, tree: &Tree<'_>) -> Vec<Placed> {
 fn secret(machine: &Machine<'_>) -> Vec<Placed> {
     let mut all = Vec::new();
     let mut seen = BTreeSet::new();
-    let mut add = |destination: &str, rights, guarded| {
+    let mut add = |destination: &str, rights, keeps| {
         let destination = destination.replace("//", "/");
         if seen.insert(destination.clone()) {
-            all.push(Placed { source: String::new(), install: install(machine, destination, rights), guarded });
+            all.push(Placed { source: String::new(), install: install(machine, destination, rights), keeps });
         }
     };
     for file in machine.hosts.iter().flat_map(|(_, host)| &host.secrets) {
-        let guarded = !matches!(file.content, Content::Scripted { has_passwords: false, .. });
-        add(&file.destination, (&file.owner, "root", "0600"), guarded);
+        let keeps = if matches!(file.content, Content::Scripted { is_acl: true, .. }) { ACL_PASSWORD } else { LINE };
+        add(&file.destination, (&file.owner, "root", "0600"), Some(keeps));
     }
     for key in &machine.keys {
         let [authority, certificate, private] = certificate_files(&key.directory);
-        add(&authority, ("root", "root", "0644"), true);
-        add(&certificate, ("root", "root", "0644"), false);
+        add(&authority, ("root", "root", "0644"), Some(LINE));
+        add(&certificate, ("root", "root", "0644"), None);
         // PostgreSQL accepts a key that it owns alone, or one that root owns and a group may read.
         let rights = match (key.readers.first(), key.readers.len()) {
             (_, 2..) => ("root", KEY_GROUP, "0640"),
             (reader, _) => (reader.map_or("root", String::as_str), "root", "0600"),
         };
-        add(&private, rights, false);
+        add(&private, rights, None);
     }
     all
 }

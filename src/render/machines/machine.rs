@@ -35,8 +35,8 @@ pub struct Placed {
     pub source: String,
     #[serde(flatten)]
     pub install: Install,
-    /// Whether it holds passwords or authorities that running servers rely on, so that no line of it may vanish by accident.
-    pub guarded: bool,
+    /// A pattern for the passwords or authorities in it. Running servers rely on them, so none may vanish by accident.
+    pub keeps: Option<&'static str>,
 }
 
 /// A certificate with its key. It serves every host that names its directory on the machine.
@@ -47,6 +47,8 @@ pub struct Key {
     pub directory: String,
     /// The name of its authority.
     pub authority: String,
+    /// The other stores of that authority. It may carry the name of one from before the others were added.
+    pub sharers: Vec<String>,
     pub common_name: Option<String>,
     pub names: BTreeSet<String>,
     pub readers: BTreeSet<String>,
@@ -110,18 +112,19 @@ fn free_name(store: &StoreSetup<'_>, host: &HostSetup, taken: &mut BTreeSet<Stri
 /// The certificates, by place and directory.
 fn keys(machines: &[Machine<'_>]) -> BTreeMap<(String, String), Key> {
     let mut keys = BTreeMap::new();
-    // etcd lets in every certificate of its authority. So stores share an authority only if they share a directory.
-    let mut authorities = BTreeMap::new();
+    let groups = authorities(machines);
     for machine in machines {
         for (store, host) in &machine.hosts {
             let Some(wanted) = &host.certificate else { continue };
             let directory = wanted.directory.trim_end_matches('/').to_owned();
-            let authority: &String =
-                authorities.entry(directory.clone()).or_insert_with(|| format!("{}-{}", store.section, store.name));
+            let group = groups.iter().find(|group| group.contains(&label(store)));
+            let mut sharers: Vec<String> = group.into_iter().flatten().cloned().collect();
+            let authority = if sharers.is_empty() { label(store) } else { sharers.remove(0) };
             let key = keys.entry((machine.place().to_owned(), directory.clone())).or_insert_with(|| Key {
                 id: format!("{authority}/{}", machine.place()),
                 directory,
                 authority: authority.clone(),
+                sharers,
                 common_name: None,
                 // Between loopback addresses the kernel speaks as 127.0.0.1, and etcd checks the caller's address.
                 names: machine.loopback.then(|| "127.0.0.1".to_owned()).into_iter().collect(),
@@ -133,4 +136,28 @@ fn keys(machines: &[Machine<'_>]) -> BTreeMap<(String, String), Key> {
         }
     }
     keys
+}
+
+fn label(store: &StoreSetup<'_>) -> String {
+    format!("{}-{}", store.section, store.name)
+}
+
+/// The stores of each authority. etcd lets in every certificate of its authority, so stores share one only if they must: where
+/// they use one directory on one machine.
+fn authorities(machines: &[Machine<'_>]) -> Vec<BTreeSet<String>> {
+    let mut users = BTreeMap::<_, BTreeSet<String>>::new();
+    for machine in machines {
+        for (store, host) in &machine.hosts {
+            let Some(wanted) = &host.certificate else { continue };
+            users.entry((machine.place(), wanted.directory.trim_end_matches('/'))).or_default().insert(label(store));
+        }
+    }
+    let mut groups: Vec<BTreeSet<String>> = Vec::new();
+    for mut stores in users.into_values() {
+        let (joined, apart): (Vec<_>, _) = groups.into_iter().partition(|group| !group.is_disjoint(&stores));
+        stores.extend(joined.into_iter().flatten());
+        groups = apart;
+        groups.push(stores);
+    }
+    groups
 }

@@ -57,7 +57,7 @@ pub fn jobs(plan: &Plan<'_>, renderer: Renderer<'_>, rendered: &mut Vec<Job>) {
         jobs.push(file(&path, ArtifactKind::Ansible, "machines/host.yaml.tera"), machine);
     }
     let secrets = secrets::script(system, &stores, &machines);
-    let page = page::page(system, &stores, &machines, &steps, &secrets);
+    let page = page::page(plan.blueprint, &stores, &machines, &steps, &secrets);
     jobs.push(file("ansible/README.md", ArtifactKind::Markdown, "machines/README.md.tera"), &page);
     let install = scripts::install(system, &machines);
     jobs.push(file("global/machines/install.sh", ArtifactKind::Shell, "machines/install.sh.tera"), &install);

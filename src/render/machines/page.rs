@@ -5,12 +5,15 @@ use serde::Serialize;
 use super::Step;
 use super::machine::Machine;
 use super::secrets::Script;
+use crate::blueprint::Blueprint;
 use crate::plan::Program;
 use crate::render::setup::{Package, Source, StoreSetup};
 
 #[derive(Serialize)]
 pub struct Page<'a> {
     system: &'a str,
+    /// The regions that are lost.
+    lost: Vec<String>,
     machines: Vec<Row<'a>>,
     /// Whether every machine is the one that runs the playbook.
     loopback: bool,
@@ -49,10 +52,11 @@ struct Store<'a> {
     name: &'a str,
     region: &'a str,
     directory: &'a str,
+    subscribes: bool,
 }
 
 pub fn page<'a>(
-    system: &'a str,
+    blueprint: &'a Blueprint,
     stores: &'a [StoreSetup<'a>],
     machines: &'a [Machine<'a>],
     steps: &'a [Step<'a>],
@@ -69,9 +73,11 @@ pub fn page<'a>(
         name: it.name,
         region: &it.region.name,
         directory: &it.directory,
+        subscribes: it.subscribes,
     };
     Page {
-        system,
+        system: &blueprint.name,
+        lost: blueprint.spec.lost_regions.keys().map(ToString::to_string).collect(),
         machines: machines.iter().map(row).collect(),
         loopback: machines.iter().any(|machine| machine.loopback),
         repository: packages.iter().any(|it| it.package.source == Source::Postgresql),

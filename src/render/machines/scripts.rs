@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::machine::{KEY_GROUP, Machine, Placed, step_id};
-use crate::render::setup::{Directory, Source, Stage};
+use crate::render::setup::{Action, Directory, Source, Stage};
 
 /// A call of a shell function: its name and arguments.
 pub type Call = Vec<String>;
@@ -52,8 +52,10 @@ fn prepare(machine: &Machine<'_>) -> Vec<Call> {
     let own_units: BTreeSet<&str> = packages.iter().filter_map(|package| package.own_unit).collect();
     let names: BTreeSet<&String> = packages.iter().flat_map(|package| &package.names).collect();
     let source = if packages.iter().any(|it| it.source == Source::Postgresql) { "postgresql" } else { "distribution" };
-    let mut calls =
-        vec![call("mask", own_units), call("packages", [source].into_iter().chain(names.iter().map(|it| it.as_str())))];
+    let mut calls: Vec<Call> =
+        machine.hosts.iter().flat_map(|(_, host)| &host.guards).map(|it| act(machine, it)).collect();
+    calls.push(call("mask", own_units));
+    calls.push(call("packages", [source].into_iter().chain(names.iter().map(|it| it.as_str()))));
     let accounts: BTreeSet<&str> = machine.hosts.iter().map(|(store, _)| store.account).collect();
     let shared_keys = machine.keys.iter().filter(|key| key.readers.len() > 1);
     let readers: BTreeSet<&str> = shared_keys.flat_map(|key| &key.readers).map(String::as_str).collect();
@@ -82,8 +84,8 @@ fn files(machine: &Machine<'_>) -> Vec<Call> {
         let install = &file.install;
         [&install.destination, &install.owner, &install.group, &install.mode].map(String::clone)
     };
-    let guarded = machine.secrets.iter().filter(|file| file.guarded);
-    let mut calls: Vec<Call> = guarded.map(|file| call("keeps_lines", [&file.install.destination])).collect();
+    let guard = |file: &Placed| Some(call("keeps", [file.install.destination.as_str(), file.keeps?]));
+    let mut calls: Vec<Call> = machine.secrets.iter().filter_map(guard).collect();
     calls.extend(machine.secrets.iter().map(|file| call("secret_file", rights(file))));
     let rendered = |file: &Placed| call("rendered_file", [file.source.clone()].into_iter().chain(rights(file)));
     calls.extend(machine.files.iter().map(rendered));
@@ -113,11 +115,14 @@ fn starts(machine: &Machine<'_>) -> Vec<Step> {
         }
         for action in &host.actions {
             let step = Step { id: step_id(store, action.stage), calls: Vec::new() };
-            let list = |files: &[String]| files.join(" ").replace("//", "/");
-            let common = [machine.unit(&action.unit.file()), list(&action.reloads), list(&action.restarts)];
-            let arguments = common.into_iter().chain(action.arguments.iter().cloned());
-            steps.entry((stores.len(), action.stage)).or_insert(step).calls.push(call(action.function, arguments));
+            steps.entry((stores.len(), action.stage)).or_insert(step).calls.push(act(machine, action));
         }
     }
     steps.into_values().collect()
+}
+
+fn act(machine: &Machine<'_>, action: &Action) -> Call {
+    let list = |files: &[String]| files.join(" ").replace("//", "/");
+    let common = [machine.unit(&action.unit.file()), list(&action.reloads), list(&action.restarts)];
+    call(action.function, common.into_iter().chain(action.arguments.iter().cloned()))
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::machine::Machine;
+use super::machine::{Key, Machine};
 use super::scripts::{Call, call};
 use crate::blueprint::raw::SecretRef;
 use crate::render::setup::{Content, Form, Line, StoreSetup, certificate_files};
@@ -20,6 +20,7 @@ pub struct Script<'a> {
     pub passphrases: Vec<String>,
     /// The names of the certificate authorities.
     pub authorities: Vec<String>,
+    /// The calls that make the authorities and certificates.
     certificates: Vec<Call>,
     scripted: Vec<Call>,
     contents: Vec<Composed>,
@@ -64,6 +65,8 @@ pub fn script<'a>(system: &'a str, stores: &[StoreSetup<'_>], machines: &[Machin
         let head = [key.id.clone(), key.authority.clone(), common_name];
         call("certificate", head.into_iter().chain(key.names.iter().cloned()))
     });
+    let authority = |key: &&Key| call("authority", [&key.authority].into_iter().chain(&key.sharers));
+    let authorities: BTreeSet<Call> = keys.values().map(authority).collect();
     let (contents, files) = files(machines);
     Script {
         system,
@@ -71,7 +74,7 @@ pub fn script<'a>(system: &'a str, stores: &[StoreSetup<'_>], machines: &[Machin
         given: given.into_iter().collect(),
         passphrases: passphrases.into_iter().collect(),
         authorities: keys.values().map(|key| key.authority.clone()).collect::<BTreeSet<_>>().into_iter().collect(),
-        certificates: certificates.collect(),
+        certificates: authorities.into_iter().chain(certificates).collect(),
         scripted: scripted.into_values().collect(),
         contents,
         files,

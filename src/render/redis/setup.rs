@@ -46,6 +46,7 @@ pub(super) fn of<'a>(place: &Place<'a>) -> StoreSetup<'a> {
         directory: place.path("").trim_end_matches('/').to_owned(),
         account: &redis.spec.account,
         hosts,
+        subscribes: false,
         scripted: scripted.into_iter().filter(|_| redis.spec.auth.enabled).cloned().collect(),
     }
 }
@@ -72,9 +73,9 @@ fn tools(place: &Place<'_>, config: &str) -> [String; 3] {
 fn add_secret(place: &Place<'_>, host: &mut HostSetup, file: &str) -> Option<String> {
     let redis = place.redis;
     let destination = redis.spec.auth.enabled.then(|| within(&host.config, file))?;
-    let has_passwords = file != redis.users.key && file != redis.sentinel_users.key;
+    let is_acl = file == redis.users.key || file == redis.sentinel_users.key;
     let owner = if file == EXPORTER_FILE { "root".to_owned() } else { redis.spec.account.clone() };
-    let content = Content::Scripted { file: file.to_owned(), has_passwords };
+    let content = Content::Scripted { file: file.to_owned(), is_acl };
     host.secrets.push(SecretFile { destination: destination.clone(), owner, content });
     Some(destination)
 }
@@ -120,8 +121,10 @@ fn of_node(place: &Place<'_>, node: &Node) -> HostSetup {
         add_secret(place, &mut host, &redis.replication.key);
     }
     let environment = add_secret(place, &mut host, EXPORTER_FILE);
+    // Without a replica, a restart is an outage.
+    let function = if redis.spec.replicas_per_shard == 0 { "serving" } else { "redis_member" };
     host.actions = vec![
-        Action::new(Stage::Nodes, "redis_member", &unit(place, Program::Redis))
+        Action::new(Stage::Nodes, function, &unit(place, Program::Redis))
             .restarts(read)
             .with(tools(place, &node.config))
             .with([&node.name]),

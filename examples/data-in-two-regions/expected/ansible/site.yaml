@@ -43,7 +43,7 @@
       vars:
         hagen_step: east/postgres/catalog/etcd
 
-- name: 'postgres.catalog in east: wait for a majority of etcd'
+- name: 'postgres.catalog in east: wait for a majority of etcd, and restart it where needed'
   hosts: [cat-1, cat-2, cat-3]
   become: true
   gather_facts: false
@@ -98,7 +98,7 @@
       vars:
         hagen_step: east/postgres/main/etcd
 
-- name: 'postgres.main in east: wait for a majority of etcd'
+- name: 'postgres.main in east: wait for a majority of etcd, and restart it where needed'
   hosts: [east-1, east-2, east-3]
   become: true
   gather_facts: false
@@ -186,7 +186,7 @@
       vars:
         hagen_step: west/postgres/catalog/etcd
 
-- name: 'postgres.catalog in west: wait for a majority of etcd'
+- name: 'postgres.catalog in west: wait for a majority of etcd, and restart it where needed'
   hosts: [rep-1, rep-2, rep-3]
   become: true
   gather_facts: false
@@ -241,7 +241,7 @@
       vars:
         hagen_step: west/postgres/main/etcd
 
-- name: 'postgres.main in west: wait for a majority of etcd'
+- name: 'postgres.main in west: wait for a majority of etcd, and restart it where needed'
   hosts: [west-1, west-2, west-3]
   become: true
   gather_facts: false

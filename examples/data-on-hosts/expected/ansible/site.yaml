@@ -43,7 +43,7 @@
       vars:
         hagen_step: home/postgres/main/etcd
 
-- name: 'postgres.main in home: wait for a majority of etcd'
+- name: 'postgres.main in home: wait for a majority of etcd, and restart it where needed'
   hosts: [pg-1, pg-2, pg-3]
   become: true
   gather_facts: false

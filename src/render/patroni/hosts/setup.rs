@@ -5,7 +5,7 @@ use super::site::{Host, Site};
 use super::units::ETCD_ACCOUNT;
 use super::{backup, keepalived, member, procedures};
 use crate::blueprint::raw::SecretRef;
-use crate::blueprint::{BackupType, Member, PostgresRole};
+use crate::blueprint::{BackupType, EtcdMember, Member, PostgresRole};
 use crate::plan::address::host_port;
 use crate::plan::{Program, Unit};
 use crate::render::Family;
@@ -28,6 +28,7 @@ pub fn of<'a>(site: &Site<'a>) -> StoreSetup<'a> {
         account: &site.cluster.spec.account,
         hosts: hosts.into_iter().map(|host| of_host(site, host)).collect(),
         scripted: Vec::new(),
+        subscribes: site.role == PostgresRole::Subscriber,
     }
 }
 
@@ -53,8 +54,16 @@ fn of_host(site: &Site<'_>, host: &Host) -> HostSetup {
         sysctl: keepalived::setting(site, host).map(|_| {
             (format!("{}/{}/sysctl.conf", site.directory(), host.name), format!("60-hagen-{}.conf", site.cluster.name))
         }),
+        guards: same_data(site, host).into_iter().collect(),
         actions: host.units.iter().flat_map(|unit| actions(site, host, unit)).collect(),
     }
+}
+
+/// A running member must keep its data directory and its major version.
+fn same_data(site: &Site<'_>, host: &Host) -> Option<Action> {
+    let (member, unit) = (host.member.as_ref()?, host.units.iter().find(|unit| unit.program == Program::Patroni)?);
+    let arguments = [within(&host.config, "patroni.yml"), member.data.clone(), site.cluster.spec.version.to_string()];
+    Some(Action::new(Stage::Patroni, "same_data", unit).with(arguments))
 }
 
 fn packages(site: &Site<'_>, program: Program) -> Vec<Package> {
@@ -149,7 +158,7 @@ fn certificate(site: &Site<'_>, host: &Host) -> Option<Certificate> {
     Some(Certificate {
         directory: site.certificates()?,
         // Whoever has this name may read the database through pgBackRest's server.
-        common_name: host.member.as_ref().map(|_| site.cluster.object()),
+        common_name: (host.member.is_some() && backup::reads_standby(site)).then(|| site.cluster.object()),
         // A client reaches any member through any router.
         names: if serves { pages::certificate_names(site) } else { vec![host.address.clone()] },
         readers: account.into_iter().chain(host.etcd.as_ref().map(|_| ETCD_ACCOUNT.to_owned())).collect(),
@@ -166,14 +175,21 @@ fn actions(site: &Site<'_>, host: &Host, unit: &Unit) -> Vec<Action> {
     let rest = |member: &Member| procedures::rest(site, member);
     let one = match (unit.program, &host.member) {
         (Program::Etcd, _) => {
-            let own_member = site.etcd.iter().filter(|member| member.name == host.name);
+            let Some(member) = &host.etcd else { return Vec::new() };
+            let (tls, all) = (etcd_tls(site), site.etcd.iter().map(|it| etcd_url(site, it, it.ports.client)));
+            let all = all.collect::<Vec<_>>().join(",");
+            let [client, peer] = [member.ports.client, member.ports.peer].map(|port| etcd_url(site, member, port));
             return vec![
-                // It reads its certificate at every handshake, but the authority only at its start.
                 action(Stage::Etcd, "etcd_member")
+                    .with(own("etcd.yml"))
+                    .with([member.data.clone(), member.name.clone(), peer, all.clone()])
+                    .with(&tls),
+                // It reads its certificate at every handshake, but the authority only at its start.
+                action(Stage::Quorum, "etcd_quorum")
                     .restarts(own("etcd.yml"))
                     .restarts(authority)
-                    .with(etcdctl(site, site.etcd.iter())),
-                action(Stage::Quorum, "etcd_quorum").with(etcdctl(site, own_member)),
+                    .with([client, all])
+                    .with(&tls),
             ];
         }
         (Program::Patroni, Some(member)) => action(Stage::Patroni, "patroni_member")
@@ -200,14 +216,13 @@ fn actions(site: &Site<'_>, host: &Host, unit: &Unit) -> Vec<Action> {
     vec![one]
 }
 
-/// The options with which `etcdctl` asks these members.
-fn etcdctl<'m>(site: &Site<'_>, members: impl Iterator<Item = &'m crate::blueprint::EtcdMember>) -> Vec<String> {
-    let certificates = site.certificates();
-    let scheme = if certificates.is_some() { "https" } else { "http" };
-    let urls: Vec<String> = members.map(|m| format!("{scheme}://{}", host_port(&m.address, m.ports.client))).collect();
-    let mut options = vec![format!("--endpoints={}", urls.join(","))];
-    if let Some([authority, certificate, key]) = certificates.as_deref().map(certificate_files) {
-        options.extend([format!("--cacert={authority}"), format!("--cert={certificate}"), format!("--key={key}")]);
-    }
-    options
+fn etcd_url(site: &Site<'_>, member: &EtcdMember, port: u16) -> String {
+    let scheme = if site.certificates().is_some() { "https" } else { "http" };
+    format!("{scheme}://{}", host_port(&member.address, port))
+}
+
+/// The options with which `etcdctl` logs in.
+fn etcd_tls(site: &Site<'_>) -> Vec<String> {
+    let files = site.certificates().into_iter().flat_map(|directory| certificate_files(&directory));
+    ["cacert", "cert", "key"].into_iter().zip(files).map(|(option, file)| format!("--{option}={file}")).collect()
 }

@@ -2,9 +2,12 @@
 import concurrent.futures
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import sys
+import textwrap
 import time
 
 import faults
@@ -44,9 +47,9 @@ class Sites:
         templates = ["--templates", os.environ["HAGEN_TEMPLATES"]] if "HAGEN_TEMPLATES" in os.environ else []
         run(os.environ["HAGEN"], "render", self.work / "blueprint.yaml", "-o", self.tree, *templates)
 
-    def boot(self, name):
+    def boot(self, name, address=None):
         # The machine keeps its output open, so nothing may wait for the end of that.
-        subprocess.run([LAB / "machine", "start", self.disks, name, f"{MACHINES[name]}/24"], check=True,
+        subprocess.run([LAB / "machine", "start", self.disks, name, f"{address or MACHINES[name]}/24"], check=True,
                        env=dict(os.environ, MACHINE_SHARES=f"{SHARE}:{self.work}/archives"))
 
     def on(self, name, script, status=0):
@@ -171,18 +174,42 @@ def change(sites):
 
 
 def guards(sites):
-    admin, password = sites.admin, sites.admin.secrets / "passwords/postgres-main/superuser-password"
-    before = password.read_text()
-    password.write_text("one that no server knows")
+    admin, text = sites.admin, (sites.work / "blueprint.yaml").read_text()
+    passwords = {file: file.read_text() for file in (admin.secrets / "passwords" / name for name in ("postgres-main/superuser-password", "redis-queue/app-password"))}
+    for file in passwords:
+        file.unlink()
     admin.make_secrets()
-    expect(admin.play("--limit", "east-1", status=2), "would remove or change a line of /etc/patroni/main.env")
-    sites.on("east-1", f"grep -q {before.strip()} /etc/patroni/main.env")
-    password.write_text(before)
+    expect(admin.play("--limit", "east-1", status=2), "a password or an authority in /etc/patroni/main.env, /etc/redis/users.acl")
+    sites.on("east-1", f"grep -q {next(iter(passwords.values())).strip()} /etc/patroni/main.env")
+    for file, before in passwords.items():
+        file.write_text(before)
     admin.make_secrets()
+    sites.render(text.replace("version: 15", "version: 16"))
+    expect(admin.play("--limit", "east-1", status=2), "runs PostgreSQL 15 in /var/lib/postgresql/15/main, and the new files are for 16")
+    sites.render(text)
     sites.on("west-2", "systemctl disable --now hagen-main-patroni")
     expect(admin.play("--limit", "west-2"), "hagen-main-patroni.service is stopped, and stays so")
     sites.on("west-2", "! systemctl is-active hagen-main-patroni; systemctl enable --now hagen-main-patroni")
-    ok("the playbook keeps a password that is in use, and leaves a stopped member stopped")
+    ok("the playbook keeps the passwords and the version that are in use, and leaves a stopped member stopped")
+
+
+def third_machine(sites):
+    """The west gets a small machine with etcd alone. Later that machine is rebuilt."""
+    admin, text = sites.admin, (sites.work / "blueprint.yaml").read_text()
+    members = re.search(r"^    hosts:\n((?:      (?:east|west)-.*\n)+)", text, re.M)[1] + "      west-3: {address: 10.77.0.23, zone: west-b}\n"
+    sites.render(text.replace("    router:", "    consensus:\n      kind: etcd\n      hosts:\n" + textwrap.indent(members, "  ") + "    router:"))
+    admin.make_secrets("--authority", sites.work / "company")
+    for rebuilt in (False, True):
+        if rebuilt:
+            run(LAB / "machine", "cut", sites.disks, "west-3")
+            shutil.rmtree(sites.disks / "west-3")
+        sites.boot("west-3", "10.77.0.23")
+        said = admin.play("--limit", "region_west", status=2)
+        sites.on("west-3", re.search(r"repeat the installation: (etcdctl [^\\\"\n]+)", said)[1])
+        admin.play("--limit", "region_west")
+        tls = "--cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key"
+        expect(sites.on("west-1", f"etcdctl --endpoints=https://10.77.0.21:2379 {tls} endpoint health --cluster"), "10.77.0.23:2379 is healthy")
+    ok("a third machine joins the running etcd of the west with the command that the playbook prints, also after a rebuild")
 
 
 def power_cut(sites):
@@ -211,7 +238,7 @@ def power_cut(sites):
 
 def main(work, disks):
     sites = Sites(work, disks)
-    for part in (install, accounts, change, guards, power_cut):
+    for part in (install, accounts, change, guards, third_machine, power_cut):
         part(sites)
     sites.admin.changes_nothing("the playbook at the end")
 

@@ -140,40 +140,40 @@ hagen_files:
     group: root
     mode: '0755'
 
-# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+# Their content is in the vault. Whatever matches `keeps` on the machine must also be in the new file, unless you allow otherwise.
 hagen_vault_files:
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/catalog.env
     owner: root
     group: root
     mode: '0600'
     restart: [hagen-catalog-backup-server.service, hagen-catalog-exporter.service, hagen-catalog-patroni.service, hagen-catalog-pgbackrest-exporter.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/userlist.txt
     owner: postgres
     group: root
     mode: '0600'
     reload: [hagen-catalog-pgbouncer.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/catalog-pool.env
     owner: root
     group: root
     mode: '0600'
     restart: [hagen-catalog-pgbouncer-exporter.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/hagen/tls/ca.crt
     owner: root
     group: root
     mode: '0644'
     reload: [hagen-catalog-backup-server.service, hagen-catalog-haproxy.service, hagen-catalog-patroni.service, hagen-catalog-pgbouncer.service]
     restart: [hagen-catalog-etcd.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/tls/tls.crt
     owner: root
     group: root
     mode: '0644'
     reload: [hagen-catalog-backup-server.service, hagen-catalog-patroni.service, hagen-catalog-pgbouncer.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/tls/tls.key
     owner: root
     group: hagen-tls

@@ -54,44 +54,44 @@ hagen_files:
     group: root
     mode: '0644'
 
-# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+# Their content is in the vault. Whatever matches `keeps` on the machine must also be in the new file, unless you allow otherwise.
 hagen_vault_files:
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/redis/operator-password
     owner: redis
     group: root
     mode: '0600'
-  - guarded: false
+  - keeps: '#[0-9a-f]{64}|>[!-~]+'
     dest: /etc/redis/users.acl
     owner: redis
     group: root
     mode: '0600'
     restart: [redis-sessions.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/redis/secrets.conf
     owner: redis
     group: root
     mode: '0600'
     restart: [redis-sessions.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/redis/exporter.env
     owner: root
     group: root
     mode: '0600'
     restart: [redis-sessions-exporter.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/hagen/redis-tls/ca.crt
     owner: root
     group: root
     mode: '0644'
     restart: [redis-sessions-exporter.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/redis-tls/tls.crt
     owner: root
     group: root
     mode: '0644'
     restart: [redis-sessions-exporter.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/redis-tls/tls.key
     owner: redis
     group: root

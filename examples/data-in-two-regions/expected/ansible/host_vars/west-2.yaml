@@ -173,40 +173,40 @@ hagen_files:
     group: root
     mode: '0644'
 
-# Their content is in the vault. A guarded file may gain lines, but it loses none unless you allow that.
+# Their content is in the vault. Whatever matches `keeps` on the machine must also be in the new file, unless you allow otherwise.
 hagen_vault_files:
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/main.env
     owner: root
     group: root
     mode: '0600'
     restart: [hagen-main-backup-server.service, hagen-main-exporter.service, hagen-main-patroni.service, hagen-main-pgbackrest-exporter.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/userlist.txt
     owner: postgres
     group: root
     mode: '0600'
     reload: [hagen-main-pgbouncer.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/patroni/main-pool.env
     owner: root
     group: root
     mode: '0600'
     restart: [hagen-main-pgbouncer-exporter.service]
-  - guarded: true
+  - keeps: '.+'
     dest: /etc/hagen/tls/ca.crt
     owner: root
     group: root
     mode: '0644'
     reload: [hagen-main-backup-server.service, hagen-main-haproxy.service, hagen-main-patroni.service, hagen-main-pgbouncer.service]
     restart: [hagen-main-etcd.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/tls/tls.crt
     owner: root
     group: root
     mode: '0644'
     reload: [hagen-main-backup-server.service, hagen-main-patroni.service, hagen-main-pgbouncer.service]
-  - guarded: false
+  - keeps: null
     dest: /etc/hagen/tls/tls.key
     owner: root
     group: hagen-tls

@@ -3,7 +3,8 @@
 #
 #   secrets.sh [OPTION…] DIRECTORY
 #
-#   --authority DIR              signs with DIR/ca.crt and DIR/ca.key; without it, the script makes an authority of its own
+#   --authority DIR              signs with DIR/ca.crt and DIR/ca.key; without it, the script makes an authority for each store.
+#                                DIR/STORE/ca.crt and ca.key take precedence for a store, such as DIR/postgres-main/
 #   --name NAME                  adds a DNS name or an address to the certificates, now and in later runs; you may repeat it
 #   --vault-password-file FILE   encrypts the vault with this password; without it, ansible-vault asks for one
 #   --no-vault                   writes no vault, for an installation without Ansible
@@ -74,12 +75,6 @@ fi
 if [ -f "$directory/vault.yaml" ] && [ ! -d "$directory/passwords" ]; then
     refuse "$directory has a vault, but not the passwords that it was made from. New ones would lock the servers out: restore the whole directory"
 fi
-if [ -n "$given_authority" ]; then
-    for file in ca.crt ca.key; do [ -r "$given_authority/$file" ] || fail "cannot read $given_authority/$file"; done
-    openssl x509 -in "$given_authority/ca.crt" -noout -text 2>/dev/null | grep -F CA:TRUE >/dev/null ||
-        fail "$given_authority/ca.crt does not begin with the certificate of an authority, in PEM form"
-    openssl x509 -in "$given_authority/ca.crt" -noout -checkend 0 >/dev/null || fail "$given_authority/ca.crt has expired"
-fi
 
 # A provider issues these, so the script cannot make them.
 missing=
@@ -126,16 +121,36 @@ new_key() {
     mv "$1.new" "$1"
 }
 
+# given NAME: prints the directory of your own authority for that store, if you passed one.
+given() { if [ -n "$given_authority" ] && [ -d "$given_authority/$1" ]; then echo "$given_authority/$1"; else echo "$given_authority"; fi; }
+
+# authority NAME OTHER…: the others are stores that share a directory of certificates with this one.
+signs=0
 authority() {
-    local at=$directory/authorities/$1
+    local at=$directory/authorities/$1 from other file
+    from=$(given "$1")
+    # A store that joins running ones must take their authority.
+    for other in "${@:2}"; do
+        if [ ! -d "$at" ] && [ -d "$directory/authorities/$other" ]; then
+            changes "use the authority of $other for $1" || return 0
+            cp -R "$directory/authorities/$other" "$at"
+        fi
+    done
     if [ -n "$given_authority" ]; then
+        for file in ca.crt ca.key; do [ -r "$from/$file" ] || fail "cannot read $from/$file"; done
+        openssl x509 -in "$from/ca.crt" -noout -text 2>/dev/null | grep -F CA:TRUE >/dev/null ||
+            fail "$from/ca.crt does not begin with the certificate of an authority, in PEM form"
+        openssl x509 -in "$from/ca.crt" -noout -checkend 0 >/dev/null || fail "$from/ca.crt has expired"
+        if [ "$from" = "$given_authority" ] && [ $((signs += 1)) = 2 ]; then
+            note "one authority signs for several stores, so each accepts the others' certificates. $given_authority/$1/ may hold another"
+        fi
         # Its key stays where it is.
-        if ! cmp -s "$given_authority/ca.crt" "$at/ca.crt" && changes "use the authority $given_authority for $1"; then
-            [ "$(openssl x509 -in "$given_authority/ca.crt" -noout -pubkey)" = "$(openssl pkey -in "$given_authority/ca.key" -pubout)" ] ||
-                fail "$given_authority/ca.key does not belong to the first certificate in $given_authority/ca.crt"
+        if ! cmp -s "$from/ca.crt" "$at/ca.crt" && changes "use the authority $from for $1"; then
+            [ "$(openssl x509 -in "$from/ca.crt" -noout -pubkey)" = "$(openssl pkey -in "$from/ca.key" -pubout)" ] ||
+                fail "$from/ca.key does not belong to the first certificate in $from/ca.crt"
             if [ -d "$at" ]; then mv "$at" "$at.$(date -u +%Y%m%dT%H%M%SZ)"; fi
             mkdir -p "$at"
-            cp "$given_authority/ca.crt" "$at/ca.crt"
+            cp "$from/ca.crt" "$at/ca.crt"
         fi
     elif [ ! -s "$at/ca.crt" ] && changes "make the authority $1"; then
         mkdir -p "$at"
@@ -149,7 +164,8 @@ authority() {
 
 # certificate ID AUTHORITY COMMON-NAME NAME…: for a server and a client alike, because members connect to each other.
 certificate() {
-    local at=$directory/certificates/$1 signer=$directory/authorities/$2 wanted names='' name key
+    local at=$directory/certificates/$1 signer=$directory/authorities/$2 wanted names='' name key from
+    from=$(given "$2")
     set -f
     # shellcheck disable=SC2086  # a list of names
     for name in $(printf '%s\n' "${@:4}" $extra_names | LC_ALL=C sort -u); do
@@ -162,11 +178,11 @@ certificate() {
         subjectKeyIdentifier=hash authorityKeyIdentifier=keyid "subjectAltName=${names#,}")
     if [ -s "$at/tls.key" ] && [ "$(cat "$at/extensions" 2>/dev/null)" = "$wanted" ] &&
         openssl x509 -in "$at/tls.crt" -noout -checkend $((60 * 86400)) >/dev/null 2>&1 &&
-        openssl verify -partial_chain -CAfile "${given_authority:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
+        openssl verify -partial_chain -CAfile "${from:-$signer}/ca.crt" "$at/tls.crt" >/dev/null 2>&1; then
         return 0
     fi
     changes "issue the certificate $1" || return 0
-    key=${given_authority:-$signer}/ca.key
+    key=${from:-$signer}/ca.key
     [ -r "$key" ] || fail "the authority $2 is your own: pass --authority again"
     mkdir -p "$at"
     # A renewal keeps the key. etcd reads both files at every handshake, and could otherwise see a pair that does not match.
@@ -182,19 +198,20 @@ certificate() {
 }
 
 authority postgres-catalog
+authority postgres-main
 authority redis-sessions
 certificate postgres-catalog/cat-1 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
 certificate postgres-catalog/cat-2 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
 certificate postgres-catalog/cat-3 postgres-catalog postgres-catalog 10.1.1.21 10.1.2.21 10.1.3.21 catalog.east.db.example.com
-certificate postgres-catalog/east-1 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
-certificate postgres-catalog/east-2 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
-certificate postgres-catalog/east-3 postgres-catalog postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
 certificate postgres-catalog/rep-1 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
 certificate postgres-catalog/rep-2 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
 certificate postgres-catalog/rep-3 postgres-catalog postgres-catalog 10.2.1.21 10.2.2.21 10.2.3.21 catalog.west.db.example.com
-certificate postgres-catalog/west-1 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
-certificate postgres-catalog/west-2 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
-certificate postgres-catalog/west-3 postgres-catalog postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-main/east-1 postgres-main postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-main/east-2 postgres-main postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-main/east-3 postgres-main postgres-main 10.1.0.10 10.1.1.11 10.1.2.11 10.1.3.11 main.east.db.example.com
+certificate postgres-main/west-1 postgres-main postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-main/west-2 postgres-main postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
+certificate postgres-main/west-3 postgres-main postgres-main 10.2.0.10 10.2.1.11 10.2.2.11 10.2.3.11 main.west.db.example.com
 certificate redis-sessions/redis-1 redis-sessions 'machine redis-1' 10.1.1.31
 certificate redis-sessions/redis-2 redis-sessions 'machine redis-2' 10.1.2.31
 certificate redis-sessions/redis-3 redis-sessions 'machine redis-3' 10.1.3.31
@@ -290,6 +307,7 @@ redis_files sessions east/redis/sessions/secrets.sh redis-sessions/app-password 
 
 # While an authority is replaced, trusted.crt holds the other one.
 awk 1 "$directory"/authorities/postgres-catalog/ca.crt >"$directory"/made/postgres-catalog.crt
+awk 1 "$directory"/authorities/postgres-main/ca.crt >"$directory"/made/postgres-main.crt
 awk 1 "$directory"/authorities/redis-sessions/ca.crt >"$directory"/made/redis-sessions.crt
 if [ -f "$directory/trusted.crt" ]; then
     for file in "$directory"/made/*.crt; do awk 1 "$directory/trusted.crt" >>"$file"; done
@@ -327,21 +345,21 @@ give() {
     give east-1 /etc/patroni/main.env made/4-main.env
     give east-1 /etc/patroni/userlist.txt made/5-userlist.txt
     give east-1 /etc/patroni/main-pool.env made/6-main-pool.env
-    give east-1 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give east-1 /etc/hagen/tls/tls.crt certificates/postgres-catalog/east-1/tls.crt
-    give east-1 /etc/hagen/tls/tls.key certificates/postgres-catalog/east-1/tls.key
+    give east-1 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give east-1 /etc/hagen/tls/tls.crt certificates/postgres-main/east-1/tls.crt
+    give east-1 /etc/hagen/tls/tls.key certificates/postgres-main/east-1/tls.key
     give east-2 /etc/patroni/main.env made/4-main.env
     give east-2 /etc/patroni/userlist.txt made/5-userlist.txt
     give east-2 /etc/patroni/main-pool.env made/6-main-pool.env
-    give east-2 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give east-2 /etc/hagen/tls/tls.crt certificates/postgres-catalog/east-2/tls.crt
-    give east-2 /etc/hagen/tls/tls.key certificates/postgres-catalog/east-2/tls.key
+    give east-2 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give east-2 /etc/hagen/tls/tls.crt certificates/postgres-main/east-2/tls.crt
+    give east-2 /etc/hagen/tls/tls.key certificates/postgres-main/east-2/tls.key
     give east-3 /etc/patroni/main.env made/4-main.env
     give east-3 /etc/patroni/userlist.txt made/5-userlist.txt
     give east-3 /etc/patroni/main-pool.env made/6-main-pool.env
-    give east-3 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give east-3 /etc/hagen/tls/tls.crt certificates/postgres-catalog/east-3/tls.crt
-    give east-3 /etc/hagen/tls/tls.key certificates/postgres-catalog/east-3/tls.key
+    give east-3 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give east-3 /etc/hagen/tls/tls.crt certificates/postgres-main/east-3/tls.crt
+    give east-3 /etc/hagen/tls/tls.key certificates/postgres-main/east-3/tls.key
     give redis-1 /etc/redis/operator-password made/redis/sessions/operator-password
     give redis-1 /etc/redis/users.acl made/redis/sessions/users.acl
     give redis-1 /etc/redis/secrets.conf made/redis/sessions/secrets.conf
@@ -409,21 +427,21 @@ give() {
     give west-1 /etc/patroni/main.env made/4-main.env
     give west-1 /etc/patroni/userlist.txt made/5-userlist.txt
     give west-1 /etc/patroni/main-pool.env made/6-main-pool.env
-    give west-1 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give west-1 /etc/hagen/tls/tls.crt certificates/postgres-catalog/west-1/tls.crt
-    give west-1 /etc/hagen/tls/tls.key certificates/postgres-catalog/west-1/tls.key
+    give west-1 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give west-1 /etc/hagen/tls/tls.crt certificates/postgres-main/west-1/tls.crt
+    give west-1 /etc/hagen/tls/tls.key certificates/postgres-main/west-1/tls.key
     give west-2 /etc/patroni/main.env made/4-main.env
     give west-2 /etc/patroni/userlist.txt made/5-userlist.txt
     give west-2 /etc/patroni/main-pool.env made/6-main-pool.env
-    give west-2 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give west-2 /etc/hagen/tls/tls.crt certificates/postgres-catalog/west-2/tls.crt
-    give west-2 /etc/hagen/tls/tls.key certificates/postgres-catalog/west-2/tls.key
+    give west-2 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give west-2 /etc/hagen/tls/tls.crt certificates/postgres-main/west-2/tls.crt
+    give west-2 /etc/hagen/tls/tls.key certificates/postgres-main/west-2/tls.key
     give west-3 /etc/patroni/main.env made/4-main.env
     give west-3 /etc/patroni/userlist.txt made/5-userlist.txt
     give west-3 /etc/patroni/main-pool.env made/6-main-pool.env
-    give west-3 /etc/hagen/tls/ca.crt made/postgres-catalog.crt
-    give west-3 /etc/hagen/tls/tls.crt certificates/postgres-catalog/west-3/tls.crt
-    give west-3 /etc/hagen/tls/tls.key certificates/postgres-catalog/west-3/tls.key
+    give west-3 /etc/hagen/tls/ca.crt made/postgres-main.crt
+    give west-3 /etc/hagen/tls/tls.crt certificates/postgres-main/west-3/tls.crt
+    give west-3 /etc/hagen/tls/tls.key certificates/postgres-main/west-3/tls.key
 } >"$directory/made/vault"
 if ! diff -r "$directory/machines" "$directory/machines.new" >/dev/null 2>&1; then
     changes "write $directory/machines"

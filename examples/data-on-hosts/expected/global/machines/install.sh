@@ -207,10 +207,11 @@ put() {
 rendered_file() { put "$here/tree/$1" "${@:2}"; }
 secret_file() { put "$here/secrets$1" "$@"; }
 
-# keeps_lines FILE: the servers still use the old values. A new file would lock the members out at their next start.
-keeps_lines() {
-    if ! "$replace" && [ -f "$1" ] && [ -f "$here/secrets$1" ] && grep -vxF -e '' -f "$here/secrets$1" "$1" >/dev/null; then
-        refuse "the archive would remove or change a line of $1. See 'Other passwords' in ansible/README.md"
+# keeps FILE PATTERN: the servers still use the old values. A new file would lock the members or the services out.
+keeps() {
+    if "$replace" || [ ! -f "$1" ] || [ ! -f "$here/secrets$1" ]; then return 0; fi
+    if grep -oE -e "$2" "$1" | grep -vxF -f <(grep -oE -e "$2" "$here/secrets$1") >/dev/null; then
+        refuse "the archive would remove or change a password or an authority in $1. See 'Other passwords' in ansible/README.md"
     fi
 }
 
@@ -279,7 +280,7 @@ stays_up() {
     is_active "$1" && sleep 1 && is_active "$1" && [ "$first" = "$(property "$1" InvocationID)" ]
 }
 
-# begin UNIT: starts and enables a new unit, and sets $new. It sets $wanted unless somebody has stopped the unit.
+# begin UNIT [DATA]: starts and enables a new unit, and sets $new. It sets $wanted unless somebody has stopped the unit.
 # People stop units to fence a site or to restore a backup, so such a unit stays stopped.
 begin() {
     new=false wanted=true
@@ -293,7 +294,8 @@ begin() {
             return 0
             ;;
     esac
-    if [ -e "$state/$1" ] || [ -e "${2:-}" ]; then
+    # A unit that was installed by hand has no mark, but it is enabled or has data.
+    if [ -e "$state/$1" ] || [ -e "${2:-}" ] || systemctl --quiet is-enabled "$1" 2>/dev/null; then
         wanted=false
         note "$1 is stopped, and stays so. When it may run again: systemctl enable --now $1"
         return 0
@@ -317,6 +319,17 @@ reload() {
 }
 
 runs() { if "$new" || ! is_active "$1"; then await "$1" "$1 does not run" stays_up "$1"; fi; }
+
+# A unit that clients are connected to. People choose the time of its restart.
+serving() {
+    local files
+    begin "$1" "${holds_data:-}"
+    "$wanted" || return 0
+    reload "$1" "$2"
+    files=$(unread "$1" "$3")
+    [ -z "$files" ] || "$new" || note "$1 needs a restart for$files. Follow upgrades.md of the store"
+    runs "$1"
+}
 
 # A unit whose restart no client notices.
 harmless() {
@@ -368,36 +381,56 @@ first_boot() {
     while read -r line; do [ "$line" = 'first-boot: ready' ] || note "$line"; done <<<"$said"
 }
 
-etcd_is_healthy() { ETCDCTL_API=3 etcdctl --dial-timeout=2s --command-timeout=3s "$@" endpoint health; }
+# same_data UNIT RELOAD RESTART PATRONI.YML DATA VERSION: the new files would stop archiving, and the next start would find no data.
+same_data() {
+    local present
+    [ -f "$4" ] && is_active "$1" || return 0
+    present=$(sed -n 's/^  data_dir: //p' "$4" | tr -d "\"'")
+    [ -f "$present/PG_VERSION" ] || return 0
+    [ "$present" = "$5" ] && [ "$(<"$present/PG_VERSION")" = "$6" ] ||
+        refuse "$1 runs PostgreSQL $(<"$present/PG_VERSION") in $present, and the new files are for $6 in $5. Follow upgrades.md of the cluster, which stops it first"
+}
 
-# etcd_member UNIT RELOAD RESTART OPTION…: it restarts only while all members are healthy.
+ask_etcd() { ETCDCTL_API=3 etcdctl --dial-timeout=2s --command-timeout=3s --endpoints="$1" "${@:2}"; }
+
+# etcd_member UNIT RELOAD RESTART ETCD.YML DATA NAME PEER-URL ENDPOINTS OPTION…
+# An empty member either founds the cluster with the others, or joins one that `etcdctl member add` has prepared.
 etcd_member() {
-    local files
-    begin "$1"
-    files=$(unread "$1" "$3")
-    if [ -n "$files" ] && ! "$new" && changes "restart $1 for$files"; then
-        limit=30 await "$1" "$1 was not restarted, because not all members of etcd are healthy" etcd_is_healthy "${@:4}"
-        systemctl restart "$1"
-        await "$1" "$1 is not healthy after its restart" etcd_is_healthy "${@:4}"
+    local listed='' entry add="etcdctl --endpoints=$8 ${*:9} member add $6 --peer-urls=$7"
+    if [ ! -d "$5/member" ] && [ ! -e "$state/$1" ] && [ "$(property "$1" ActiveState)" = inactive ]; then
+        listed=$(ask_etcd "$8" "${@:9}" member list 2>/dev/null) || listed=
+    fi
+    entry=$(grep -F ", $7," <<<"$listed") || entry=
+    if [ -n "$listed" ] && [ -z "$entry" ]; then
+        refuse "etcd runs without this member. Run this here, then repeat the installation: $add"
+    elif [[ $entry == *", $7, http"* ]]; then
+        refuse "etcd knows this member, but its data is gone. Run these here, then repeat the installation: ${add% add *} remove ${entry%%,*} && $add"
+    elif [[ $entry == *', unstarted,'* ]] && ! "$dry"; then
+        # etcd reads this setting only at its first start, so the rendered file can return afterwards.
+        cp -p "$4" "$4.rendered"
+        sed -i 's/^initial-cluster-state: new/initial-cluster-state: existing/' "$4"
+        begin "$1"
+        (await "$1" "$1 did not join the running etcd" is_active "$1") || entry=
+        mv -f "$4.rendered" "$4"
+        [ -n "$entry" ] || exit 1
+    else
+        begin "$1"
     fi
 }
 
+# etcd_quorum UNIT RELOAD RESTART OWN-ENDPOINT ENDPOINTS OPTION…: it restarts a member only while all are healthy.
 etcd_quorum() {
+    local files
     case $(property "$1" ActiveState) in inactive | failed) return 0 ;; esac
     # Its start times out while it waits for the others, so a few restarts are no fault.
     tries=5 await "$1" 'etcd has no majority. Start its other members, check the firewall between them, and run this again' \
-        etcd_is_healthy "${@:4}"
-}
-
-# A unit that clients are connected to. People choose the time of its restart.
-serving() {
-    local files
-    begin "$1" "${holds_data:-}"
-    "$wanted" || return 0
-    reload "$1" "$2"
+        ask_etcd "$4" "${@:6}" endpoint health
     files=$(unread "$1" "$3")
-    [ -z "$files" ] || "$new" || note "$1 needs a restart for$files. Follow upgrades.md of the cluster"
-    runs "$1"
+    if [ -n "$files" ] && changes "restart $1 for$files"; then
+        limit=30 await "$1" "$1 was not restarted, because not all members of etcd are healthy" ask_etcd "$5" "${@:6}" endpoint health
+        systemctl restart "$1"
+        await "$1" "$1 is not healthy after its restart" ask_etcd "$5" "${@:6}" endpoint health
+    fi
 }
 
 member_runs() { curl --silent --show-error --fail --insecure --max-time 5 --output /dev/null "$1/health"; }
@@ -472,6 +505,7 @@ case $machine in
 pg-1)
     is_this_machine 10.0.1.11
     if step prepare; then
+        same_data hagen-main-patroni.service '' '' /etc/patroni/patroni.yml /var/lib/postgresql/16/main 16
         mask etcd haproxy patroni pgbouncer postgresql
         packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
@@ -482,10 +516,10 @@ pg-1)
         directory /var/lib/postgresql/16 postgres 0755
     fi
     if step files; then
-        keeps_lines /etc/patroni/main.env
-        keeps_lines /etc/patroni/userlist.txt
-        keeps_lines /etc/patroni/main-pool.env
-        keeps_lines /etc/hagen/tls/ca.crt
+        keeps /etc/patroni/main.env .+
+        keeps /etc/patroni/userlist.txt .+
+        keeps /etc/patroni/main-pool.env .+
+        keeps /etc/hagen/tls/ca.crt .+
         secret_file /etc/patroni/main.env root root 0600
         secret_file /etc/patroni/userlist.txt postgres root 0600
         secret_file /etc/patroni/main-pool.env root root 0600
@@ -524,10 +558,10 @@ pg-1)
         first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step home/postgres/main/etcd; then
-        etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_member hagen-main-etcd.service '' '' /etc/patroni/etcd.yml /var/lib/etcd/hagen pg-1 https://10.0.1.11:2380 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/quorum; then
-        etcd_quorum hagen-main-etcd.service '' '' --endpoints=https://10.0.1.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.1.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.1.11:8008 /var/lib/postgresql/16/main
@@ -548,6 +582,7 @@ pg-1)
 pg-2)
     is_this_machine 10.0.2.11
     if step prepare; then
+        same_data hagen-main-patroni.service '' '' /etc/patroni/patroni.yml /var/lib/postgresql/16/main 16
         mask etcd haproxy patroni pgbouncer postgresql
         packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
@@ -558,10 +593,10 @@ pg-2)
         directory /var/lib/postgresql/16 postgres 0755
     fi
     if step files; then
-        keeps_lines /etc/patroni/main.env
-        keeps_lines /etc/patroni/userlist.txt
-        keeps_lines /etc/patroni/main-pool.env
-        keeps_lines /etc/hagen/tls/ca.crt
+        keeps /etc/patroni/main.env .+
+        keeps /etc/patroni/userlist.txt .+
+        keeps /etc/patroni/main-pool.env .+
+        keeps /etc/hagen/tls/ca.crt .+
         secret_file /etc/patroni/main.env root root 0600
         secret_file /etc/patroni/userlist.txt postgres root 0600
         secret_file /etc/patroni/main-pool.env root root 0600
@@ -600,10 +635,10 @@ pg-2)
         first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step home/postgres/main/etcd; then
-        etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_member hagen-main-etcd.service '' '' /etc/patroni/etcd.yml /var/lib/etcd/hagen pg-2 https://10.0.2.11:2380 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/quorum; then
-        etcd_quorum hagen-main-etcd.service '' '' --endpoints=https://10.0.2.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.2.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.2.11:8008 /var/lib/postgresql/16/main
@@ -624,6 +659,7 @@ pg-2)
 pg-3)
     is_this_machine 10.0.3.11
     if step prepare; then
+        same_data hagen-main-patroni.service '' '' /etc/patroni/patroni.yml /var/lib/postgresql/16/main 16
         mask etcd haproxy patroni pgbouncer postgresql
         packages postgresql curl etcd-client etcd-server haproxy patroni pgbackrest pgbouncer postgresql-16 python3-etcd
         account etcd
@@ -634,10 +670,10 @@ pg-3)
         directory /var/lib/postgresql/16 postgres 0755
     fi
     if step files; then
-        keeps_lines /etc/patroni/main.env
-        keeps_lines /etc/patroni/userlist.txt
-        keeps_lines /etc/patroni/main-pool.env
-        keeps_lines /etc/hagen/tls/ca.crt
+        keeps /etc/patroni/main.env .+
+        keeps /etc/patroni/userlist.txt .+
+        keeps /etc/patroni/main-pool.env .+
+        keeps /etc/hagen/tls/ca.crt .+
         secret_file /etc/patroni/main.env root root 0600
         secret_file /etc/patroni/userlist.txt postgres root 0600
         secret_file /etc/patroni/main-pool.env root root 0600
@@ -679,10 +715,10 @@ pg-3)
         first_boot /etc/patroni/first-boot.sh hagen-main-backup-server.service hagen-main-etcd.service hagen-main-haproxy.service hagen-main-patroni.service hagen-main-pgbouncer.service
     fi
     if step home/postgres/main/etcd; then
-        etcd_member hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' --endpoints=https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_member hagen-main-etcd.service '' '' /etc/patroni/etcd.yml /var/lib/etcd/hagen pg-3 https://10.0.3.11:2380 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/quorum; then
-        etcd_quorum hagen-main-etcd.service '' '' --endpoints=https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
+        etcd_quorum hagen-main-etcd.service '' '/etc/patroni/etcd.yml /etc/hagen/tls/ca.crt' https://10.0.3.11:2379 https://10.0.1.11:2379,https://10.0.2.11:2379,https://10.0.3.11:2379 --cacert=/etc/hagen/tls/ca.crt --cert=/etc/hagen/tls/tls.crt --key=/etc/hagen/tls/tls.key
     fi
     if step home/postgres/main/patroni; then
         patroni_member hagen-main-patroni.service '/etc/patroni/patroni.yml /etc/hagen/tls/ca.crt /etc/hagen/tls/tls.crt /etc/hagen/tls/tls.key' /etc/patroni/main.env https://10.0.3.11:8008 /var/lib/postgresql/16/main
@@ -712,10 +748,11 @@ redis-1)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -756,10 +793,11 @@ redis-2)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -797,10 +835,11 @@ redis-3)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -838,10 +877,11 @@ redis-5)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -879,10 +919,11 @@ redis-6)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -920,10 +961,11 @@ redis-4)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/hagen/redis-tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/hagen/redis-tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600

@@ -30,7 +30,7 @@
 - name: Read the passwords and authorities that are in use
   ansible.builtin.slurp:
     src: "{{ item.dest }}"
-  loop: "{{ hagen_vault_files | selectattr('guarded') | selectattr('dest', 'in', hagen_differing.split()) | selectattr('dest', 'in', hagen_found.stdout.split()) | list }}"
+  loop: "{{ hagen_vault_files | selectattr('keeps') | selectattr('dest', 'in', hagen_differing.split()) | selectattr('dest', 'in', hagen_found.stdout.split()) | list }}"
   register: hagen_present
   no_log: true
   when: not hagen_replace_secrets | default(false) | bool
@@ -39,7 +39,7 @@
   ansible.builtin.set_fact:
     hagen_lost: |
       {% for file in hagen_present.results | default([]) if file.content is defined %}
-      {% if (file.content | b64decode).splitlines() | select | difference((hagen_vault[inventory_hostname][file.item.dest] | b64decode).splitlines()) %}
+      {% if file.content | b64decode | regex_findall(file.item.keeps) | difference(hagen_vault[inventory_hostname][file.item.dest] | b64decode | regex_findall(file.item.keeps)) %}
       {{ file.item.dest }}
       {% endif %}
       {% endfor %}
@@ -48,7 +48,7 @@
 # The servers still use the old values. New files would lock the members out at their next start.
 - name: Keep the passwords and authorities that are in use
   ansible.builtin.fail:
-    msg: "The vault would remove or change a line of {{ hagen_lost.split() | join(', ') }}. See 'Other passwords' in README.md."
+    msg: "The vault would remove or change a password or an authority in {{ hagen_lost.split() | join(', ') }}. See 'Other passwords' in README.md."
   when: hagen_lost | default('', true) | trim | length > 0
 
 - name: Install the files of the vault

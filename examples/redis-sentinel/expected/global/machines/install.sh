@@ -207,10 +207,11 @@ put() {
 rendered_file() { put "$here/tree/$1" "${@:2}"; }
 secret_file() { put "$here/secrets$1" "$@"; }
 
-# keeps_lines FILE: the servers still use the old values. A new file would lock the members out at their next start.
-keeps_lines() {
-    if ! "$replace" && [ -f "$1" ] && [ -f "$here/secrets$1" ] && grep -vxF -e '' -f "$here/secrets$1" "$1" >/dev/null; then
-        refuse "the archive would remove or change a line of $1. See 'Other passwords' in ansible/README.md"
+# keeps FILE PATTERN: the servers still use the old values. A new file would lock the members or the services out.
+keeps() {
+    if "$replace" || [ ! -f "$1" ] || [ ! -f "$here/secrets$1" ]; then return 0; fi
+    if grep -oE -e "$2" "$1" | grep -vxF -f <(grep -oE -e "$2" "$here/secrets$1") >/dev/null; then
+        refuse "the archive would remove or change a password or an authority in $1. See 'Other passwords' in ansible/README.md"
     fi
 }
 
@@ -279,7 +280,7 @@ stays_up() {
     is_active "$1" && sleep 1 && is_active "$1" && [ "$first" = "$(property "$1" InvocationID)" ]
 }
 
-# begin UNIT: starts and enables a new unit, and sets $new. It sets $wanted unless somebody has stopped the unit.
+# begin UNIT [DATA]: starts and enables a new unit, and sets $new. It sets $wanted unless somebody has stopped the unit.
 # People stop units to fence a site or to restore a backup, so such a unit stays stopped.
 begin() {
     new=false wanted=true
@@ -293,7 +294,8 @@ begin() {
             return 0
             ;;
     esac
-    if [ -e "$state/$1" ] || [ -e "${2:-}" ]; then
+    # A unit that was installed by hand has no mark, but it is enabled or has data.
+    if [ -e "$state/$1" ] || [ -e "${2:-}" ] || systemctl --quiet is-enabled "$1" 2>/dev/null; then
         wanted=false
         note "$1 is stopped, and stays so. When it may run again: systemctl enable --now $1"
         return 0
@@ -317,6 +319,17 @@ reload() {
 }
 
 runs() { if "$new" || ! is_active "$1"; then await "$1" "$1 does not run" stays_up "$1"; fi; }
+
+# A unit that clients are connected to. People choose the time of its restart.
+serving() {
+    local files
+    begin "$1" "${holds_data:-}"
+    "$wanted" || return 0
+    reload "$1" "$2"
+    files=$(unread "$1" "$3")
+    [ -z "$files" ] || "$new" || note "$1 needs a restart for$files. Follow upgrades.md of the store"
+    runs "$1"
+}
 
 # A unit whose restart no client notices.
 harmless() {
@@ -417,14 +430,16 @@ redis-1)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/replica-password
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/redis/sentinel-secrets.conf
-        keeps_lines /etc/redis/sentinel-password
-        keeps_lines /etc/redis/backup.env
-        keeps_lines /etc/redis/tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/replica-password .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/redis/sentinel.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/sentinel-secrets.conf .+
+        keeps /etc/redis/sentinel-password .+
+        keeps /etc/redis/backup.env .+
+        keeps /etc/redis/tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -482,13 +497,15 @@ redis-2)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/replica-password
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/redis/sentinel-secrets.conf
-        keeps_lines /etc/redis/sentinel-password
-        keeps_lines /etc/redis/tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/replica-password .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/redis/sentinel.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/sentinel-secrets.conf .+
+        keeps /etc/redis/sentinel-password .+
+        keeps /etc/redis/tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
@@ -539,13 +556,15 @@ redis-3)
         own_directory /var/lib/redis redis 0750
     fi
     if step files; then
-        keeps_lines /etc/redis/operator-password
-        keeps_lines /etc/redis/secrets.conf
-        keeps_lines /etc/redis/replica-password
-        keeps_lines /etc/redis/exporter.env
-        keeps_lines /etc/redis/sentinel-secrets.conf
-        keeps_lines /etc/redis/sentinel-password
-        keeps_lines /etc/redis/tls/ca.crt
+        keeps /etc/redis/operator-password .+
+        keeps /etc/redis/users.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/secrets.conf .+
+        keeps /etc/redis/replica-password .+
+        keeps /etc/redis/exporter.env .+
+        keeps /etc/redis/sentinel.acl '#[0-9a-f]{64}|>[!-~]+'
+        keeps /etc/redis/sentinel-secrets.conf .+
+        keeps /etc/redis/sentinel-password .+
+        keeps /etc/redis/tls/ca.crt .+
         secret_file /etc/redis/operator-password redis root 0600
         secret_file /etc/redis/users.acl redis root 0600
         secret_file /etc/redis/secrets.conf redis root 0600
