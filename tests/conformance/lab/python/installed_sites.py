@@ -4,7 +4,6 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import sys
 import textwrap
@@ -44,8 +43,7 @@ class Sites:
 
     def render(self, text):
         (self.work / "blueprint.yaml").write_text(text)
-        templates = ["--templates", os.environ["HAGEN_TEMPLATES"]] if "HAGEN_TEMPLATES" in os.environ else []
-        run(os.environ["HAGEN"], "render", self.work / "blueprint.yaml", "-o", self.tree, *templates)
+        run(os.environ["HAGEN"], "render", self.work / "blueprint.yaml", "-o", self.tree)
 
     def boot(self, name, address=None):
         # The machine keeps its output open, so nothing may wait for the end of that.
@@ -247,7 +245,4 @@ if __name__ == "__main__":
     try:
         main(*map(pathlib.Path, sys.argv[1:]))
     except Failure as failure:
-        print(f"FAILED  {failure}", flush=True)
-        if os.environ.get("HAGEN_HOLD"):
-            signal.pause()
-        sys.exit(1)
+        sys.exit(f"FAILED  {failure}")

@@ -387,8 +387,9 @@ same_data() {
     [ -f "$4" ] && is_active "$1" || return 0
     present=$(sed -n 's/^  data_dir: //p' "$4" | tr -d "\"'")
     [ -f "$present/PG_VERSION" ] || return 0
-    [ "$present" = "$5" ] && [ "$(<"$present/PG_VERSION")" = "$6" ] ||
+    if [ "$present" != "$5" ] || [ "$(<"$present/PG_VERSION")" != "$6" ]; then
         refuse "$1 runs PostgreSQL $(<"$present/PG_VERSION") in $present, and the new files are for $6 in $5. Follow upgrades.md of the cluster, which stops it first"
+    fi
 }
 
 ask_etcd() { ETCDCTL_API=3 etcdctl --dial-timeout=2s --command-timeout=3s --endpoints="$1" "${@:2}"; }
