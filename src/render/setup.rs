@@ -25,6 +25,8 @@ pub struct StoreSetup<'a> {
     pub scripted: Vec<SecretRef>,
     /// Whether it starts empty, and people then subscribe it to the primary region.
     pub subscribes: bool,
+    /// The directories that people must mount on all its members.
+    pub shares: Vec<String>,
 }
 
 impl StoreSetup<'_> {

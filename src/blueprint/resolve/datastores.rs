@@ -275,6 +275,13 @@ impl Resolver<'_> {
                 here.is_some_and(|here| here.near(destination).region.is_some_and(|region| first.is_called(region)))
             };
             if let Some(to) = cross.to.iter().find(lost) {
+                let fix = if destination.kind == raw::DestinationKind::Directory {
+                    format!("use an object store, or a share outside `{primary}` that both regions mount")
+                } else {
+                    format!(
+                        "declare a copy in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a destination in another region"
+                    )
+                };
                 self.problems.push(
                     Diagnostic::warning(
                         "BP194",
@@ -283,7 +290,7 @@ impl Resolver<'_> {
                     )
                     .also(Place::Value(path!["backup", reference.parts().1, "region"]), "the destination is in this region")
                     .because("pgBackRest keeps a WAL segment until all repositories have it, so an unreachable repository makes pg_wal fill the volume")
-                    .fix(format!("declare a copy in `{to}` with `replicateTo: {to}` and `replicaBucket: BUCKET`, or use a destination in another region")),
+                    .fix(fix),
                 );
             }
         }

@@ -53,6 +53,8 @@ struct Store<'a> {
     region: &'a str,
     directory: &'a str,
     subscribes: bool,
+    shares: &'a [String],
+    account: &'a str,
 }
 
 pub fn page<'a>(
@@ -74,6 +76,8 @@ pub fn page<'a>(
         region: &it.region.name,
         directory: &it.directory,
         subscribes: it.subscribes,
+        shares: &it.shares,
+        account: it.account,
     };
     Page {
         system: &blueprint.name,

@@ -47,6 +47,7 @@ pub(super) fn of<'a>(place: &Place<'a>) -> StoreSetup<'a> {
         account: &redis.spec.account,
         hosts,
         subscribes: false,
+        shares: Vec::new(),
         scripted: scripted.into_iter().filter(|_| redis.spec.auth.enabled).cloned().collect(),
     }
 }

@@ -23,7 +23,7 @@
 //! # Source
 //! R-BK-07, F-MS-13.
 
-use crate::blueprint::raw::{Reference, Usage};
+use crate::blueprint::raw::{DestinationKind, Reference, Usage};
 use crate::document::Path;
 use crate::rules::prelude::*;
 
@@ -71,10 +71,17 @@ fn found(
     if another || stores.iter().any(|(_, store)| store.immutable.is_some()) {
         return None;
     }
+    let fix = if destination.kind == DestinationKind::Directory {
+        format!(
+            "add an object store as a destination; if the file server keeps snapshots that no host can delete, write `immutable: {retention}` in `backup.{first}`"
+        )
+    } else {
+        format!("lock the objects of one destination, and write `immutable: {retention}` in `backup.{first}`")
+    };
     let mut finding = RULE
         .finding(Place::Value(at.index(0)), format!("every backup of `{name}` can be deleted with one key"))
         .because("none of the destinations is immutable, and all use the same provider (R-BK-07)")
-        .fix(format!("lock the objects of one destination, and write `immutable: {retention}` in `backup.{first}`"));
+        .fix(fix);
     for (store, _) in &stores {
         finding = finding.also(Place::Key(path!["backup", store]), "can be deleted");
     }

@@ -85,8 +85,10 @@ fn count(cluster: &Postgres, region: &Region) -> Option<Diagnostic> {
         _ => format!("the majority of {n} is {}: they survive no more losses than {} do", majority(n), n - 1),
     };
     let fix = match n {
-        1 | 2 => "list 3 hosts under `consensus: {hosts: …}`: the PostgreSQL hosts with their own names and addresses, and \
-                  a third in another zone; a small machine with etcd alone is enough",
+        1 | 2 => {
+            "list 3 hosts for each region under `consensus: {hosts: …}`: the PostgreSQL hosts with their own names and addresses, and \
+                  a third in another zone; a small machine with etcd alone is enough. Without one, waive this rule"
+        }
         _ => "name 3 hosts, or 5, under `consensus: {hosts: …}`, in three zones",
     };
     Some(

@@ -63,7 +63,11 @@ impl Client {
                 Err(why) => failures.push(format!("{url}: {why}")),
             }
         }
-        let hint = format!("check that it is reachable from here; {variable} sets the Authorization header");
+        let hint = if failures.iter().any(|why| why.contains("UnknownIssuer")) {
+            "set HAGEN_TLS_CA to the file with the certificate of its authority".to_owned()
+        } else {
+            format!("check that it is reachable from here; {variable} sets the Authorization header")
+        };
         Err(Unread::new(source, failures.join("; "), hint))
     }
 

@@ -28,6 +28,7 @@ pub fn of<'a>(site: &Site<'a>) -> StoreSetup<'a> {
         account: &site.cluster.spec.account,
         hosts: hosts.into_iter().map(|host| of_host(site, host)).collect(),
         scripted: Vec::new(),
+        shares: site.repositories("").into_iter().filter_map(|repository| repository.directory).collect(),
         subscribes: site.role == PostgresRole::Subscriber,
     }
 }

@@ -443,7 +443,7 @@ member_runs_or_copies() {
 # patroni_member UNIT RELOAD RESTART REST DATA
 patroni_member() {
     if [[ $(not_reloaded "$1" "$2") == */patroni.yml* ]]; then
-        note 'a reload does not apply bootstrap.dcs of patroni.yml. hagen diff --live patroni shows what patronictl edit-config must change'
+        note 'a reload does not apply bootstrap.dcs of patroni.yml. hagen diff BLUEPRINT --live patroni shows what patronictl edit-config must change'
     fi
     # A stopped member that has data may be a fenced primary.
     holds_data=$5/PG_VERSION serving "$@"
