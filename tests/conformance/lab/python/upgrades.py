@@ -164,7 +164,7 @@ class Postgres:
             self.run(leader, section, "ctl pause")
             for part in ("systemctl stop", "systemctl start"):
                 each(EAST, lambda host, part=part: self.run(host, section, part, OLD=old))
-            wait("Patroni has written its keys", 90, lambda: self.run(leader, section, "ctl list", rf"{leader} .*\| Leader"))
+            wait("Patroni has written its keys", 90, lambda: self.run(leader, section, "ctl list", rf"{leader} .*\| Leader[\s\S]*Maintenance mode: on"))
             self.run(leader, section, "ctl resume")
             if self.healthy()[0] != leader:
                 raise Failure("the leader changed")
