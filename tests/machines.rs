@@ -190,3 +190,19 @@ fn another_cluster_leaves_the_authority_of_a_running_one_alone() {
         assert!(tree.run("openssl", &["x509", "-noout", "-subject", "-in", &certificate], 0).contains("postgres-main"));
     }
 }
+
+#[test]
+fn a_store_that_moves_leaves_the_lost_machines_out_of_the_inventory() {
+    let tree = Tree::of(SITES, &[]);
+    let hagen = env!("CARGO_BIN_EXE_hagen");
+    let said = tree.run(hagen, &["recover", "plan", "b.yaml", "--lost", "east", "--as", "north", "-o", "plan"], 0);
+    assert!(said.contains("hagen cannot know the machine that replaces 10.77.0.11"), "{said}");
+    for stage in ["alone", "serving"] {
+        let inventory = tree.value(&format!("plan/{stage}/ansible/inventory.yaml"));
+        let hosts = inventory["all"]["hosts"].as_object().unwrap();
+        assert_eq!(hosts.keys().collect::<Vec<_>>(), ["west-1", "west-2"], "{stage}");
+        assert!(!inventory.to_string().contains("queue-1"), "{inventory}");
+        assert!(tree.text(&format!("plan/{stage}/ansible/README.md")).contains("queue-1"));
+    }
+    tree.run("grep", &["-rE", r"10\.77\.0\.1[123]", "plan/alone/west"], 1);
+}

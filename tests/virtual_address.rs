@@ -95,3 +95,18 @@ fn the_lines_on_the_page_of_a_small_site_give_it_a_third_member() {
     assert!(!mended.contains_key("west/west-etcd-3/patroni.yml"));
     assert!(small["west/README.md"].contains("## A third machine") && !mended["west/README.md"].contains("## A third"));
 }
+
+#[test]
+fn two_clusters_on_one_router_need_different_last_bytes() {
+    let second = |address: &str| {
+        let host = |name: &str, last: u8, zone: &str| format!("{name}: {{address: 10.77.0.{last}, zone: east-{zone}}}");
+        let (one, two) = (host("h1", 11, "a"), host("h2", 12, "b"));
+        let cluster =
+            format!("{{version: 15, platform: hosts, hosts: {{{one}, {two}}}, router: {{virtualAddress: {address}}}}}");
+        load(&format!("{SITES}  other: {cluster}\n"))
+            .problems
+            .iter()
+            .any(|it| it.title.contains("the same VRRP id, 100"))
+    };
+    assert!(second("10.77.1.100") && !second("10.77.1.101"));
+}

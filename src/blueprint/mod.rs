@@ -46,6 +46,9 @@ pub use backups::BackupType;
 pub use datastore::{Credentials, EtcdMember, Member, Postgres, PostgresRole, Redis, Router};
 pub use service::{Need, NeedTarget, Service};
 
+/// How the address of a host ends while nobody knows it. No resolver answers for this domain (RFC 2606).
+pub(crate) const UNKNOWN_HOST: &str = ".invalid";
+
 use units::{Duration, Percent};
 
 /// A resolved blueprint.

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::Resolver;
 use crate::blueprint::programs::virtual_router_id;
 use crate::blueprint::raw::{self, VirtualAddress};
-use crate::blueprint::{Postgres, Region};
+use crate::blueprint::{Postgres, Region, UNKNOWN_HOST};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
 use crate::path;
@@ -210,6 +210,8 @@ fn unfit_routers(cluster: &Postgres, region: &Region, own: &Taken) -> Option<Dia
                 .because("VRRP runs between machines on a network")
                 .fix("write the addresses of real hosts, or leave the virtual address out"),
             Ok(_) => return None,
+            // A recovery is planned before the new machines exist. Nothing is installed on them until they have addresses.
+            Err(_) if router.address.ends_with(UNKNOWN_HOST) => return None,
             Err(_) => error(format!("router `{}` has a name instead of an IP address", router.name))
                 .because("keepalived needs the IP addresses of all routers")
                 .fix(format!("write the IP address of `{}`", router.name)),

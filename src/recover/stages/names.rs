@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::blueprint::Region;
+use crate::blueprint::{Region, UNKNOWN_HOST};
 
 /// The text with every whole `word` replaced, if it has one. A zone's letter may follow a word that ends in a digit.
 pub fn replaced(text: &str, word: &str, with: &str) -> Option<String> {
@@ -49,6 +49,23 @@ impl Move<'_> {
             _ if numeric => (text.to_owned(), format!("this is the address in {from}; hagen cannot know the new one")),
             Some(name) => (name, self.why()),
             None => (format!("{}.{text}", self.to.name), format!("the name in {from} follows no pattern")),
+        }
+    }
+
+    /// The address of the machine that replaces one. An IP address would lead to the lost machine, so a name that never resolves
+    /// stands in for it. Hosts that shared a machine still do.
+    pub fn machine(self, text: &str) -> (String, String) {
+        let stays = |address: &IpAddr| address.is_loopback() || self.from.name == self.to.name;
+        match text.parse::<IpAddr>().ok().filter(|address| !stays(address)) {
+            Some(address) => (
+                format!(
+                    "was-{}.{}{UNKNOWN_HOST}",
+                    address.to_string().replace(['.', ':'], "-").trim_matches('-'),
+                    self.to.name
+                ),
+                format!("hagen cannot know the machine that replaces {address}; write its address"),
+            ),
+            None => self.address(text),
         }
     }
 

@@ -151,7 +151,7 @@ fn relocate(edit: &mut Edit<'_>, store: &str, change: Move<'_>) {
         edit.remove(&format!("{list}.{name}"));
         let free = change.name(&name).filter(|name| edit.get(&list).get(name).is_none());
         let at = format!("{list}.{}", free.unwrap_or(name));
-        let (address, why) = change.address(host["address"].as_str().unwrap_or_default());
+        let (address, why) = change.machine(host["address"].as_str().unwrap_or_default());
         rename_directories(&mut host, change);
         edit.set(&at, host);
         edit.guess(&format!("{at}.address"), address, &why);

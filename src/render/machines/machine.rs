@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 
+use crate::blueprint::UNKNOWN_HOST;
 use crate::render::Install;
 use crate::render::setup::{HostSetup, Stage, StoreSetup};
 
@@ -20,6 +21,8 @@ pub struct Machine<'a> {
     pub region: &'a str,
     /// Loopback addresses all lead to the machine that runs the playbook.
     pub loopback: bool,
+    /// Its address is a placeholder, so the inventory leaves it out.
+    pub unknown: bool,
     #[serde(skip)]
     pub hosts: Vec<(&'a StoreSetup<'a>, &'a HostSetup)>,
     #[serde(skip)]
@@ -85,7 +88,8 @@ pub fn all<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<Machine<'a>> {
                 let name = free_name(store, host, &mut taken);
                 let loopback = address == "localhost" || address.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
                 let (hosts, keys, files, secrets) = Default::default();
-                machines.push(Machine { name, address, region, loopback, hosts, keys, files, secrets });
+                let unknown = address.ends_with(UNKNOWN_HOST);
+                machines.push(Machine { name, address, region, loopback, unknown, hosts, keys, files, secrets });
                 machines.len() - 1
             });
             machines[at].hosts.push((store, host));

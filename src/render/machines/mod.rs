@@ -90,7 +90,7 @@ struct Group<'a> {
 
 fn groups<'a>(machines: &'a [Machine<'a>]) -> Vec<Group<'a>> {
     let mut groups = std::collections::BTreeMap::<String, Vec<&str>>::new();
-    for machine in machines {
+    for machine in machines.iter().filter(|machine| !machine.unknown) {
         let of_stores = machine.hosts.iter().map(|(store, _)| format!("{}_{}", store.section, store.name));
         for name in of_stores.chain([format!("region_{}", machine.region)]) {
             // Ansible allows no hyphen in the name of a group.

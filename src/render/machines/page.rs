@@ -15,6 +15,8 @@ pub struct Page<'a> {
     /// The regions that are lost.
     lost: Vec<String>,
     machines: Vec<Row<'a>>,
+    /// The machines whose address is a placeholder.
+    unknown: Vec<&'a str>,
     /// Whether every machine is the one that runs the playbook.
     loopback: bool,
     packages: Vec<Needed<'a>>,
@@ -83,6 +85,7 @@ pub fn page<'a>(
         system: &blueprint.name,
         lost: blueprint.spec.lost_regions.keys().map(ToString::to_string).collect(),
         machines: machines.iter().map(row).collect(),
+        unknown: machines.iter().filter(|it| it.unknown).map(|it| it.name.as_str()).collect(),
         loopback: machines.iter().any(|machine| machine.loopback),
         repository: packages.iter().any(|it| it.package.source == Source::Postgresql),
         optional: packages.iter().any(|it| matches!(it.package.source, Source::Optional(_))),
