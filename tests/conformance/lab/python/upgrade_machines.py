@@ -89,14 +89,22 @@ class Page:
         self.text = path.read_text(encoding="utf-8")
         self.blocks = re.findall(r"^```sh\n(.*?)^```", self.text, re.M | re.S)
 
-    def script(self, host, section, part, **words):
-        """The command of the section that is `part`, or else the first that contains it, with `words` for its placeholders."""
+    def command(self, section, part):
+        """The command of the section that is `part`, or else the first that contains it."""
         text = re.search(rf"^#+ {re.escape(section)}\n(.*?)(?=^#+ |\Z)", self.text, re.M | re.S)
         parts = text[1].split("```") if text else []
         commands = [span for prose in parts[::2] for span in prose.split("`")[1::2]] + [block.removeprefix("sh\n") for block in parts[1::2]]
         command = part if part in commands else next((command for command in commands if part in command), None)
         if command is None:
             raise Failure(f"{self.path.name}, {section}: no command with `{part}`")
+        return command
+
+    def script(self, host, section, part, back=None, **words):
+        """The command with `words` for its placeholders. With `back`, it installs that version as the way back in `back_in` says."""
+        command = self.command(section, part)
+        if back:
+            downgrade = self.command(words.pop("back_in", section), "upgrade --allow-downgrades").replace("OLD", back)
+            command = re.sub(r"\bupgrade [a-z0-9 -]+?(?= &&|$)", downgrade, command)
         for word, value in words.items():
             command = re.sub(rf"\b{word}\b", str(value), command)
         return f"{self.blocks[0]}\n{self.then(host)}\n{command}"
@@ -107,6 +115,11 @@ class Page:
         if not re.search(expect, said, re.M):
             raise Failure(f"{host}: `{script.splitlines()[-1]}` does not print /{expect}/:\n{said}")
         return said
+
+    def installed(self, host, section, package):
+        """The version that the page tells the administrator to note."""
+        self.run(host, section, "apt-get update")
+        return re.search(r"Installed: (\S+)", self.run(host, section, "apt-cache policy", PACKAGE=package))[1]
 
     def begin(self, host, section, part, expect):
         """A command in a terminal of its own."""

@@ -13,10 +13,11 @@ from upgrade_machines import BACKUPS, PASSWORD, Machines, Page, each, writing
 EAST = ["pg-1", "pg-2", "pg-3"]
 WEST = "pg-w"
 UNIT = "hagen-main-"
+BEFORE = "Before every upgrade"
 
 
 class Postgres:
-    STEPS = ("boot", "form", "kill", "power", "crash", "minor", "patroni", "etcd", "etcd_back", "haproxy", "pgbouncer",
+    STEPS = ("boot", "form", "kill", "power", "crash", "before", "minor", "patroni", "etcd", "etcd_back", "haproxy", "pgbouncer",
              "pgbackrest", "major", "back", "major_in_place")
 
     def __init__(self, out, following, newer, work):
@@ -86,7 +87,7 @@ class Postgres:
         with writing(self.trial, "the leader's processes are killed"):
             self.trial.run(leader, "Kill the leader", "systemctl kill")
             wait("another member leads", 90, lambda: self.trial.run(other, "Watch", "ctl list", rf"{other} .*\| Leader"))
-        self.trial.run(other, "Watch", "ctl history", other)
+        wait("the history has the failover", 30, lambda: self.trial.run(other, "Watch", "ctl history", other))
         self.trial.run(other, "Watch", "journalctl", "promoted self")
         self.trial.run(leader, "Return to normal", "systemctl start")
 
@@ -112,34 +113,55 @@ class Postgres:
             if holder.returncode:
                 raise Failure(said)
 
+    def before(self):
+        self.run(self.healthy()[0], BEFORE, "ctl list", "Leader")
+        for host in [*EAST, WEST]:
+            self.run(host, BEFORE, "list-unit-files", "^0 unit files listed", status=1)
+
+    def there_and_back(self, package, upgrade):
+        """Upgrades, goes back, and upgrades again. `upgrade` gets the words for the client's line, and the version to go back to."""
+        old = self.page.installed(EAST[0], BEFORE, package)
+        for words, back in [(package, None), (f"{package} goes back", old), (f"{package} again", None)]:
+            upgrade(words, back)
+            versions = {self.page.installed(host, BEFORE, package) for host in EAST}
+            if len(versions) != 1 or (versions == {old}) != bool(back):
+                raise Failure(f"{words}: it had {old}, and now has {versions}")
+
     def minor(self):
         section = "PostgreSQL: a minor release"
 
-        def member(host):
-            self.run(host, section, "upgrade postgresql")
+        def member(host, back):
+            self.run(host, section, "upgrade postgresql", back=back)
             self.healthy(host)
             ok(f"{host}: {self.run(host, section, 'server_version').split()[-1]}")
 
-        leader, *others = self.healthy()
-        with writing(self.trial, "minor release"):
-            for host in [WEST, *others]:
-                member(host)
-            self.switch(leader, self.healthy()[1])
-            self.healthy()
-            member(leader)
+        def upgrade(words, back):
+            leader, *others = self.healthy()
+            with writing(self.trial, words):
+                for host in [WEST, *others]:
+                    member(host, back)
+                self.switch(leader, self.healthy()[1])
+                self.healthy()
+                member(leader, back)
+
+        self.there_and_back("postgresql-15", upgrade)
 
     def patroni(self):
         section, leader = "Patroni", self.healthy()[0]
-        with writing(self.trial, "Patroni"):
-            self.run(leader, section, "ctl pause")
-            holders = [self.page.begin(host, section, "hold.sh", "held") for host in EAST]
-            for host in sorted(EAST, key=lambda host: host == leader):
-                self.run(host, section, "upgrade patroni")
-                wait(f"{host} runs the new Patroni", 60, lambda: self.run(host, section, '"version"', '"4.1'))
-            self.run(leader, section, "ctl resume")
-            each(holders, lambda holder: holder.communicate())
-            if self.healthy()[0] != leader:
-                raise Failure("the leader changed")
+
+        def upgrade(words, back):
+            with writing(self.trial, words):
+                self.run(leader, section, "ctl pause")
+                holders = [self.page.begin(host, section, "hold.sh", "held") for host in EAST]
+                for host in sorted(EAST, key=lambda host: host == leader):
+                    self.run(host, section, "upgrade patroni", back=back)
+                    wait(f"{host} runs that Patroni", 60, lambda: self.run(host, section, '"version"', '"4.0' if back else '"4.1'))
+                self.run(leader, section, "ctl resume")
+                each(holders, lambda holder: holder.communicate())
+                if self.healthy()[0] != leader:
+                    raise Failure("the leader changed")
+
+        self.there_and_back("patroni", upgrade)
 
     def etcd(self):
         section = "etcd"
@@ -170,21 +192,31 @@ class Postgres:
                 raise Failure("the leader changed")
 
     def haproxy(self):
-        with writing(self.trial, "HAProxy"):
-            for host in EAST:
-                self.run(host, "HAProxy", "upgrade haproxy")
-                self.run(host, "HAProxy", "systemctl restart")
-                self.run(host, "HAProxy", "running ", "version 3")
+        def upgrade(words, back):
+            with writing(self.trial, words):
+                for host in EAST:
+                    self.run(host, "HAProxy", "upgrade haproxy", back=back)
+                    self.run(host, "HAProxy", "systemctl restart")
+                    self.run(host, "HAProxy", "running ", "version 2" if back else "version 3")
+
+        self.there_and_back("haproxy", upgrade)
 
     def pgbouncer(self):
-        with writing(self.trial, "PgBouncer"):
-            for host in EAST:
-                self.run(host, "PgBouncer", "upgrade pgbouncer")
-                self.run(host, "PgBouncer", "running ", r"PgBouncer 1\.2")
+        def upgrade(words, back):
+            with writing(self.trial, words):
+                for host in EAST:
+                    self.run(host, "PgBouncer", "upgrade pgbouncer", back=back)
+                    self.run(host, "PgBouncer", "running ", r"PgBouncer 1\.1" if back else r"PgBouncer 1\.2")
+
+        self.there_and_back("pgbouncer", upgrade)
 
     def pgbackrest(self):
-        each([*EAST, WEST], lambda host: self.run(host, "pgBackRest", "upgrade pgbackrest"))
-        self.run(self.healthy()[0], "pgBackRest", "backup-full")
+        def upgrade(words, back):
+            each([*EAST, WEST], lambda host: self.run(host, "pgBackRest", "upgrade pgbackrest", back=back))
+            self.run(self.healthy()[0], "pgBackRest", "backup-full")
+            ok(f"{words}: a backup works")
+
+        self.there_and_back("pgbackrest", upgrade)
 
     def stop(self, section, leader, others):
         each(EAST, lambda host: self.run(host, section, "haproxy"))
@@ -249,7 +281,7 @@ class Postgres:
 
 
 class Redis:
-    STEPS = ("boot", "guards", "kill", "power", "upgrade")
+    STEPS = ("boot", "guards", "kill", "power", "patch", "upgrade")
 
     def __init__(self, directory, newer, work):
         self.directory, self.newer, self.unit = directory, newer, f"redis-{directory.name}"
@@ -308,12 +340,27 @@ class Redis:
         self.fail("the primary's power is cut", self.machines.cut, self.machines.start)
         self.trial.run("client", "Return to normal", " del ")
 
-    def upgrade(self):
+    def replicas_first(self):
         self.healthy()
-        first = next(iter(self.nodes))
-        roles = dict(line.split()[:2] for line in self.page.run(first, "Steps", "versions").splitlines())
-        order = sorted(self.nodes, key=lambda name: roles[name] == "master")
-        old = self.machines.run(first, "dpkg-query -W -f '${Version}' redis-server")
+        roles = dict(line.split()[:2] for line in self.page.run(next(iter(self.nodes)), "Steps", "versions").splitlines())
+        return sorted(self.nodes, key=lambda name: roles[name] == "master")
+
+    def patch(self):
+        """To Debian's security update and back. apt would prefer the newest release, so both name their version."""
+        first, section = next(iter(self.nodes)), "Before you begin"
+        self.page.run(first, section, "list-unit-files", "^0 unit files listed", status=1)
+        old = self.page.installed(first, section, "redis-server")
+        patched = next(version for version in re.findall(r"\| +(5:7\S+)", self.machines.run(first, "apt-cache madison redis-server")) if version != old)
+        for version in (patched, old):
+            with writing(self.trial, f"Redis {version}"):
+                for name in self.replicas_first():
+                    self.page.run(name, "Steps", "upgrade redis-server", re.escape(version), back=version, back_in="The way back")
+                    self.page.run(name, "Steps", "restart.sh NODE", "with version 7", NODE=name)
+        self.page.run(first, "Steps", "journalctl", "Ready to accept connections")
+
+    def upgrade(self):
+        first, order = next(iter(self.nodes)), self.replicas_first()
+        old = self.page.installed(first, "Before you begin", "redis-server")
 
         def node(name):
             self.page.run(name, "Steps", "upgrade redis-server")
@@ -322,7 +369,7 @@ class Redis:
         with writing(self.trial, "Redis"):
             node(order[0])
             data = next(data for name, _, data in self.rows if name == order[0])
-            self.page.run(order[0], "The way back", "redis-server=", OLD=old, DATA=data)
+            self.page.run(order[0], "The way back", "mktemp", OLD=old, DATA=data)
             self.healthy()
             self.page.run(first, "Steps", "versions", rf"^{order[0]} slave 7")
             for name in order:
