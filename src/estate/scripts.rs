@@ -36,7 +36,7 @@ pub enum Shell {
     Bash,
     /// That of busybox, which Alpine has.
     Busybox,
-    /// dash, the `sh` of Debian and Ubuntu.
+    /// dash without `pipefail`: the `sh` of Debian before 13.
     Dash,
     /// Some `sh`.
     Unknown,
@@ -168,8 +168,6 @@ fn is_shell(program: &str) -> bool {
 
 /// Which shell a name means in an image.
 fn shell_of(program: &str, container: &Node) -> Shell {
-    /// Images of Docker's own library that are built on Debian or Ubuntu.
-    const DEBIAN: [&str; 4] = ["debian", "mariadb", "postgres", "redis"];
     let image = text_at(container, &["image"]).unwrap_or_default();
     let image = image.strip_prefix("docker.io/").unwrap_or(image);
     let image = image.strip_prefix("library/").unwrap_or(image);
@@ -177,10 +175,28 @@ fn shell_of(program: &str, container: &Node) -> Shell {
     match base(program) {
         "bash" => Shell::Bash,
         _ if image.contains("alpine") || name == "busybox" => Shell::Busybox,
-        "dash" => Shell::Dash,
-        _ if DEBIAN.contains(&name) && !tag.contains('$') && !tag.contains('{') => Shell::Dash,
+        _ if has_old_dash(name, tag) => Shell::Dash,
         _ => Shell::Unknown,
     }
+}
+
+/// Whether an image of Docker's own library is built on Debian 12 or Ubuntu 24.04 at most. Later releases of dash know `pipefail`,
+/// and the tag of a maintained version moves to them.
+fn has_old_dash(name: &str, tag: &str) -> bool {
+    const OLD: [&str; 7] = ["bookworm", "bullseye", "buster", "focal", "jammy", "noble", "stretch"];
+    let mut numbers = tag.split(['.', '-']).map_while(|part| part.parse::<u32>().ok());
+    let (major, minor) = (numbers.next(), numbers.next());
+    let is_old = match (name, major) {
+        ("debian" | "postgres", Some(..=12)) | ("redis", Some(..=7)) | ("mariadb", Some(..=11)) => true,
+        // The last releases before Debian 13.
+        ("postgres", Some(major)) => {
+            let last = [(13, 21), (14, 18), (15, 13), (16, 9), (17, 5)];
+            minor.is_some_and(|minor| last.iter().any(|last| last.0 == major && minor <= last.1))
+        }
+        ("debian" | "mariadb" | "postgres" | "redis", _) => false,
+        _ => return false,
+    };
+    is_old && !tag.contains("trixie") || tag.split('-').any(|word| OLD.contains(&word))
 }
 
 /// Which container starts a script that lies in a ConfigMap, with which switches, and in which shell where that is said.

@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A script that makes or removes backups and uses `set -o pipefail`, run by the `sh` of an image that is known to be built on
-//! Debian or Ubuntu, such as `postgres:17`.
+//! Debian 12, Ubuntu 24.04 or an earlier release, such as `postgres:17-bookworm`, `postgres:16.4` or `redis:7`. The rule skips
+//! tags such as `postgres:17`, which have moved to Debian 13.
 //!
 //! # Why it matters
 //! In these images `sh` is dash. It prints `Illegal option -o pipefail` and exits. No backup is ever made, and a failing nightly
@@ -22,7 +23,7 @@
 //!           restartPolicy: Never
 //!           containers:
 //!             - name: backup
-//!               image: postgres:17
+//!               image: postgres:17-bookworm
 //!               command: [sh, -c, "set -eo pipefail; pg_dump shop | gzip >/backup/shop.sql.gz"]
 //! ```
 //!
@@ -30,7 +31,7 @@
 //! Use `bash` instead of `sh`. The image includes it.
 //!
 //! # Source
-//! Measured with dash 0.5.12, the version in Debian 12 and 13.
+//! Measured with dash 0.5.12 of Debian 12. Debian added `pipefail` in its package 0.5.12-7 (bug 1071238), so Debian 13 has it.
 
 use crate::estate::scripts::Shell;
 use crate::rules::prelude::*;
