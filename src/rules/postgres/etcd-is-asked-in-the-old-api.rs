@@ -57,11 +57,12 @@ fn find_etcd_v2_api(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Whether a text names a release of etcd that serves the v2 API by default: `etcd:v3.3.27`, `ETCD_VERSION=3.2.9`.
+/// Whether a text names a release of etcd that serves the v2 API by default: `etcd:v3.3`, `ETCD_VERSION=3.2.9`.
 fn pins_old_etcd(text: &str) -> bool {
     text.to_ascii_lowercase().split("etcd").skip(1).any(|rest| {
         let rest = rest.trim_start_matches('_').trim_start_matches("version").trim_start_matches("ver");
         let version = rest.trim_start_matches([':', '=', '-', ' ', '"', '\'', 'v']);
-        ["2.3.", "3.0.", "3.1.", "3.2.", "3.3."].iter().any(|old| version.starts_with(old))
+        let mut rests = ["2.3", "3.0", "3.1", "3.2", "3.3"].iter().filter_map(|old| version.strip_prefix(old));
+        rests.any(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))
     })
 }
