@@ -4,7 +4,8 @@
 //! `monitoring` without `operations.deadMan`. hagen renders an alert that always fires, but no external service notices when it
 //! stops. In files: a configuration of Alertmanager and alerting rules, of which none always fires (`vector(1)`). Where no
 //! receiver sends anything yet, the level is info.
-//! It is also an info if there is neither a pager nor a route below the root, or if all addresses are placeholders.
+//! It is also an info if all addresses are placeholders, or if nobody is on call. A pager shows that somebody is, and so do routes
+//! below the root together with a word such as `oncall`, `page` or `urgent`.
 //!
 //! # Why it matters
 //! A Prometheus that is down, full or disconnected fires no alerts, so the system looks healthy. To detect this, an external
@@ -22,7 +23,7 @@
 //! # Source
 //! R-AL-12 (practice of Prometheus).
 
-use crate::estate::prometheus::{has_on_call, is_unfilled, level_of_advice, says_nothing_of};
+use crate::estate::prometheus::{has_on_call, is_unfilled, level_of_advice, means_to_wake, says_nothing_of};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -65,7 +66,7 @@ fn find_missing_dead_man_switch_in_files(estate: &View<'_>, findings: &mut Vec<D
     .label("there is no always-firing alert")
     .because("a Prometheus that is down fires no alerts, so the system looks healthy (R-AL-12)")
     .fix("add an alert with `expr: vector(1)`, and route it to a heartbeat service that runs elsewhere");
-    if !has_on_call(file) {
+    if !has_on_call(file) || !means_to_wake(file) {
         lower(&mut found, Level::Info, "the file shows no sign of an on-call rotation");
     } else if !estate.is_whole() && is_unfilled(file) {
         lower(&mut found, Level::Info, "the addresses of the receivers are placeholders");

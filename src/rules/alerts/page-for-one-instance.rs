@@ -8,7 +8,7 @@
 //! rules show that there are several instances: the alert calls it a node, member or replica, or another alert counts them.
 //! An alert on the plain `up` is an info unless it selects targets and its name calls them nodes, members or the like: a job may
 //! have one target, and unrelated targets do not replace each other. `critical` is an info too if other alerts have `page`.
-//! So is an alert that no other alert counts and whose name only says `instance` or `worker` after a program's name.
+//! So is an alert that no other alert counts and whose name only says `instance` or `worker`.
 //!
 //! # Why it matters
 //! Replicas exist so that one can fail without harm. People learn to ignore pages for problems that resolve themselves, and then
@@ -82,9 +82,10 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
     let says_page =
         |alert: &Alert<'_>| alert.pages().and_then(|node| node.scalar()).is_some_and(|own| &*own.text == "page");
     let has_page = estate.alerts().iter().any(says_page);
+    let counted = counted(estate.alerts());
     for alert in estate.alerts() {
         let Some(severity) = alert.pages() else { continue };
-        let Some(up) = each_instance(alert).filter(|up| is_one_of_several(alert, up, estate.alerts())) else {
+        let Some(up) = each_instance(alert).filter(|up| is_one_of_several(alert, up, &counted)) else {
             continue;
         };
         let mut found = RULE.finding(
@@ -97,7 +98,7 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
         .fix("write `severity: warning`, and page on the number of remaining instances or on the burn rate of an objective");
         if up == "up" && !is_of_a_pool(alert) {
             lower(&mut found, Level::Info, "the rules do not show that these targets replace each other");
-        } else if is_vague(alert) && !is_counted(alert, up, estate.alerts()) {
+        } else if is_vague(alert) && !is_counted(alert, up, &counted) {
             lower(&mut found, Level::Info, "the program may have only one instance");
         } else if has_page && !says_page(alert) {
             lower(&mut found, Level::Info, "other alerts have the severity `page`, so this one may page nobody");
@@ -108,21 +109,28 @@ fn find_single_instance_pages_in_files(estate: &View<'_>, findings: &mut Vec<Dia
 
 /// Whether the rules say that there are several of what an alert is about: its name calls it one of them, or another alert counts
 /// them. Of many programs one alone is run, and that one may well wake somebody.
-fn is_one_of_several(alert: &Alert<'_>, up: &str, alerts: &[Alert<'_>]) -> bool {
-    is_called_a_member(alert) || is_counted(alert, up, alerts)
+fn is_one_of_several(alert: &Alert<'_>, up: &str, counted: &[&Series]) -> bool {
+    is_called_a_member(alert) || is_counted(alert, up, counted)
 }
 
-/// Whether a name speaks of a program's instance or worker, as people also do where there is one: `PostgresInstanceDown`.
+/// Whether a name speaks of an instance or worker, as people also do where there is one: `PostgresInstanceDown`.
 fn is_vague(alert: &Alert<'_>) -> bool {
-    words(alert.name).iter().skip(1).any(|word| matches!(&**word, "instance" | "worker"))
+    words(alert.name).iter().any(|word| matches!(&**word, "instance" | "worker"))
 }
 
-/// Whether another alert counts the instances that an alert is about.
-fn is_counted(alert: &Alert<'_>, up: &str, alerts: &[Alert<'_>]) -> bool {
+/// The series of instances that any alert counts.
+fn counted<'e>(alerts: &'e [Alert<'_>]) -> Vec<&'e Series> {
     let parts = alerts.iter().flat_map(|alert| alert.expression.all());
     parts
         .filter(|part| matches!(part, Expression::Aggregation("count" | "sum" | "avg", ..)))
-        .any(|part| part.series().any(|series| series.name == up && (up != "up" || is_asked_alike(alert, series))))
+        .flat_map(Expression::series)
+        .filter(|series| series.name.ends_with("up"))
+        .collect()
+}
+
+/// Whether another alert counts the instances that an alert is about.
+fn is_counted(alert: &Alert<'_>, up: &str, counted: &[&Series]) -> bool {
+    counted.iter().any(|series| series.name == up && (up != "up" || is_asked_alike(alert, series)))
 }
 
 /// Whether an alert asks for the job of a series.

@@ -48,13 +48,14 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
     let scraping = estate.containing("scrape_configs:").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
+    let jobs = jobs(estate);
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
         let fixed = up.matchers.iter().any(|one| {
             one.label == "job"
                 && match one.operator {
-                    "=" => is_fixed_job(estate, |name| name == &*one.value),
-                    "=~" => one.value.split('|').all(|pattern| is_fixed_job(estate, |name| fits(pattern, name))),
+                    "=" => is_fixed_job(&jobs, |name| name == &*one.value),
+                    "=~" => one.value.split('|').all(|pattern| is_fixed_job(&jobs, |name| fits(pattern, name))),
                     _ => false,
                 }
         });
@@ -97,19 +98,26 @@ fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32)
         && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
 }
 
-/// Whether the targets of a job are written down, wherever a job of such a name is.
-fn is_fixed_job(estate: &Estate, is_meant: impl Fn(&str) -> bool) -> bool {
+/// The name of each scrape job, and whether its targets are written down.
+fn jobs(estate: &Estate) -> Vec<(&str, bool)> {
     let jobs =
         estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
-    let mut own = jobs
-        .filter(|job| job.split_whitespace().next().is_some_and(|word| is_meant(word.trim_matches(['"', '\'']))))
-        .peekable();
     let lists = |job: &str| {
         job.lines()
             .take_while(|line| !line.starts_with(char::is_alphabetic))
             .any(|line| line.trim_start().starts_with("static_configs:"))
     };
-    own.peek().is_some() && own.all(|job| lists(job) && !job.contains("_sd_configs:"))
+    jobs.filter_map(|job| {
+        let name = job.split_whitespace().next()?.trim_matches(['"', '\'']);
+        Some((name, lists(job) && !job.contains("_sd_configs:")))
+    })
+    .collect()
+}
+
+/// Whether the targets of a job are written down, wherever a job of such a name is.
+fn is_fixed_job(jobs: &[(&str, bool)], is_meant: impl Fn(&str) -> bool) -> bool {
+    let mut own = jobs.iter().filter(|(name, _)| is_meant(name)).peekable();
+    own.peek().is_some() && own.all(|(_, is_fixed)| *is_fixed)
 }
 
 /// Whether a name is a pattern's text, or starts with it if the pattern ends in `.*`. Other patterns fit no name.
