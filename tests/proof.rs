@@ -234,7 +234,7 @@ fn alerts_in_the_values_of_a_chart_count() {
 #[test]
 fn equal_duplicates_block_only_strict_readers() {
     for (text, level) in [
-        ("objects:\n- apiVersion: v1\n  kind: Pod\n  spec: {a: 1, a: 1}\n", Warning),
+        ("objects:\n- apiVersion: v1\n  kind: Pod\n  spec: {a: 1, a: 1}\n", Info),
         ("route: {receiver: a, receiver: a}\nreceivers: []\n", Error),
     ] {
         let estate = Estate::read([("./a.yaml".to_owned(), text.to_owned())]).below(&[".".to_owned()]);

@@ -7,7 +7,7 @@ use serde::de::IgnoredAny;
 
 use super::places::Places;
 use super::purpose::{Purpose, Purposes, RAW_TEXT, is_raw_text};
-use super::{Estate, Kind};
+use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::yaml::{NOT_YAML, SAME_VALUE};
 
@@ -38,10 +38,12 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {
             (Level::Info, "the value is redacted, so nobody applies the file as it is")
+        } else if problem.id == "BP002" && is_pattern(&source.name) && source.text.contains(": <") {
+            (Level::Info, "the file is a form that a person fills in, and it may offer alternatives")
         } else if is_lenient && problem.primary.text == SAME_VALUE {
-            (Level::Warning, "both values are equal; a strict reader still rejects the file")
+            (Level::Info, "both values are equal; a strict reader still rejects the file")
         } else if is_lenient && problem.id == "BP002" && loses_nothing(&source.text, problem) {
-            (Level::Warning, "the second value repeats all of the first; a strict reader still rejects the file")
+            (Level::Info, "the second value repeats all of the first; a strict reader still rejects the file")
         } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
             && !["nest", "limit"].iter().any(|word| fault.contains(word))
             && libyaml_accepts(&source.text)
