@@ -27,11 +27,12 @@ mod search;
 pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
+pub(crate) mod signs;
 mod syntax;
 mod terminal;
 pub(crate) mod workloads;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rayon::prelude::*;
@@ -71,6 +72,8 @@ pub struct Estate {
     whole: bool,
     /// How many directories at the front of each source's name somebody named; empty where nobody said so.
     named: Arc<Vec<usize>>,
+    /// The files that were found in a named directory and not named themselves.
+    walked: BTreeSet<u32>,
     /// What was derived from the sources so far.
     shared: Arc<search::Shared>,
 }
@@ -109,10 +112,24 @@ impl Estate {
             above.unwrap_or_default().min(name.len() - 1)
         };
         self.named = Arc::new(self.sources.iter().map(depth).collect());
+        let files = self.sources.iter().zip(0u32..);
+        self.walked = files.filter(|(source, _)| !roots.contains(&parts(&source.name))).map(|(_, file)| file).collect();
         let mut problems = std::mem::take(&mut self.problems);
         syntax::weigh(&self, &mut problems);
         self.problems = problems;
         self
+    }
+
+    /// Adds the texts of the CI pipelines that deploy these files. No rule checks them.
+    #[must_use]
+    pub fn deployed_by(self, pipelines: Vec<String>) -> Self {
+        self.shared.pipelines.get_or_init(|| pipelines);
+        self
+    }
+
+    /// The texts that [`Self::deployed_by`] added.
+    pub(crate) fn pipelines(&self) -> &[String] {
+        self.shared.pipelines.get().map_or(&[], Vec::as_slice)
     }
 
     /// How many directories at the front of a file's name somebody named, where that is known.

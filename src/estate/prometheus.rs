@@ -126,7 +126,8 @@ pub fn has_on_call(file: &Node) -> bool {
     list_at(file, &["route", "routes"]).next().is_some() || has_pager(file)
 }
 
-fn has_pager(file: &Node) -> bool {
+/// Whether a receiver is a paging service.
+pub(super) fn has_pager(file: &Node) -> bool {
     const PAGERS: [&str; 4] = ["opsgenie_configs", "pagerduty_configs", "pushover_configs", "victorops_configs"];
     list_at(file, &["receivers"]).any(|receiver| PAGERS.iter().any(|key| receiver.get(key).is_some()))
 }

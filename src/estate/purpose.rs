@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::objects::{Object, at, list_at, objects, text_at, texts};
 use super::places::Places;
 use super::{Estate, Kind, compose};
-use crate::document::Span;
+use crate::document::{Source, Span};
 
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
     (Purpose::Retired, "archived attic deprecated obsolete old unused"),
-    (Purpose::Development, "dev development doc docs hack kind local"),
+    (Purpose::Development, "dev development doc docs hack kind local testing"),
     (Purpose::Vendored, VENDORED),
 ];
 /// Names of directories that hold other projects.
@@ -116,9 +116,7 @@ impl<'a> Purposes<'a> {
     /// Those of these files.
     pub fn of(estate: &'a Estate, places: &'a Places) -> Self {
         let described = estate.sources.iter().filter_map(|source| {
-            let (directory, name) = split(&source.name);
-            let mut head = name.eq_ignore_ascii_case("README.md").then(|| source.text.lines().take(10))?;
-            let title = head.find(|line| line.starts_with("# "))?;
+            let (directory, title) = (split(&source.name).0, title(source)?);
             // `example.com` replaces a real name.
             let is_example = title.split(' ').any(|word| !word.contains('.') && has_word(word, EXAMPLE));
             (is_example || names_a_course(title)).then_some(directory)
@@ -149,7 +147,9 @@ impl<'a> Purposes<'a> {
         let source = self.estate.sources.get(file as usize)?;
         let (directories, (_, name)) = (self.places.own(file), split(&source.name));
         let says = |words| directories.iter().map(String::as_str).chain([name]).any(|part| has_word(part, words));
-        let marked = DIRECTORIES.iter().find(|(_, names)| directories.iter().any(|own| is_among(own, names)));
+        // A leading `_` only sorts a directory first.
+        let is_in = |names| directories.iter().any(|own| is_among(own.trim_start_matches('_'), names));
+        let marked = DIRECTORIES.iter().find(|(_, names)| is_in(names));
         let marked = marked.map(|(purpose, _)| *purpose);
         // A directory `archive` that holds files itself may be an application of that name.
         let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive"));
@@ -205,6 +205,12 @@ pub(crate) fn is_excused(estate: &Estate, span: Span) -> bool {
     let lines = source.text.lines().take(source.position(span.start).line);
     let near = lines.skip(source.position(span.start).line.saturating_sub(2));
     near.filter_map(|line| line.split_once("# ")).any(|(_, comment)| has_word(comment, WORDS))
+}
+
+/// The title of a file, if it is a README.
+pub(super) fn title(source: &Source) -> Option<&str> {
+    let mut head = split(&source.name).1.eq_ignore_ascii_case("README.md").then(|| source.text.lines().take(10))?;
+    head.find(|line| line.starts_with("# "))
 }
 
 /// Whether a title names a course or a lab by its subject: `Kubernetes course`, `learn-k8s`.

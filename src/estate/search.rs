@@ -30,6 +30,8 @@ pub(super) struct Shared {
     pub scripts: Memo<(u32, u32), Option<Arc<List>>>,
     /// The sources by their paths, without `.` and `..`.
     pub paths: OnceLock<BTreeMap<String, u32>>,
+    /// The texts of the CI pipelines, which are not among the sources.
+    pub pipelines: OnceLock<Vec<String>>,
     /// The names of the directories of each source.
     pub directories: OnceLock<Arc<Vec<Vec<String>>>>,
 }

@@ -2,12 +2,14 @@
 //!
 //! A defect is one wherever it is. Advice on availability and the risk of losing data count only where somebody depends on the system.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::Estate;
 use crate::estate::places::Places;
 use crate::estate::purpose::{Purpose, Purposes};
+use crate::estate::signs::Signs;
 
 /// Rules that ask for a precaution. The file works without it.
 const ADVICE: [&str; 36] = [
@@ -20,17 +22,26 @@ const ADVICE: [&str; 36] = [
 const RISKS: [&str; 10] = ["K8008", "K8010", "K8011", "K8101", "K8102", "PG101", "PG105", "RD018", "RD101", "RD102"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
-const OPERATIONS: [&str; 5] = ["PG015", "PG016", "PG018", "PG021", "PG026"];
+const OPERATIONS: [&str; 7] = ["PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
 
-/// Lowers the findings in these files by the purpose of each file.
+/// Rules of these three lists that need no sign of service. They find a setting that misses its author's own aim.
+const SELF_DEFEATING: [&str; 10] =
+    ["AL001", "AL002", "AL003", "AL018", "AL021", "K8017", "PG016", "PG018", "RD003", "RD018"];
+
+/// Lowers the findings in these files by the purpose of each file, and where nothing shows that the file is in service.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
     let purposes = Purposes::of(estate, places);
     let file = |found: &Diagnostic| if let Place::Span(span) = found.primary.place { Some(span.file) } else { None };
     let outdated: BTreeSet<u32> = findings.iter().filter(|found| found.id == "K8109").filter_map(file).collect();
-    for found in findings {
-        if let Place::Span(span) = found.primary.place
-            && let Some(purpose) = purposes.get(span.file)
-        {
+    // A real secret shows that somebody runs the file.
+    let leaks = findings.iter().filter(|found| found.id == "PG022" && found.level == Level::Error);
+    let leaks: BTreeSet<u32> = leaks.filter_map(file).collect();
+    let signs = LazyCell::new(|| Signs::of(estate, places, &purposes));
+    for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
+        let Place::Span(span) = found.primary.place else { continue };
+        let below = if found.level == Level::Error { Level::Warning } else { Level::Info };
+        let needs_sign = needs_service(&found.id, found.level) && !leaks.contains(&span.file);
+        if let Some(purpose) = purposes.get(span.file) {
             // Nobody applies the examples that come with another project.
             let is_unused = purpose == Purpose::Copied && places.is_sample(span.file);
             // An old file may still run, unless Kubernetes no longer accepts it.
@@ -41,7 +52,16 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
                 if is_unused || is_dead || is_idle { Level::Info } else { highest(&found.id, found.level, purpose) };
             lower(found, level, reason(purpose));
         }
+        if needs_sign && found.level < below && !signs.speak_for(span.file) {
+            lower(found, below, "nothing in the files shows that this system is in service");
+        }
     }
+}
+
+/// Whether a finding counts in full only for a system in service. A warning of PG022 is about a guessable password.
+fn needs_service(id: &str, level: Level) -> bool {
+    let is_listed = [&ADVICE[..], &RISKS, &OPERATIONS].iter().any(|ids| ids.contains(&id));
+    is_listed && !SELF_DEFEATING.contains(&id) || id == "PG022" && level == Level::Warning
 }
 
 /// Lowers a finding to a level, unless it is there or below already, and adds the reason.
@@ -72,12 +92,13 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
         Purpose::Legacy | Purpose::Copied => Level::Warning,
-        Purpose::Example | Purpose::Described | Purpose::Disclaimed | Purpose::Exercise
+        // The file was right when it was written, and no system waits for it.
+        _ if id == "K8109" => Level::Warning,
+        Purpose::Example | Purpose::Described | Purpose::Disclaimed | Purpose::Exercise | Purpose::SingleHost
             if RISKS.contains(&id) || OPERATIONS.contains(&id) =>
         {
             Level::Info
         }
-        Purpose::SingleHost if OPERATIONS.contains(&id) => Level::Info,
         _ if RISKS.contains(&id) => Level::Warning,
         _ => Level::Error,
     }

@@ -35,6 +35,8 @@ pub(super) struct Collected {
     pub marked: Vec<usize>,
     /// The Helm charts, each with how many of its templates were left out.
     pub charts: BTreeMap<PathBuf, usize>,
+    /// The texts of the CI pipelines, by their paths.
+    pub pipelines: BTreeMap<PathBuf, String>,
     /// Whether a directory is a chart, of those that were asked.
     known: BTreeMap<PathBuf, bool>,
     /// The files that were met: one that is named twice would collide with itself.
@@ -101,6 +103,7 @@ pub(super) fn collect(
         output.note(&format!("{}: excluded, not checked", path.display()));
         return Ok(());
     }
+    add_pipelines(path, args, collected);
     let visible = |entry: &walkdir::DirEntry| {
         entry.depth() == 0 || !entry.file_name().to_string_lossy().starts_with('.') && !args.excluded.has(entry.path())
     };
@@ -158,10 +161,27 @@ pub(super) fn collect(
     Ok(())
 }
 
+/// Reads the pipelines of GitHub and GitLab in a named directory and in those that a relative path leads through. They are hidden
+/// files, and only show what a deployment changes, so one that cannot be read does not stop the check.
+fn add_pipelines(path: &Path, args: &Check, collected: &mut Collected) {
+    for directory in path.ancestors().take(if path.is_relative() { usize::MAX } else { 1 }) {
+        let workflows = std::fs::read_dir(directory.join(".github/workflows")).into_iter().flatten().flatten();
+        for file in workflows.map(|entry| entry.path()).chain([directory.join(".gitlab-ci.yml")]) {
+            if !collected.pipelines.contains_key(&paths::plain(&file))
+                && !args.excluded.has(&file)
+                && std::fs::metadata(&file).is_ok_and(|own| own.is_file() && own.len() <= BYTES)
+                && let Ok(text) = std::fs::read_to_string(&file)
+            {
+                collected.pipelines.insert(paths::plain(&file), text);
+            }
+        }
+    }
+}
+
 /// The same files as they were; none where nothing was changed.
 pub(super) fn former(since: &Since, args: &Check, now: &Collected) -> Option<Collected> {
     let mut is_same = true;
-    let mut former = Collected { known: now.known.clone(), ..Collected::default() };
+    let mut former = Collected { known: now.known.clone(), pipelines: now.pipelines.clone(), ..Collected::default() };
     let mut texts: Vec<(String, String, bool)> = Vec::new();
     let mut add = |name: String, bytes: &[u8]| {
         if bytes.len() as u64 <= BYTES

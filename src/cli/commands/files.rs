@@ -112,7 +112,8 @@ fn judge(
     own: Option<&Rules>,
     output: &mut Output,
 ) -> Result<Judged, Failure> {
-    let mut estate = Estate::read(collected.texts).below(roots);
+    let mut estate =
+        Estate::read(collected.texts).below(roots).deployed_by(collected.pipelines.into_values().collect());
     let marked = marked(&estate, &collected.marked);
     let (templates, mut found) = templates(&estate.sources, std::mem::take(&mut estate.problems));
     if let Some(first) = templates.first() {

@@ -5,8 +5,8 @@
 //! manages, nor blackbox_exporter (`monitoring.exporters.blackbox`), which probes the served ones. The rule checks public hosts
 //! on Kubernetes behind a Gateway or nginx, and data stores with `tls`. Hosts need blackbox_exporter, because cert-manager does
 //! not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an override that disables one of
-//! the alerts. In files: there is an Ingress with `tls` or a cert-manager Certificate, and there are alerting rules, but none
-//! monitors certificate expiry. Alerts in the values of a Helm chart count.
+//! the alerts. In files: there is a cert-manager Certificate or an Ingress with `tls` for a name that is not local, and there are
+//! alerting rules, but none monitors certificate expiry. Alerts in the values of a Helm chart count.
 //!
 //! # Why it matters
 //! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a data store, an expired
@@ -28,7 +28,8 @@
 use crate::blueprint::raw::Ingress;
 use crate::document::Path;
 use crate::estate::prometheus::says_nothing_of;
-use crate::rules::kubernetes::objects::{at, list_at, of_kind};
+use crate::estate::signs::has_public_name;
+use crate::rules::kubernetes::objects::{at, of_kind};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -106,10 +107,9 @@ fn find_unmonitored_certificates_in_files(estate: &View<'_>, findings: &mut Vec<
     if !says_nothing_of(estate, &words) {
         return;
     }
-    let ingress = of_kind(estate, "Ingress").find_map(|ingress| {
-        list_at(ingress.node, &["spec", "tls"]).next()?;
-        at(ingress.node, &["spec"])?.entry("tls").map(|entry| Place::Span(entry.key_span))
-    });
+    let ingress = of_kind(estate, "Ingress")
+        .filter(|ingress| has_public_name(*ingress))
+        .find_map(|ingress| at(ingress.node, &["spec"])?.entry("tls").map(|entry| Place::Span(entry.key_span)));
     let kept = of_kind(estate, "Certificate")
         .find(|one| !estate.places().is_sample(one.node.span.file))
         .map(|certificate| certificate.place());

@@ -13,7 +13,7 @@
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
 //! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
 //! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
-//! It is also an info if a script in the files sets the tag with `kubectl set image` or `sed`.
+//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image` or `sed`.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -83,18 +83,26 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 /// The lines of scripts and pipelines that put a variable into an image, with `kubectl set image` or `sed`.
-fn image_commands(estate: &Estate) -> Vec<&str> {
+fn image_commands(estate: &Estate) -> Vec<String> {
     const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
     let scripts = estate.search("scripts with images", |source| {
         ENDS.iter().any(|end| source.name.ends_with(end)) && source.text.contains("image")
     });
-    let sets = |line: &&str| line.contains("set image ") || line.contains("sed ") && line.contains("image:");
+    let sets = |line: &&str| {
+        line.contains("set image ")
+            || line.contains("sed ") && ["image:", ":latest"].iter().any(|word| line.contains(word))
+    };
     let pins = |line: &&str| line.contains(":$") && !line.trim_start().starts_with('#');
-    scripts.into_iter().flat_map(|(source, _)| source.text.lines()).filter(pins).filter(sets).collect()
+    let texts =
+        scripts.into_iter().map(|(source, _)| &*source.text).chain(estate.pipelines().iter().map(String::as_str));
+    let commands = |text: &str| -> Vec<String> {
+        text.replace("\\\n", " ").lines().filter(pins).filter(sets).map(str::to_owned).collect()
+    };
+    texts.filter(|text| text.contains(":$")).flat_map(commands).collect()
 }
 
 /// Whether one of these commands names the workload or its image.
-fn is_set_by(commands: &[&str], object: Object<'_>, image: &Node) -> bool {
+fn is_set_by(commands: &[String], object: Object<'_>, image: &Node) -> bool {
     let name = text_at(image, &[]).and_then(|text| text.rsplit('/').next()?.split(':').next()).unwrap_or_default();
     commands.iter().any(|line| line.contains(&format!("/{name}:")) || line.contains(&format!("/{} ", object.name())))
 }
