@@ -452,7 +452,7 @@ fn advice_on_alerts_needs_evidence() {
         ("AL021", "node_load1 > 9", "", Level::Info),
     ] {
         let text = format!(
-            "groups: [{{name: a, rules: [{{alert: InstanceDown, expr: '{expression}', labels: {{severity: page}}}}]}}]"
+            "groups: [{{name: a, rules: [{{alert: BrokerDown, expr: '{expression}', labels: {{severity: page}}}}]}}]"
         );
         assert_eq!(levels(id, &[("a.yml", &text), ("b.yml", beside)]), [level], "{id} {expression} {beside}");
     }

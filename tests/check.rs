@@ -236,10 +236,10 @@ fn an_unrelated_file_changes_no_verdict() {
         assert!(found("test", 1).contains("error[K8109]"), "{others}");
         assert!(found("k8s/model-training", 0).contains("[K8002]"), "{others}");
         assert!(found("k8s/examples", 1).contains("[K8002]"), "what is named is judged: {others}");
-        let all = found("k8s", 1);
+        let all = found("k8s", 0);
         let of = |start: &str, id: &str| all.lines().any(|line| line.starts_with(start) && line.contains(id));
         assert!(of("k8s/model-training/", "[K8002]") && !of("k8s/examples/", "[K8002]"), "{others}: {all}");
-        assert!(of("k8s/examples/", "error[K8109]"), "Kubernetes refuses it there, too: {others}: {all}");
+        assert!(of("k8s/examples/", "warning[K8109]"), "Kubernetes refuses it there, too: {others}: {all}");
     }
 }
 

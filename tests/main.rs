@@ -41,6 +41,7 @@ mod reports;
 mod rules;
 mod runbooks;
 mod scripts;
+mod signs;
 mod stakes;
 mod support;
 mod verify;

@@ -13,7 +13,7 @@ fn every_rule_takes_the_same_directories_for_examples() {
 }
 
 #[test]
-fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
+fn the_purpose_of_a_file_lowers_advice_risks_and_decay() {
     use Level::{Error, Info, Warning};
     let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
     let extension = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition}\n---\n";
@@ -21,11 +21,13 @@ fn the_purpose_of_a_file_lowers_advice_and_risks_but_not_defects() {
     for (name, head, title, expected) in [
         ("a.yaml", "", "# shop.example.com", [Warning, Error, Error]),
         ("democracy/a.yaml", "", "", [Warning, Error, Error]),
-        ("Chapter07/a.yaml", "", "", [Info, Info, Error]),
-        ("disk-benchmark/a.yaml", "", "", [Info, Info, Error]),
-        ("shop-minikube.yaml", "", "", [Info, Warning, Error]),
-        ("dev/a.yaml", "", "", [Info, Warning, Error]),
-        ("a.yaml", "", "# A tutorial", [Info, Info, Error]),
+        ("Chapter07/a.yaml", "", "", [Info, Info, Warning]),
+        ("disk-benchmark/a.yaml", "", "", [Info, Info, Warning]),
+        ("shop-minikube.yaml", "", "", [Info, Warning, Warning]),
+        ("dev/a.yaml", "", "", [Info, Warning, Warning]),
+        ("testing/a.yaml", "", "", [Info, Warning, Warning]),
+        ("_archived/a.yaml", "", "", [Info, Info, Info]),
+        ("a.yaml", "", "# A tutorial", [Info, Info, Warning]),
         ("prod/a.yaml", "", "# A tutorial", [Warning, Error, Error]),
         ("a.yaml", "# Do not edit.\n", "", [Info, Error, Error]),
         ("a.yaml", extension, "", [Info, Error, Error]),
@@ -98,13 +100,15 @@ fn a_cluster_on_one_machine_is_a_demonstration() {
 
 #[test]
 fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
-    use Level::{Error, Info, Warning};
+    use Level::{Error, Info};
     let long = format!("  a: 'one\n{}  end'\n", "  more\n".repeat(40));
     for (name, data, expected) in [
         ("a.yaml", &*long, None),
         ("a.yaml", "  a: 'one\n\ttwo'\n", Some(Info)),
         ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
-        ("a.yaml", "  a: x\n  a: x\n", Some(Warning)),
+        ("a.yaml", "  a: x\n  a: x\n", Some(Info)),
+        ("a.template.yaml", "  a: <ONE>\n  a: <OTHER>\n", Some(Info)),
+        ("a.template.yaml", "  a: x\n  a: z\n", Some(Error)),
         ("a.yaml", "kind: ConfigMap\n", Some(Error)),
         ("built.yaml", "  a: x\n  a: x\n", Some(Error)),
         ("a.yaml", "  a: x\n  a: z\n", Some(Error)),
@@ -288,7 +292,7 @@ fn a_recovery_target_that_patroni_drops_is_no_error() {
 
 #[test]
 fn a_duplicate_key_blocks_only_if_something_is_lost() {
-    for (first, level) in [("", Level::Warning), ("    a: b\n", Level::Warning), ("    e: f\n", Level::Error)] {
+    for (first, level) in [("", Level::Info), ("    a: b\n", Level::Info), ("    e: f\n", Level::Error)] {
         let text =
             format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  labels:\n{first}  labels:\n    a: b\n    c: d\n");
         let problems = Estate::read([("./a.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems;
@@ -364,7 +368,7 @@ fn alerts_are_held_to_what_their_author_meant() {
         assert_eq!(levels("AL003", &[("a.yml", &rule(name, above))]), [level], "{name} {above}");
     }
     for (to, expected) in [
-        ("team@shop.org", [Warning, Info]),
+        ("team@shop.org", [Info, Info]),
         ("on-call@shop.org", [Warning, Warning]),
         ("on-call@example.com", [Info, Info]),
     ] {
@@ -447,7 +451,9 @@ fn an_alert_on_targets_needs_evidence_of_what_they_are() {
             "{pattern}"
         );
     }
-    for (name, level) in [("ShopInstanceDown", Level::Info), ("KafkaBrokerDown", Level::Warning)] {
+    for (name, level) in
+        [("InstanceDown", Level::Info), ("ShopInstanceDown", Level::Info), ("KafkaBrokerDown", Level::Warning)]
+    {
         assert_eq!(levels("AL002", &[("a.yml", &rule(name, "a"))]), [level], "{name}");
     }
 }

@@ -1,0 +1,136 @@
+//! Advice and risks count in full only where the files show that somebody runs the system.
+
+use std::process::Command;
+
+use hagen::diagnostics::Level::{self, Error, Info, Warning};
+use hagen::estate::Estate;
+use hagen::rules;
+
+use crate::brownfield::{OLD, levels, web};
+
+const PATRONI: &str = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
+
+/// The levels of a rule's findings when somebody names this path.
+fn below(root: &str, id: &str, files: &[(&str, &str)]) -> Vec<Level> {
+    let texts = files.iter().map(|(name, text)| (format!("./{name}"), (*text).to_owned()));
+    let estate = Estate::read(texts).below(&[root.to_owned()]);
+    rules::check_files(&estate).iter().filter(|found| found.id == id).map(|found| found.level).collect()
+}
+
+fn ingress(host: &str) -> String {
+    format!("{{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {{tls: [{{hosts: [{host}]}}]}}}}")
+}
+
+#[test]
+fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
+    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
+    let of = |root, other| ["K8103", "K8101", "K8109"].map(|id| below(root, id, &[("a.yaml", &text), other])[0]);
+    let (nothing, served) = ([Info, Warning, Error], [Warning, Error, Error]);
+    let namespace = |more: &str| format!("{{apiVersion: v1, kind: Namespace, metadata: {{name: a, {more}}}}}");
+    let pod = |image: &str| format!("{{apiVersion: v1, kind: Pod, spec: {{containers: [{{image: '{image}'}}]}}}}");
+    let cases = [
+        ("b.yaml", namespace(""), nothing),
+        ("b.yaml", namespace("labels: {stage: production}"), served),
+        ("b.yaml", namespace("uid: a1"), nothing),
+        ("b.yaml", pod("a:1").replace("spec:", "metadata: {uid: a1}, spec:"), served),
+        ("b.yaml", namespace("annotations: {eks.amazonaws.com/role-arn: a}"), served),
+        ("examples/production/b.yaml", namespace(""), nothing),
+        ("b.yaml", ingress("shop.org"), served),
+        ("b.yaml", ingress("shop.local"), nothing),
+        ("dev/b.yaml", ingress("shop.org"), nothing),
+        ("b.yaml", pod("shop.azurecr.io/a:1"), served),
+        ("b.yaml", pod("cr.vendor.io/a:1"), nothing),
+        ("b.yaml", "{apiVersion: argoproj.io/v1alpha1, kind: Application}".to_owned(), served),
+        ("b.yaml", "{apiVersion: external-secrets.io/v1, kind: ExternalSecret}".to_owned(), served),
+        ("b.yaml", "{apiVersion: cert-manager.io/v1, kind: Issuer, spec: {acme: {}}}".to_owned(), served),
+        ("b.yaml", "route: {receiver: a}\nreceivers: [{name: a, pagerduty_configs: []}]\n".to_owned(), served),
+        ("README.md", "# The shop in production".to_owned(), served),
+        ("compose.prod.yml", "services: {}\n".to_owned(), nothing),
+    ];
+    for (name, other, expected) in &cases {
+        assert_eq!(of(".", (*name, other.as_str())), *expected, "{name} {other}");
+    }
+    assert_eq!(of("./a.yaml", ("notes", "")), served);
+}
+
+#[test]
+fn a_database_is_in_service_if_it_has_backups_or_a_real_secret() {
+    for (name, text, level) in [
+        ("run.sh", "pgbackrest backup\n", Warning),
+        ("run.sh", "# pgbackrest backup\n", Info),
+        ("README.md", "pgbackrest backup\n", Info),
+        ("compose.prod.yml", "services: {}\n", Warning),
+    ] {
+        assert_eq!(below(".", "PG021", &[("a.yml", PATRONI), (name, text)]), [level], "{name} {text}");
+    }
+    for (password, level) in [("Zq81xKw0vT", Warning), ("postgres", Info)] {
+        let text = PATRONI.replace("{}", &format!("{{authentication: {{superuser: {{password: {password}}}}}}}"));
+        assert_eq!(below(".", "PG021", &[("a.yml", &text)]), [level], "{password}");
+    }
+}
+
+#[test]
+fn a_cluster_on_one_machine_has_nothing_to_protect() {
+    let text = PATRONI.replace("{}", "{pg_hba: ['host all all 0.0.0.0/0 trust']}") + "etcd: {host: 'a:2379'}\n";
+    let files = [("a.yml", &*text), ("Vagrantfile", "config.vm.define 'db1'\n")];
+    for id in ["PG004", "PG105"] {
+        assert_eq!([levels(id, &files[..1]), levels(id, &files)], [[Warning], [Info]], "{id}");
+    }
+}
+
+#[test]
+fn an_old_etcd_is_known_by_a_short_tag() {
+    let text = format!("{PATRONI}etcd: {{host: 'a:2379'}}\n");
+    for (tag, count) in [("v3.2", 0), ("v3.2.9", 0), ("v3.20", 1)] {
+        let stack = format!("services:\n  store:\n    image: etcd:{tag}\n");
+        assert_eq!(levels("PG004", &[("a.yml", &text), ("stack.yml", &stack)]).len(), count, "{tag}");
+    }
+}
+
+#[test]
+fn a_certificate_for_a_local_name_needs_no_alert() {
+    let alerts = "groups: [{name: a, rules: [{alert: A, expr: 'a > 1'}]}]";
+    for (host, count) in [("shop.org", 1), ("shop.local", 0), ("shop", 0)] {
+        assert_eq!(levels("AL011", &[("a.yml", alerts), ("b.yaml", &ingress(host))]).len(), count, "{host}");
+    }
+}
+
+#[test]
+fn only_an_old_dash_lacks_pipefail() {
+    let job = include_str!("rules/BK102/fail.yaml");
+    for (image, count) in [
+        ("postgres:17", 0),
+        ("postgres:17.6", 0),
+        ("postgres:17-bookworm", 1),
+        ("postgres:12", 1),
+        ("redis:7.2", 1),
+        ("debian:13", 0),
+        ("shop/tools:1-bookworm", 0),
+    ] {
+        assert_eq!(levels("BK102", &[("a.yaml", &job.replace("postgres:17.5", image))]).len(), count, "{image}");
+    }
+}
+
+#[test]
+fn a_hidden_pipeline_may_set_the_tag() {
+    let text = web(2, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    for (name, command, level) in [
+        (".github/workflows/a.yml", "kubectl set image deployment/web \\\n  web=shop/web:${{ github.sha }}", "info"),
+        (".gitlab-ci.yml", "sed -i s,shop/web:latest,shop/web:$CI_COMMIT_SHA, k8s/prod.yaml", "info"),
+        (".gitlab-ci.yml", "kubectl rollout restart deployment/web", "warning"),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, text) in [("k8s/prod.yaml", &*text), (name, command)] {
+            let path = directory.path().join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+        }
+        for root in [".", "k8s"] {
+            let mut hagen = Command::new(env!("CARGO_BIN_EXE_hagen"));
+            let output = hagen.args(["check", "--files", root, "--format", "json"]).current_dir(&directory).output();
+            let said: serde_json::Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+            let found = said["findings"].as_array().unwrap().iter().find(|found| found["id"] == "K8002").unwrap();
+            assert_eq!(found["level"], level, "{name} {root}");
+        }
+    }
+}
