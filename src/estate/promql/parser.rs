@@ -1,5 +1,7 @@
 //! Asks the parser of PromQL, within bounds: an expression that is far larger than any real one would end the process in it.
 
+#[cfg(feature = "promql")]
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::HashSet;
 
@@ -23,7 +25,39 @@ const OPERATORS: usize = 2000;
 #[cfg(feature = "promql")]
 pub fn read(text: &str) -> Result<Expression, String> {
     bounded(text)?;
-    parser::parse(text).map(|read| expression(&read))
+    // The parser compiles every regular expression, which is slow for a list of fifty services. Such lists share a few shapes.
+    let (short, patterns) = without_long_patterns(text);
+    if !patterns.is_empty()
+        && accept(text).is_ok()
+        && let Ok(read) = parser::parse(&short)
+    {
+        return Ok(expression(&read, &patterns));
+    }
+    parser::parse(text).map(|read| expression(&read, &[]))
+}
+
+/// What stands for a long pattern, before its number.
+#[cfg(feature = "promql")]
+const STAND_IN: &str = "hagenLongPattern";
+
+/// The expression with stand-ins for the long patterns behind `=~`, and those patterns.
+#[cfg(feature = "promql")]
+fn without_long_patterns(text: &str) -> (String, Vec<&str>) {
+    const LONG: usize = 100;
+    // Without these signs, every second part between double quotes is a text as the parser reads it.
+    if text.contains(['\\', '\'', '`', '#']) || text.contains(STAND_IN) {
+        return (String::new(), Vec::new());
+    }
+    let (mut parts, mut patterns) = (Vec::<Cow<'_, str>>::new(), Vec::new());
+    for (at, part) in text.split('"').enumerate() {
+        if at % 2 == 1 && part.len() > LONG && parts.last().is_some_and(|before| before.ends_with("=~")) {
+            parts.push(format!("{STAND_IN}{}", patterns.len()).into());
+            patterns.push(part);
+        } else {
+            parts.push(part.into());
+        }
+    }
+    (parts.join("\""), patterns)
 }
 
 /// Reads an expression; without the parser none is read.
@@ -95,7 +129,9 @@ fn bounded(text: &str) -> Result<(), String> {
 
 /// What rules look at in the parser's tree: when a series is looked at (`offset`, `@`, a range) is left out.
 #[cfg(feature = "promql")]
-fn expression(read: &Expr) -> Expression {
+fn expression(read: &Expr, patterns: &[&str]) -> Expression {
+    let expression = |part: &Expr| expression(part, patterns);
+    let series = |selector| series(selector, patterns);
     match read {
         Expr::NumberLiteral(number) => Expression::Number(number.val),
         Expr::StringLiteral(_) | Expr::Extension(_) => Expression::Text,
@@ -162,7 +198,8 @@ fn word(token: TokenType) -> &'static str {
 }
 
 #[cfg(feature = "promql")]
-fn series(selector: &VectorSelector) -> Series {
+fn series(selector: &VectorSelector, patterns: &[&str]) -> Series {
+    let pattern = |value: &str| patterns.get(value.strip_prefix(STAND_IN)?.parse::<usize>().ok()?).copied();
     let Matchers { matchers, or_matchers } = &selector.matchers;
     let all = matchers.iter().chain(or_matchers.iter().flatten()).map(|matcher| Matcher {
         label: matcher.name.clone(),
@@ -172,7 +209,7 @@ fn series(selector: &VectorSelector) -> Series {
             MatchOp::Re(_) => "=~",
             MatchOp::NotRe(_) => "!~",
         },
-        value: matcher.value.clone(),
+        value: pattern(&matcher.value).unwrap_or(&matcher.value).to_owned(),
     });
     let matchers: Vec<Matcher> = all.collect();
     let named = matchers.iter().find(|matcher| matcher.label == "__name__" && matcher.operator == "=");
@@ -229,7 +266,20 @@ fn names_out(text: &str, shape: &mut String) {
 
 #[cfg(all(test, feature = "promql"))]
 mod tests {
-    use super::accept;
+    use super::{Expression, accept, read};
+
+    #[test]
+    fn a_long_pattern_is_read_and_judged_like_a_short_one() {
+        let list = (0..50).map(|number| format!("service-{number}")).collect::<Vec<_>>().join("|");
+        let Ok(Expression::Series(series)) = read(&format!("up{{a=\"=~\",pod=~\"({list})-.+\",job=~\"{list}\"}}"))
+        else {
+            panic!("it is no series");
+        };
+        let values: Vec<&str> = series.matchers.iter().map(|matcher| matcher.value.as_str()).collect();
+        assert_eq!(values, ["=~", &format!("({list})-.+"), &list]);
+        assert!(read(&format!("up{{pod=~\"({list}\"}}")).is_err());
+        assert!(read(&format!("{{pod=~\"{list}|\"}}")).is_err(), "it also matches series without the label");
+    }
 
     #[test]
     fn what_prometheus_refuses_is_refused() {
