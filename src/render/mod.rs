@@ -31,8 +31,6 @@ mod setup;
 mod terraform;
 mod upkeep;
 
-use std::sync::OnceLock;
-
 use rayon::prelude::*;
 
 pub use crate::plan::problems;
@@ -43,7 +41,7 @@ pub use selection::Selection;
 
 use crate::blueprint::Blueprint;
 use crate::plan::Plan;
-use crate::verdict::model::Assessment;
+use crate::verdict::Assessed;
 
 /// What pushes the files of a family.
 type Target = fn(&Plan<'_>, &mut Jobs<'_>);
@@ -54,15 +52,14 @@ pub fn render(
     engine: &Engine,
     selection: &Selection,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
-    render_assessed(blueprint, engine, selection, &OnceLock::new())
+    render_assessed(&Assessed::new(blueprint), engine, selection)
 }
 
-/// The same for a caller that needs the assessment too. It is left in the cell if a file needed it.
+/// The same for a caller that needs the plan and its assessment too.
 pub(crate) fn render_assessed(
-    blueprint: &Blueprint,
+    assessed: &Assessed<'_>,
     engine: &Engine,
     selection: &Selection,
-    assessment: &OnceLock<Assessment>,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
     let targets: [(Family, Target); 11] = [
         (Family::Docs, runbooks::jobs),
@@ -77,21 +74,20 @@ pub(crate) fn render_assessed(
         (Family::Alerts, alerts::jobs),
         (Family::Terraform, terraform::jobs),
     ];
-    let plan = Plan::new(blueprint);
+    let (plan, blueprint) = (&assessed.plan, assessed.plan.blueprint);
     let renderer = Renderer { engine, selection };
     let of_families = targets.into_par_iter().map(|(family, target)| {
         let mut of_family = Jobs::new(family, renderer);
-        target(&plan, &mut of_family);
+        target(plan, &mut of_family);
         of_family.done()
     });
-    let (times, of_families) =
-        rayon::join(|| docs::times(blueprint, renderer, assessment), || of_families.collect::<Vec<_>>());
+    let (times, of_families) = rayon::join(|| docs::times(assessed, renderer), || of_families.collect::<Vec<_>>());
     let mut jobs: Vec<Job> = of_families.into_iter().flatten().chain(times).collect();
-    jobs.extend(upkeep::pages(&plan, renderer, assessment));
-    machines::jobs(&plan, renderer, &mut jobs);
+    jobs.extend(upkeep::pages(assessed, renderer));
+    machines::jobs(plan, renderer, &mut jobs);
     docs::kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
-    docs::readme(&plan, renderer, &mut jobs);
+    docs::readme(plan, renderer, &mut jobs);
     let (mut set, mut errors) = (ArtifactSet::new(), Vec::new());
     for result in jobs.into_iter().filter_map(Job::artifact) {
         match result {

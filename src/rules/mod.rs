@@ -31,7 +31,6 @@ pub use rule::{Check, Group, HEADINGS, Rule};
 pub(crate) use view::View;
 
 use std::collections::HashSet;
-use std::sync::OnceLock;
 
 use rayon::prelude::*;
 
@@ -39,8 +38,7 @@ use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::places::Places;
 use crate::estate::{Estate, Kind, has_conditions};
-use crate::verdict::first_failures;
-use crate::verdict::model::Assessment;
+use crate::verdict::Assessed;
 
 /// The rules of a family, by id.
 const fn of(group: Group) -> &'static [&'static Rule] {
@@ -70,18 +68,20 @@ pub fn find(id: &str) -> Option<&'static Rule> {
 
 /// What the rules find in a blueprint, in the order of the rules.
 pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    check_assessed(blueprint, &OnceLock::new())
+    check_assessed(&Assessed::new(blueprint))
 }
 
-/// The same with the assessment in a cell, which the renderer may have filled. The verdicts are judged last, because they leave
-/// out what the other rules report.
-pub(crate) fn check_assessed(blueprint: &Blueprint, assessment: &OnceLock<Assessment>) -> Vec<Diagnostic> {
+/// The same on the plan that the renderers read. The verdicts are judged last, because they leave out what the other rules report.
+pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> Vec<Diagnostic> {
+    let blueprint = assessed.plan.blueprint;
     let rules: Vec<&Rule> = all().collect();
     let mut found: Vec<Vec<Diagnostic>> = rules
         .par_iter()
         .map(|rule| {
             let mut findings = Vec::new();
-            if let Check::Blueprint(check) | Check::Both(check, _) = rule.check
+            if let Some(check) = kubernetes::of_plan(rule) {
+                check(&assessed.plan, &mut findings);
+            } else if let Check::Blueprint(check) | Check::Both(check, _) = rule.check
                 && !targets::is_verdict(rule)
             {
                 check(blueprint, &mut findings);
@@ -89,8 +89,7 @@ pub(crate) fn check_assessed(blueprint: &Blueprint, assessment: &OnceLock<Assess
             findings
         })
         .collect();
-    let assessment = assessment.get_or_init(|| first_failures(blueprint));
-    let verdicts = targets::verdicts(blueprint, assessment, found.iter().flatten());
+    let verdicts = targets::verdicts(blueprint, assessed.assessment(), found.iter().flatten());
     for verdict in verdicts {
         if let Some(at) = rules.iter().position(|rule| verdict.id == rule.id) {
             found[at].push(verdict);

@@ -3,6 +3,7 @@
 use super::view::View;
 use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::plan::Plan;
 
 /// What a rule is about: the family that its id and its file stand in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -79,6 +80,9 @@ impl Group {
 
 /// What looks at files.
 pub(super) type OfFiles = fn(&View<'_>, &mut Vec<Diagnostic>);
+
+/// What looks at the plan.
+pub(super) type OfPlan = fn(&Plan<'_>, &mut Vec<Diagnostic>);
 
 /// What a rule reads. Each function pushes what it finds; it knows no clock, file, network or stream.
 #[derive(Clone, Copy)]

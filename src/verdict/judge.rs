@@ -33,6 +33,14 @@ fn recovery(plan: &Plan<'_>, lost: &str) -> Recovery {
 /// Lends the system of a blueprint. Its plan is derived only if a region is lost.
 pub fn with_system<T>(blueprint: &Blueprint, work: impl FnOnce(&System<'_>) -> T) -> T {
     let plan = OnceLock::new();
+    with_plan(blueprint, || plan.get_or_init(|| Plan::new(blueprint)), work)
+}
+
+fn with_plan<'p, T>(
+    blueprint: &'p Blueprint,
+    plan: impl Fn() -> &'p Plan<'p> + Sync,
+    work: impl FnOnce(&System<'_>) -> T,
+) -> T {
     let recovery = |lost: &str| match lost {
         _ if blueprint.spec.is_serverless() => {
             let lost = Some(lost).filter(|lost| *lost != EVERY_REGION);
@@ -47,7 +55,7 @@ pub fn with_system<T>(blueprint: &Blueprint, work: impl FnOnce(&System<'_>) -> T
             let alone = Blueprint { regions: vec![blueprint.primary().clone()], ..blueprint.clone() };
             recovery(&Plan::new(&alone), &alone.primary().name)
         }
-        _ => recovery(plan.get_or_init(|| Plan::new(blueprint)), lost),
+        _ => recovery(plan(), lost),
     };
     work(&System::new(blueprint, &recovery))
 }
@@ -115,41 +123,40 @@ fn rows(system: &System<'_>, scenario: Scenario, case: &Case) -> Vec<Row> {
 
 /// Assesses a blueprint in some scenarios. Those that cannot happen to it are left out.
 pub fn assess(blueprint: &Blueprint, failures: &[Failure]) -> Assessment {
-    assess_cases(blueprint, failures, true)
+    with_system(blueprint, |system| assess_cases(system, failures, true))
 }
 
 /// All scenarios without their second failures, which have no targets.
-pub fn first_failures(blueprint: &Blueprint) -> Assessment {
-    assess_cases(blueprint, crate::assess::scenarios::ALL, false)
+pub(super) fn first_failures(plan: &Plan<'_>) -> Assessment {
+    with_plan(plan.blueprint, || plan, |system| assess_cases(system, crate::assess::scenarios::ALL, false))
 }
 
-fn assess_cases(blueprint: &Blueprint, failures: &[Failure], with_second: bool) -> Assessment {
-    with_system(blueprint, |system| {
-        let scenario = |failure: &Failure| {
-            let cases = (failure.cases)(system);
-            let [first, second] = [false, true].map(|is_second| {
-                let cases = cases.iter().filter(|case| case.is_second == is_second && (with_second || !is_second));
-                cases.flat_map(|case| rows(system, failure.targets, case)).collect()
-            });
-            model::Scenario {
-                id: failure.id,
-                title: failure.title,
-                targets: promised::name(failure.targets),
-                rows: first,
-                second,
-            }
-        };
-        let stores = system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item));
-        let stores = stores.chain(system.brokers().map(|part| part.item));
-        let stores = stores.chain(system.storage().map(|part| part.item));
-        Assessment {
-            schema: SCHEMA,
-            availability: Vec::new(),
-            state: None,
-            system: blueprint.name.clone(),
-            environment: blueprint.environment.clone(),
-            items: stores.chain(system.services().map(|part| part.item)).collect(),
-            scenarios: failures.iter().map(scenario).filter(|scenario| !scenario.rows.is_empty()).collect(),
+fn assess_cases(system: &System<'_>, failures: &[Failure], with_second: bool) -> Assessment {
+    let blueprint = system.blueprint;
+    let scenario = |failure: &Failure| {
+        let cases = (failure.cases)(system);
+        let [first, second] = [false, true].map(|is_second| {
+            let cases = cases.iter().filter(|case| case.is_second == is_second && (with_second || !is_second));
+            cases.flat_map(|case| rows(system, failure.targets, case)).collect()
+        });
+        model::Scenario {
+            id: failure.id,
+            title: failure.title,
+            targets: promised::name(failure.targets),
+            rows: first,
+            second,
         }
-    })
+    };
+    let stores = system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item));
+    let stores = stores.chain(system.brokers().map(|part| part.item));
+    let stores = stores.chain(system.storage().map(|part| part.item));
+    Assessment {
+        schema: SCHEMA,
+        availability: Vec::new(),
+        state: None,
+        system: blueprint.name.clone(),
+        environment: blueprint.environment.clone(),
+        items: stores.chain(system.services().map(|part| part.item)).collect(),
+        scenarios: failures.iter().map(scenario).filter(|scenario| !scenario.rows.is_empty()).collect(),
+    }
 }

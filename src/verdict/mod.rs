@@ -5,7 +5,9 @@ pub mod mend;
 pub mod model;
 pub mod times;
 
+mod assessed;
 mod judge;
 mod levers;
 
-pub use judge::{assess, first_failures, target};
+pub use assessed::Assessed;
+pub use judge::{assess, target};

@@ -2,7 +2,6 @@
 
 use std::collections::HashSet;
 use std::path::Path;
-use std::sync::OnceLock;
 
 use super::checked::{Checked, Run};
 use super::own::Rules;
@@ -21,6 +20,7 @@ use crate::render::{Engine, Selection, render_assessed};
 use crate::report::{self, CheckFormat, Section};
 use crate::rules::policy::{self, Flags};
 use crate::rules::{about, rendered};
+use crate::verdict::Assessed;
 use crate::verify::verify;
 use crate::{loading, rules};
 
@@ -208,16 +208,17 @@ impl Judges<'_> {
         output: &mut Output,
     ) -> Result<Vec<Diagnostic>, Failure> {
         let all = Selection::default();
-        let assessment = OnceLock::new();
-        let set = render_assessed(blueprint, &self.engine, &all, &assessment)
-            .map_err(|errors| templates::failure(&errors))?;
+        let assessed = Assessed::new(blueprint);
+        let set = render_assessed(&assessed, &self.engine, &all).map_err(|errors| templates::failure(&errors))?;
         if self.foreign {
             let verified = verify(blueprint, &set, &all);
             if !verified.problems.is_empty() {
                 return Err(templates::refused(&verified.problems));
             }
         }
-        let mut found = rules::check_assessed(blueprint, &assessment);
+        let mut found = rules::check_assessed(&assessed);
+        // Reading the rendered files needs most of the memory.
+        drop(assessed);
         let shown = rendered::check(blueprint, document, &set, &found, self.foreign);
         found.extend(shown);
         if let Some(own) = &self.own {

@@ -7,9 +7,10 @@ use super::place::Place;
 use super::scripts::{Script, script};
 use super::settings::{restart_delay, tls};
 use crate::blueprint::Redis;
-use crate::plan::{Plan, Program};
-use crate::render::expected::{Assessed, Expected};
+use crate::plan::Program;
+use crate::render::expected::Expected;
 use crate::render::{ArtifactKind, Jobs};
+use crate::verdict::Assessed;
 
 /// What `restart.sh.tera` sees.
 #[derive(Serialize)]
@@ -53,7 +54,8 @@ struct Host<'a> {
 }
 
 /// The pages of every store on hosts, in each of its regions.
-pub(in crate::render) fn pages(plan: &Plan<'_>, assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
+pub(in crate::render) fn pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
+    let plan = &assessed.plan;
     let blueprint = plan.blueprint;
     for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && !redis.on_kubernetes()) {
         for here in plan.regions.iter().filter(|here| redis.in_region(here.region)) {
@@ -71,7 +73,7 @@ pub(in crate::render) fn pages(plan: &Plan<'_>, assessed: &Assessed<'_>, jobs: &
                 needs_replicas: spec.min_replicas_to_write > 0,
                 persisted: restart_delay(redis).is_none(),
                 backup: spec.backup.is_some(),
-                lost: assessed.expected("redis-primary", &format!("redis.{}", redis.name)),
+                lost: Expected::of(assessed.assessment(), "redis-primary", &format!("redis.{}", redis.name)),
             };
             let place = Place { blueprint, redis, region: here.region, plan: here };
             place.push(jobs, "upgrades.md", ArtifactKind::Markdown, "redis/upgrades.md.tera", &page);

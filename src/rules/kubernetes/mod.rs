@@ -10,7 +10,7 @@ mod versions;
 mod volumes;
 mod workloads;
 
-use super::rule::{Check, family};
+use super::rule::{Check, OfPlan, Rule, family};
 use super::view::View;
 use crate::diagnostics::Diagnostic;
 pub(super) use crate::estate::{objects, services};
@@ -64,6 +64,11 @@ family! {
     "api-version-is-gone.rs" => api_version_is_gone,
     "kind-is-unknown.rs" => kind_is_unknown,
     "number-became-a-float.rs" => number_became_a_float,
+}
+
+/// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.
+pub(super) fn of_plan(rule: &Rule) -> Option<OfPlan> {
+    (rule.id == one_instance_on_the_way::RULE.id).then_some(one_instance_on_the_way::find_single_points_of_failure)
 }
 
 /// What the rules find of objects that refer to each other: selectors, what they pick, what is named and has to be there.

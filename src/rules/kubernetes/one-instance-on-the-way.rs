@@ -70,10 +70,14 @@ pub static RULE: Rule = Rule {
         "postgres.*.router.hosts",
         "redis.*.replicasPerShard",
     ],
-    check: Check::Both(find_single_points_of_failure, find_single_points_of_failure_in_files),
+    check: Check::Both(
+        |blueprint, findings| find_single_points_of_failure(&Plan::new(blueprint), findings),
+        find_single_points_of_failure_in_files,
+    ),
 };
 
-fn find_single_points_of_failure(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+pub(super) fn find_single_points_of_failure(plan: &Plan<'_>, findings: &mut Vec<Diagnostic>) {
+    let blueprint = plan.blueprint;
     let region = blueprint.primary();
     let (services, stores) = reached(blueprint);
     if services.is_empty() && stores.is_empty() {
@@ -93,7 +97,6 @@ fn find_single_points_of_failure(blueprint: &Blueprint, findings: &mut Vec<Diagn
     for service in services {
         of_service(service, region, findings);
     }
-    let plan = Plan::new(blueprint);
     for store in stores {
         match store {
             Store::Postgres(cluster) => of_postgres(cluster, &plan.regions[0], findings),

@@ -7,11 +7,11 @@ use super::procedures::{Common, common};
 use super::site::{Host, Site};
 use crate::blueprint::raw::{Replication, Watchdog};
 use crate::blueprint::{Member, PostgresRole, names};
-use crate::plan::Plan;
 use crate::plan::address::host_port;
-use crate::render::expected::{Assessed, Expected};
+use crate::render::expected::Expected;
 use crate::render::patroni::dcs;
 use crate::render::{ArtifactKind, Jobs};
+use crate::verdict::Assessed;
 
 /// What `upgrade-major.sh.tera` sees.
 #[derive(Serialize)]
@@ -147,13 +147,14 @@ fn page<'a>(site: &'a Site<'a>, assessed: &Assessed<'_>) -> Page<'a> {
         user: &cluster.user,
         client_hosts: routers.join(","),
         client_port: if cluster.has_pool() { spec.pool.port } else { spec.router.port },
-        host_lost: assessed.expected("postgres-host", &store),
-        crash: assessed.expected("postgres-process", &store),
+        host_lost: Expected::of(assessed.assessment(), "postgres-host", &store),
+        crash: Expected::of(assessed.assessment(), "postgres-process", &store),
     }
 }
 
 /// The pages of every cluster on hosts, in each of its regions.
-pub(in crate::render) fn pages(plan: &Plan<'_>, assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
+pub(in crate::render) fn pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'_>) {
+    let plan = &assessed.plan;
     for cluster in plan.blueprint.postgres.iter().filter(|c| c.is_rendered() && !c.on_kubernetes()) {
         for here in plan.regions.iter().filter(|here| cluster.role(here.region).is_some()) {
             let site = Site::new(plan.blueprint, cluster, here);
