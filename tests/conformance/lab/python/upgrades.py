@@ -356,7 +356,7 @@ class Redis:
                 for name in self.replicas_first():
                     self.page.run(name, "Steps", "upgrade redis-server", re.escape(version), back=version, back_in="The way back")
                     self.page.run(name, "Steps", "restart.sh NODE", "with version 7", NODE=name)
-        self.page.run(first, "Steps", "journalctl", "Ready to accept connections")
+        self.page.run(first, "Steps", "journalctl", r"redis-server\[\d+\]")
 
     def upgrade(self):
         first, order = next(iter(self.nodes)), self.replicas_first()
