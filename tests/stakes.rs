@@ -457,3 +457,22 @@ fn an_alert_on_targets_needs_evidence_of_what_they_are() {
         assert_eq!(levels("AL002", &[("a.yml", &rule(name, "a"))]), [level], "{name}");
     }
 }
+
+#[test]
+fn a_course_keeps_its_old_versions_also_in_the_lesson_about_production() {
+    let names = ["Chapter01/a.yaml", "Chapter02/a.yaml", "Chapter03/a.yaml", "Chapter04/production.yaml"];
+    assert_eq!(levels("K8109", &names.map(|name| (name, OLD))), [Level::Info; 4]);
+    assert_eq!(levels("K8109", &[("Chapter04/production.yaml", OLD)]), [Level::Error]);
+}
+
+#[test]
+fn a_duplicate_key_in_patronis_file_is_an_error_only_if_it_loses_a_block() {
+    let of = |files: &[(&str, &str)]| {
+        let estate = Estate::read(files.iter().map(|(name, text)| (format!("./{name}"), (*text).to_owned())));
+        estate.below(&[".".to_owned()]).problems.iter().map(|problem| problem.level).collect::<Vec<_>>()
+    };
+    let patroni =
+        |more: &str| format!("scope: a\nrestapi: {{listen: 'a:8008'}}\npostgresql:\n  listen: a:5432\n{more}");
+    assert_eq!(of(&[("patroni.yml", &patroni("  listen: b:5432\n"))]), [Level::Warning]);
+    assert_eq!(of(&[("patroni.yml", &patroni("postgresql:\n  data_dir: /a\n"))]), [Level::Error]);
+}

@@ -69,7 +69,7 @@ const MORE_TOPICS: &str = "clusterip cronjob daemonset deployment emptydir headl
 /// So many features make a course, at whatever depth their directories are.
 const SYLLABUS: usize = 8;
 /// Words that number the units of a course: `day03`, `lab-2-volumes`.
-const UNITS: &str = "ch class day lab lecture module part section session week";
+const UNITS: &str = "ch chapter class day lab lecture module part section session week";
 /// Endings of the copies that people and editors leave behind.
 const COPIES: &str = ".bak .bck .bckp .bk .bkp .conf.backup .disabled .old .orig .save .yaml.backup .yml.backup ~";
 /// Commands that a note tells its reader to type.
@@ -142,6 +142,11 @@ impl<'a> Purposes<'a> {
         }
     }
 
+    /// Whether a file is part of a course, whatever else its path calls it.
+    pub fn is_exercise(&self, file: u32) -> bool {
+        self.exercises.contains(&file) && !self.places.own(file).iter().any(|own| names_production(own))
+    }
+
     /// The purpose of a file; none where it may be in service.
     pub fn get(&self, file: u32) -> Option<Purpose> {
         let source = self.estate.sources.get(file as usize)?;
@@ -167,7 +172,8 @@ impl<'a> Purposes<'a> {
             {
                 Some(Purpose::Legacy)
             }
-            () if says(PRODUCTION) => None,
+            // A course has a lesson about production, too.
+            () if says(PRODUCTION) && !self.is_exercise(file) => None,
             () if self.copies.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Copied),
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),

@@ -22,6 +22,7 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let strict = estate.of(Kind::PrometheusRules).chain(estate.of(Kind::Alertmanager)).map(|tree| tree.span.file);
     let mut strict: BTreeSet<u32> = strict.collect();
     strict.extend(estate.containing("\nscrape_configs:").into_iter().map(|(_, file)| file));
+    let patroni: BTreeSet<u32> = estate.of(Kind::Patroni).map(|tree| tree.span.file).collect();
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
@@ -50,6 +51,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         {
             problem.title = format!("this document and the rest of the file are not checked: {fault}");
             (Level::Info, "libyaml accepts the file")
+        } else if problem.id == "BP002" && patroni.contains(&span.file) && replaces_one_value(&source.text, problem) {
+            (Level::Warning, "Patroni starts, and takes the last value")
         } else {
             continue;
         };
@@ -65,6 +68,13 @@ fn loses_nothing(text: &str, problem: &Diagnostic) -> bool {
         _ => None,
     });
     first.zip(second).is_some_and(|(first, second)| second.starts_with(&first))
+}
+
+/// Whether the first of two equal keys has no block below it that would be lost.
+fn replaces_one_value(text: &str, problem: &Diagnostic) -> bool {
+    let Some(Place::Span(first)) = problem.related.first().map(|label| &label.place) else { return false };
+    let line = text.get(first.start as usize..).and_then(|rest| rest.lines().next()).unwrap_or_default();
+    line.split_once(": ").is_some_and(|(_, value)| !value.trim().is_empty() && !value.trim().starts_with(['#', '{']))
 }
 
 /// The lines below a nested key that stands alone on its line, without blank lines and comments.

@@ -48,7 +48,9 @@ pub fn archiver(command: &str) -> Archiver<'_> {
     let programs: Vec<&str> = words.iter().map(|word| word.rsplit('/').next().unwrap_or(word)).collect();
     let called = |names: &[&str]| programs.iter().copied().find(|program| names.contains(program));
     let archivers = ["wal-g", "wal-e", "barman-wal-archive", "barman-cloud-wal-archive", "pgmoneta"];
-    if programs.iter().all(|word| matches!(*word, "true" | ":" | "exit" | "0" | "(disabled)")) {
+    if programs.iter().all(|word| matches!(*word, "true" | ":" | "exit" | "0" | "(disabled)"))
+        || matches!(words.as_slice(), ["cd", _])
+    {
         return Archiver::Nothing;
     }
     if called(&["pgbackrest"]).is_some() {

@@ -19,7 +19,8 @@ const ADVICE: [&str; 36] = [
 ];
 
 /// Rules about load, data and access, which an example does not have to protect.
-const RISKS: [&str; 10] = ["K8008", "K8010", "K8011", "K8101", "K8102", "PG101", "PG105", "RD018", "RD101", "RD102"];
+const RISKS: [&str; 11] =
+    ["K8008", "K8010", "K8011", "K8101", "K8102", "K8106", "PG101", "PG105", "RD018", "RD101", "RD102"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
 const OPERATIONS: [&str; 7] = ["PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
@@ -44,8 +45,10 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         if let Some(purpose) = purposes.get(span.file) {
             // Nobody applies the examples that come with another project.
             let is_unused = purpose == Purpose::Copied && places.is_sample(span.file);
-            // An old file may still run, unless Kubernetes no longer accepts it.
-            let is_dead = purpose == Purpose::Legacy && outdated.contains(&span.file) && found.id != "PG022";
+            // An old file may still run, unless Kubernetes no longer accepts it. A course keeps the versions of its time.
+            let is_lesson = found.id == "K8109" && purposes.is_exercise(span.file);
+            let is_dead =
+                is_lesson || purpose == Purpose::Legacy && outdated.contains(&span.file) && found.id != "PG022";
             // A finding that is in doubt is not worth a look in a file that is not in service.
             let is_idle = is_doubted(found) && purpose != Purpose::Vendored && found.id != "PG022";
             let level =

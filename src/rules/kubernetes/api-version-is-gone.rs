@@ -5,7 +5,8 @@
 //! names the release that removed it and the replacement. The rule skips test data (`testdata`, `fixtures`).
 //! The finding is an info if the path names a Kubernetes release that still has the version (`k8s-1.15/`) or says `deprecated`.
 //! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
-//! therefore served it. It is also a warning in examples, courses and development setups, because no system waits for them.
+//! therefore served it. It is also a warning in examples and development setups, because no system waits for them, and an
+//! info in the lessons of a course.
 //!
 //! # Why it matters
 //! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only

@@ -114,12 +114,15 @@ fn liveness(whose: &str, container: &Node, is_busy: bool) -> Option<Diagnostic> 
     if soonest >= HANG {
         return None;
     }
+    let when = match failures {
+        1 => "after the first failure".to_owned(),
+        _ => format!("after {failures} failures in a row, which can take only {soonest} s"),
+    };
     let mut found = RULE
         .finding(probe.place(), format!("a pause restarts `{whose}`: its liveness probe waits 1 s for an answer"))
         .label("no `timeoutSeconds`")
         .because(format!(
-            "a busy node or a garbage collection pause exceeds the default of 1 s; the container is killed \
-             after {failures} failures in a row, which can take only {soonest} s (F-K8-04)"
+            "a busy node or a garbage collection pause exceeds the default of 1 s; the container is killed {when} (F-K8-04)"
         ))
         .fix("write `timeoutSeconds: 5`");
     if soonest >= PAUSE && !runs_alone(container) {

@@ -1,7 +1,7 @@
 //! A backup is declared, but WAL archiving is disabled.
 //!
 //! # What it finds
-//! A cluster has `backup` together with `archive_mode: off`, or with an `archive_command` that does nothing (empty, `true`, `:`).
+//! A cluster has `backup` together with `archive_mode: off`, or with an `archive_command` that does nothing (empty, `true`, `:`, `cd .`).
 //! Parameters override the values that hagen sets.
 //!
 //! In files: a pgbackrest.conf together with `archive_mode: off`, an `archive_command` that does nothing, or a patroni.yml that

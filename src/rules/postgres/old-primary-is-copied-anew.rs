@@ -44,7 +44,7 @@ fn find_disabled_rewind(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let scope = text_at(tree, &["scope"]).unwrap_or("this cluster").escape_debug();
         findings.push(
             RULE.finding(place, format!("an old primary of `{scope}` needs a full copy to rejoin"))
-                .label(if written.is_some() { "never rewound" } else { "no `use_pg_rewind`, which is off by default" })
+                .label(if written.is_some() { "never rewound" } else { "no `use_pg_rewind` here, so it is off" })
                 .because("a member with diverged WAL cannot follow the new primary, and is unavailable until all data is copied (F-PT-15)")
                 .fix("write `use_pg_rewind: true` below `bootstrap.dcs.postgresql`; it needs data checksums or `wal_log_hints`"),
         );

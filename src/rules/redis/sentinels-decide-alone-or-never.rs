@@ -3,7 +3,7 @@
 //! # What it finds
 //! `sentinel monitor` of one master in two or more files (or in one that knows others, `known-sentinel`), with a quorum of 1, or
 //! with one above the number of sentinels. The rule also reports two sentinels with any quorum (a warning, because a third may
-//! run elsewhere). Files do not show their zones.
+//! run elsewhere). Files do not show their zones. Files that name different addresses for the master are not counted together.
 //! A quorum of 1 is a warning too: failovers work, but may start without need.
 //! In hand-written files the finding is at most a warning, because more sentinels may run elsewhere.
 //!
@@ -46,12 +46,14 @@ struct Master<'a> {
     monitors: Vec<(&'a Entry, usize)>,
     /// How many others a file knows, at the most.
     known: usize,
+    addresses: BTreeSet<&'a str>,
 }
 
 fn find_unsafe_sentinel_quorums(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (name, master) in masters(estate) {
         let files: BTreeSet<u32> = master.monitors.iter().map(|(entry, _)| entry.key_span.file).collect();
-        let sentinels = files.len().max(master.known + 1);
+        // Files that name different addresses belong to different setups, which use the same name for their master.
+        let sentinels = if master.addresses.len() > 1 { 1 } else { files.len() }.max(master.known + 1);
         if sentinels < 2 {
             continue;
         }
@@ -87,8 +89,11 @@ fn masters(estate: &Estate) -> BTreeMap<&str, Master<'_>> {
             let (Some(what), Some(name)) = (said.next(), said.next()) else { continue };
             match what {
                 "monitor" => {
-                    let Some(quorum) = said.nth(2).and_then(|quorum| quorum.parse().ok()) else { continue };
-                    masters.entry(name).or_default().monitors.push((entry, quorum));
+                    let address = said.next();
+                    let Some(quorum) = said.nth(1).and_then(|quorum| quorum.parse().ok()) else { continue };
+                    let master = masters.entry(name).or_default();
+                    master.monitors.push((entry, quorum));
+                    master.addresses.extend(address.filter(|address| !matches!(*address, "127.0.0.1" | "localhost")));
                 }
                 "known-sentinel" => *known.entry(name).or_default() += 1,
                 _ => {}
