@@ -110,3 +110,9 @@ fn two_clusters_on_one_router_need_different_last_bytes() {
     };
     assert!(second("10.77.1.100") && !second("10.77.1.101"));
 }
+
+#[test]
+fn a_mistake_elsewhere_does_not_make_the_endpoints_missing() {
+    let problems = load(&SITES.replace("rto: 30m", "rto: soon")).problems;
+    assert_eq!(problems.iter().filter(|it| it.level == hagen::diagnostics::Level::Error).count(), 1, "{problems:#?}");
+}

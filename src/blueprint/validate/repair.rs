@@ -46,7 +46,8 @@ impl Repair {
         }
         let (outer, schema) = (schema, follow(schema));
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
-        let as_map = get("properties").and(node.map()).filter(|map| !super::meant::is_secret(map)).map(|_| "object");
+        let may_be_map = get("properties").or_else(|| get("additionalProperties"));
+        let as_map = may_be_map.and(node.map()).filter(|map| !super::meant::is_secret(map)).map(|_| "object");
         let kind = match (&node.kind, get("type").and_then(Value::as_str).or(as_map)) {
             (NodeKind::Map(entries), Some("object")) => {
                 let mut kept: Vec<Entry> = Vec::new();
