@@ -123,8 +123,9 @@ fn packages<'a>(machines: &'a [Machine<'a>]) -> Vec<Needed<'a>> {
 fn row<'a>(machine: &'a Machine<'a>) -> Row<'a> {
     let mut runs: Vec<String> = Vec::new();
     for (store, host) in &machine.hosts {
-        let mut programs: Vec<&str> = host.actions.iter().filter_map(|action| word(action.unit.program)).collect();
-        programs.dedup();
+        let mut seen = std::collections::BTreeSet::new();
+        let programs = host.actions.iter().filter_map(|action| word(action.unit.program));
+        let programs: Vec<&str> = programs.filter(|program| seen.insert(*program)).collect();
         runs.push(format!("{} of {}", programs.join(", "), store.name));
     }
     Row { name: &machine.name, address: machine.address, region: machine.region, runs }
