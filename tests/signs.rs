@@ -134,3 +134,29 @@ fn a_hidden_pipeline_may_set_the_tag() {
         }
     }
 }
+
+#[test]
+fn a_reset_replica_count_blocks_only_where_a_program_applies_it() {
+    let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
+                  spec: {maxReplicas: 9, scaleTargetRef: {kind: Deployment, name: web}}\n";
+    let (plain, public) = (web(2, "", ""), ingress("shop.org"));
+    let of = |text: &str, others: &[(&str, &str)]| {
+        let text = text.to_owned() + scaler;
+        below(".", "K8010", &[&[("a.yaml", &*text), ("b.yaml", &public)], others].concat())[0]
+    };
+    let script = ("deploy.sh", "kubectl -n shop apply -f a.yaml\n");
+    assert_eq!(of(&plain, &[]), Warning);
+    assert_eq!(of(&plain, &[script]), Error);
+    assert_eq!(of(&plain, &[("c.yaml", "{apiVersion: argoproj.io/v1alpha1, kind: Application}")]), Error);
+    assert_eq!(of(&plain, &[script, ("more/c.yaml", &plain)]), Warning, "either definition may be in use");
+    assert_eq!(of(&plain.replace("shop/", "ghcr.io/your-org/"), &[script]), Warning);
+}
+
+#[test]
+fn a_removed_version_blocks_unless_the_object_has_a_newer_definition() {
+    let of =
+        |version: &str| format!("apiVersion: {version}\nkind: Ingress\nmetadata: {{name: a}}\nspec: {{rules: []}}\n");
+    let (old, new) = (of("extensions/v1beta1"), of("networking.k8s.io/v1"));
+    assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &old)]), [Error; 2]);
+    assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &new)]), [Warning]);
+}

@@ -30,6 +30,7 @@ pub(crate) mod shell;
 pub(crate) mod signs;
 mod syntax;
 mod terminal;
+pub(crate) mod twins;
 pub(crate) mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,9 +128,12 @@ impl Estate {
         self
     }
 
-    /// The texts that [`Self::deployed_by`] added.
-    pub(crate) fn pipelines(&self) -> &[String] {
-        self.shared.pipelines.get().map_or(&[], Vec::as_slice)
+    /// The texts of those pipelines, and of the scripts among the sources.
+    pub(crate) fn deploying_texts(&self) -> Vec<&str> {
+        const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
+        let scripts = self.search("scripts that deploy", |source| ENDS.iter().any(|end| source.name.ends_with(end)));
+        let pipelines = self.shared.pipelines.get().into_iter().flatten();
+        scripts.into_iter().map(|(source, _)| &*source.text).chain(pipelines.map(String::as_str)).collect()
     }
 
     /// How many directories at the front of a file's name somebody named, where that is known.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::objects::{Object, at, list_at, objects, text_at, texts};
 use super::places::Places;
 use super::{Estate, Kind, compose};
-use crate::document::{Source, Span};
+use crate::document::{Node, Source, Span};
 
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +20,8 @@ pub enum Purpose {
     Copied,
     /// Its workloads only serve a web server's welcome page.
     Welcome,
+    /// No cluster can pull one of its images.
+    Unpublished,
     /// It tells a person what to type, and quotes settings.
     Note,
     /// Its path calls it an example.
@@ -108,6 +110,7 @@ pub struct Purposes<'a> {
     single_host: BTreeSet<u32>,
     notes: BTreeSet<u32>,
     welcome: BTreeSet<u32>,
+    unpublished: BTreeSet<u32>,
     /// The directories of unpacked releases that have their own licence, each with its final `/`.
     copies: Vec<&'a str>,
 }
@@ -138,6 +141,7 @@ impl<'a> Purposes<'a> {
             single_host: compose::single_host_files(estate),
             notes: notes(estate),
             welcome: welcome_pages(estate),
+            unpublished: unpublished(estate, places),
             copies: copies(estate, places),
         }
     }
@@ -180,6 +184,7 @@ impl<'a> Purposes<'a> {
             () if is_disclaimed(&source.text) => Some(Purpose::Disclaimed),
             () if self.exercises.contains(&file) => Some(Purpose::Exercise),
             () if self.welcome.contains(&file) => Some(Purpose::Welcome),
+            () if self.unpublished.contains(&file) => Some(Purpose::Unpublished),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
             () if says(LOCAL) || name.contains("-kind.") => Some(Purpose::Development),
@@ -307,6 +312,20 @@ fn welcome_pages(estate: &Estate) -> BTreeSet<u32> {
         }
     }
     files.into_iter().filter_map(|(file, is_stock)| is_stock.then_some(file)).collect()
+}
+
+/// The files with an image that is never pulled, or whose owner is yet to be filled in. A Kustomization may replace the image.
+fn unpublished(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let is_unpublished = |container: &Node| {
+        let mut owners = text_at(container, &["image"]).unwrap_or_default().rsplit('/').skip(1);
+        text_at(container, &["imagePullPolicy"]) == Some("Never")
+            || owners
+                .any(|owner| ["your-", "your_", "yourorg", "youruser"].iter().any(|start| owner.starts_with(start)))
+    };
+    let has_one = |object: &Object<'_>| {
+        object.template().is_some_and(|pod| list_at(pod, &["spec", "containers"]).any(is_unpublished))
+    };
+    objects(estate).filter(has_one).map(|object| object.node.span.file).filter(|file| !places.is_built(*file)).collect()
 }
 
 /// Whether the first lines forbid edits. A rendered tree is the user's own, and is judged in full.

@@ -7,6 +7,7 @@ use crate::estate::Estate;
 use crate::estate::objects::{at, list_at};
 use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
+use crate::estate::twins::Twins;
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
 const UNPROVEN: [(&str, &str); 15] = [
@@ -35,7 +36,7 @@ const MISSING: [&str; 7] = ["K8007", "K8011", "K8020", "K8038", "K8101", "K8103"
 
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
-    let derived = derived(estate);
+    let (derived, twins) = (derived(estate), Twins::of(estate));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
     let lists = estate.sources.iter().filter_map(|source| Some(source.name.rsplit_once("kustomization.y")?.0));
     let lists: Vec<&str> = lists.collect();
@@ -50,6 +51,10 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
             lower(found, Level::Warning, "a Kustomization lists only some of these objects");
+        } else if COMBINED.contains(&&*found.id) && places_of(found).any(|at| twins.has_rival(at, places)) {
+            lower(found, Level::Warning, "another file defines one of these objects too, and may be the one in use");
+        } else if found.id == "K8109" && found.level == Level::Error && twins.has_successor(span) {
+            lower(found, Level::Warning, "another file has this object with another API version");
         } else if found.id == "PG105" && !names_production(name(span)) {
             lower(found, Level::Warning, "the files do not show who can reach the server");
         } else if found.id == "K8101" && places.is_built(span.file) && !names_production(name(span)) {
@@ -65,6 +70,12 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, RAW_TEXT);
         }
     }
+}
+
+/// The places in files that a finding shows.
+fn places_of(found: &Diagnostic) -> impl Iterator<Item = Span> {
+    let labels = std::iter::once(&found.primary).chain(&found.related);
+    labels.filter_map(|label| if let Place::Span(span) = label.place { Some(span) } else { None })
 }
 
 /// Whether several directories beside that of a file have a Kustomization. `lists` has those directories, each with its final `/`.

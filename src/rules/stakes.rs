@@ -57,6 +57,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         }
         if needs_sign && found.level < below && !signs.speak_for(span.file) {
             lower(found, below, "nothing in the files shows that this system is in service");
+        } else if found.id == "K8010" && found.level == Level::Error && !signs.is_applied(span.file) {
+            lower(found, Level::Warning, "no script, pipeline or GitOps tool in the files applies it");
         }
     }
 }
@@ -114,6 +116,7 @@ const fn reason(purpose: Purpose) -> &'static str {
         Purpose::Legacy => "the path marks the file as old, and no Kustomization lists it",
         Purpose::Copied => "the file is part of a copy of another project",
         Purpose::Welcome => "the workload only serves a web server's welcome page",
+        Purpose::Unpublished => "an image is a placeholder, or exists only on one machine",
         Purpose::Note => "the file looks like a note",
         Purpose::Example => "the path marks the file as an example",
         Purpose::Trial => "the path or the workloads' names mark the file as a test or an example",

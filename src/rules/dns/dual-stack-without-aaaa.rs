@@ -1,4 +1,4 @@
-//! A dual-stack load balancer has no AAAA record.
+//! A load balancer with a dual-stack name has no AAAA record.
 //!
 //! # What it finds
 //! A Route 53 change batch has an A alias to a name that starts with `dualstack.`, and the files have no AAAA record with the
@@ -31,7 +31,7 @@ pub static RULE: Rule = Rule {
     id: "DN011",
     name: "dual-stack-without-aaaa",
     group: Group::Dns,
-    level: Level::Warning,
+    level: Level::Info,
     security: false,
     fields: &[],
     check: Check::Files(find_missing_aaaa_records),
@@ -54,13 +54,13 @@ fn find_missing_aaaa_records(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
                 Place::Span(node.span),
                 format!("IPv6 clients cannot resolve `{}`", set.name().escape_debug()),
             )
-            .label("has IPv6 addresses too")
+            .label("may have IPv6 addresses too")
             .also(
                 Place::Span(set.node.get("Type").map_or(set.node.span, |node| node.span)),
                 "publishes only IPv4 addresses",
             )
-            .because("the load balancer is dual-stack, and there is no AAAA record beside this A (R-DN-11)")
-            .fix("add the same record with `\"Type\": \"AAAA\"`"),
+            .because("there is no AAAA record beside this A; AWS also gives this prefix to load balancers without IPv6 (R-DN-11)")
+            .fix("if the load balancer has IPv6, add the same record with `\"Type\": \"AAAA\"`"),
         );
     }
 }

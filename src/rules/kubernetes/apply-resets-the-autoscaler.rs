@@ -7,7 +7,8 @@
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
 //! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
-//! It is also a warning if a Kustomization lists only one of the two objects.
+//! It is also a warning if a Kustomization lists only one of the two objects, for a data store with one pod, and in a directory
+//! where no script, pipeline or GitOps tool applies the files.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
 //! # Why it matters
@@ -30,7 +31,7 @@
 //! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
 
 use super::objects::{at, text_at};
-use super::volumes::single;
+use super::volumes::{is_store, single};
 use super::workloads::{settled, shown, whole_number};
 use crate::rules::prelude::*;
 
@@ -77,6 +78,10 @@ fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         found = found
             .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
             .fix("remove `replicas`");
+        if replicas == 1 && is_store(workload) {
+            lower(&mut found, Level::Warning, "one pod is right for a store that does not replicate");
+            found = found.fix("remove the autoscaler, unless the store's pods form a cluster");
+        }
         if at(workload.object.node, &["status", "observedGeneration"]).is_some() {
             lower(&mut found, Level::Info, "the object was exported from a cluster, where it always has a count");
         }

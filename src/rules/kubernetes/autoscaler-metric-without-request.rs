@@ -6,7 +6,7 @@
 //! namespace and pod-level requests count as requests. Absolute targets (`averageValue`) need no request.
 //!
 //! hagen cannot see what an admission controller adds. The rule skips examples, tests and fields that a kustomize patch in the
-//! files may change.
+//! files may change. The finding is a warning for a data store.
 //!
 //! # Why it matters
 //! Without a request, the autoscaler cannot compute a percentage and ignores the metric. It adds no pods under load.
@@ -27,6 +27,7 @@
 
 use super::objects::{Object, at, list_at, of_kind, text_at};
 use super::scalers::{Metric, Scaler};
+use super::volumes::is_store;
 use super::workloads::{Workload, containers, settled, shown};
 use crate::document::Node;
 use crate::rules::prelude::*;
@@ -71,8 +72,15 @@ fn of_metric(workload: &Workload<'_>, scaler: Scaler<'_>, metric: &Metric<'_>, f
         }
         let resource = metric.resource.escape_debug();
         let place = container.get("name").or_else(|| container.get("image")).unwrap_or(container);
+        // More pods of a store are seldom a cluster, so the missing request may be what keeps it whole.
+        let (level, or) = if is_store(workload) {
+            (Level::Warning, ", or remove this data store's autoscaler")
+        } else {
+            (RULE.level, "")
+        };
         findings.push(
-            RULE.finding(
+            RULE.finding_as(
+                level,
                 Place::Span(place.span),
                 format!("`{}` is not scaled by {resource}: a container requests none", shown(workload.object)),
             )
@@ -86,7 +94,7 @@ fn of_metric(workload: &Workload<'_>, scaler: Scaler<'_>, metric: &Metric<'_>, f
                 },
             )
             .because("the autoscaler ignores the metric if any container of the pod has no request (F-K8-06)")
-            .fix(format!("write `resources.requests.{resource}` in every container of the pod")),
+            .fix(format!("write `resources.requests.{resource}` in every container of the pod{or}")),
         );
     }
 }

@@ -84,21 +84,15 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 
 /// The lines of scripts and pipelines that put a variable into an image, with `kubectl set image` or `sed`.
 fn image_commands(estate: &Estate) -> Vec<String> {
-    const ENDS: [&str; 6] = [".sh", "Jenkinsfile", "Makefile", "buildspec.yml", "cloudbuild.yaml", "pipelines.yml"];
-    let scripts = estate.search("scripts with images", |source| {
-        ENDS.iter().any(|end| source.name.ends_with(end)) && source.text.contains("image")
-    });
     let sets = |line: &&str| {
         line.contains("set image ")
             || line.contains("sed ") && ["image:", ":latest"].iter().any(|word| line.contains(word))
     };
     let pins = |line: &&str| line.contains(":$") && !line.trim_start().starts_with('#');
-    let texts =
-        scripts.into_iter().map(|(source, _)| &*source.text).chain(estate.pipelines().iter().map(String::as_str));
     let commands = |text: &str| -> Vec<String> {
         text.replace("\\\n", " ").lines().filter(pins).filter(sets).map(str::to_owned).collect()
     };
-    texts.filter(|text| text.contains(":$")).flat_map(commands).collect()
+    estate.deploying_texts().into_iter().filter(|text| text.contains(":$")).flat_map(commands).collect()
 }
 
 /// Whether one of these commands names the workload or its image.

@@ -7,7 +7,7 @@
 //!
 //! Two exceptions apply to workloads other than data stores. Pods that are pinned to one node, or that a required affinity keeps
 //! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is NFS or a node
-//! directory, or if the claim has no class and other claims use such a class.
+//! directory, or if the claim has no class and other claims use such a class or the files mention K3s.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
 //! fields that a kustomize patch in the files may change.

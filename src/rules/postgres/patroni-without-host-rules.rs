@@ -59,6 +59,9 @@ fn find_missing_hba_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if let Some(misplaced) = tree.entry("pg_hba") {
                 found = found.also(Place::Span(misplaced.key_span), "Patroni does not read `pg_hba` at the top level");
             }
+            if let Some(misplaced) = at(tree, &["bootstrap", "dcs"]).and_then(|dcs| dcs.entry("pg_hba")) {
+                found = found.also(Place::Span(misplaced.key_span), "Patroni reads this only below `postgresql`");
+            }
             if is_written_elsewhere(estate) {
                 lower(&mut found, Level::Info, "another file, such as a Dockerfile or a playbook, handles pg_hba.conf");
             }

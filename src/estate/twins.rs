@@ -1,0 +1,51 @@
+//! Objects that several files define. The files do not say which definition is in use.
+
+use std::collections::BTreeMap;
+
+use super::Estate;
+use super::objects::{Object, objects, text_at};
+use super::places::Places;
+use crate::document::Span;
+
+/// The objects of an estate by kind, namespace and name.
+pub(crate) struct Twins<'a> {
+    by_name: BTreeMap<[&'a str; 3], Vec<Object<'a>>>,
+    by_start: BTreeMap<(u32, u32), Object<'a>>,
+}
+
+fn identity(object: Object<'_>) -> [&str; 3] {
+    [object.kind(), object.namespace(), object.name()]
+}
+
+impl<'a> Twins<'a> {
+    pub fn of(estate: &'a Estate) -> Self {
+        let mut twins = Self { by_name: BTreeMap::new(), by_start: BTreeMap::new() };
+        for object in objects(estate).filter(|object| !object.name().is_empty()) {
+            twins.by_name.entry(identity(object)).or_default().push(object);
+            twins.by_start.insert((object.node.span.file, object.node.span.start), object);
+        }
+        twins
+    }
+
+    /// The object around a place, paired with each of its definitions in other files.
+    fn around(&self, at: Span) -> impl Iterator<Item = (Object<'a>, Object<'a>)> {
+        let before = self.by_start.range((at.file, 0)..=(at.file, at.start)).next_back().map(|(_, own)| *own);
+        let own = before.filter(|own| at.start < own.node.span.end);
+        let pairs = own.into_iter().flat_map(|own| self.by_name[&identity(own)].iter().map(move |other| (own, *other)));
+        pairs.filter(move |(_, other)| other.node.span.file != at.file)
+    }
+
+    /// Whether a file in the same directory, or above or below it, defines the object too. Directories side by side are for
+    /// different clusters, and a Kustomization says which file is in use.
+    pub fn has_rival(&self, at: Span, places: &Places) -> bool {
+        let own = places.own(at.file);
+        let mut others = self.around(at).map(|(_, other)| places.own(other.node.span.file));
+        !places.is_built(at.file) && others.any(|other| other.starts_with(own) || own.starts_with(other))
+    }
+
+    /// Whether another file has the object with another API version.
+    pub fn has_successor(&self, at: Span) -> bool {
+        let version = |object: Object<'a>| text_at(object.node, &["apiVersion"]);
+        self.around(at).any(|(own, other)| version(own) != version(other))
+    }
+}
