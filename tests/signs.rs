@@ -160,3 +160,30 @@ fn a_removed_version_blocks_unless_the_object_has_a_newer_definition() {
     assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &old)]), [Error; 2]);
     assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &new)]), [Warning]);
 }
+
+#[test]
+fn what_a_test_expects_and_what_is_switched_off_blocks_nothing() {
+    for (name, blocks) in [("e2e/00-assert.yaml", false), ("_disabled/a.yaml", false), ("errors.yaml", true)] {
+        assert_eq!(below(".", "K8109", &[(name, OLD)]).contains(&Error), blocks, "{name}");
+    }
+    let hook = "global: {slack_api_url: 'https://chat.invalid/T0q7Zk2m9/--token--'}\nroute: {receiver: a}\nreceivers: [{name: a}]\n";
+    assert_eq!(levels("PG022", &[("a.yml", hook)]), []);
+}
+
+#[test]
+fn a_spare_copy_of_a_file_is_no_second_sentinel() {
+    let text = "sentinel monitor shop 10.0.0.1 6379 2\n";
+    assert_eq!(below(".", "RD025", &[("sentinel.conf", text), ("sentinel/sentinel.conf", text)]), []);
+    assert_eq!(below(".", "RD025", &[("a/sentinel.conf", text), ("b/sentinel.conf", text)]), [Warning; 2]);
+}
+
+#[test]
+fn a_network_policy_does_not_cut_off_the_pods_of_another_system() {
+    let policy = "---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: closed}\n\
+                  spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}\n";
+    let own = web(1, "", "") + policy;
+    let files = [("./a/a.yaml", own.clone()), ("./b/b.yaml", web(1, "", "").replace("web", "api"))];
+    let estate = Estate::read(files.map(|(name, text)| (name.to_owned(), text)));
+    let titles: Vec<String> = rules::check_files(&estate).into_iter().map(|found| found.title).collect();
+    assert!(titles.contains(&"no NetworkPolicy lets `web` query DNS".to_owned()), "{titles:?}");
+}

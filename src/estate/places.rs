@@ -20,6 +20,8 @@ pub struct Places {
     front: Vec<usize>,
     /// The directories of which most workloads are made to show something, by their names or images.
     shows: BTreeSet<Vec<String>>,
+    /// The files in which a test says what it expects to find in a cluster.
+    assertions: BTreeSet<u32>,
 }
 
 /// Names of directories that hold what is shown, tried out or put aside, and run by nobody. `training` is none: models are trained there.
@@ -64,6 +66,14 @@ struct Below {
 /// Names of directories whose files programs are tested with: nobody applies them.
 const INPUTS: [&str; 6] = ["__fixtures__", "fixtures", "golden", "test-data", "test_data", "testdata"];
 
+/// Whether kuttl or Chainsaw compares a cluster with the partial objects in a file: `00-assert.yaml`, `02-errors.yaml`.
+fn is_assertion(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or(path);
+    let step = name.trim_start_matches(|c: char| c.is_ascii_digit());
+    let word = step.trim_start_matches('-').split(['-', '.']).next();
+    word == Some("assert") || step != name && word == Some("errors")
+}
+
 impl Places {
     /// Those of these files.
     pub fn of(estate: &Estate) -> Self {
@@ -98,7 +108,8 @@ impl Places {
         let shared = shared(&directories);
         let front = (0..directories.len()).map(|file| estate.named(file as u32).unwrap_or(shared)).collect();
         let shows = shows(estate, &directories);
-        Self { directories, built, below, front, shows }
+        let assertions = estate.matching("assertions", |source| is_assertion(&source.name)).iter().copied().collect();
+        Self { directories, built, below, front, shows, assertions }
     }
 
     /// The names of the directories of a file below what was named.
@@ -128,7 +139,7 @@ impl Places {
 
     /// Whether a file is what a program is tested with.
     pub fn is_input(&self, file: u32) -> bool {
-        self.own(file).iter().any(|part| INPUTS.contains(&part.as_str()))
+        self.assertions.contains(&file) || self.own(file).iter().any(|part| INPUTS.contains(&part.as_str()))
     }
 
     /// Whether a file lies among examples or tests, by the whole names of directories below what was named, or beside workloads

@@ -52,7 +52,7 @@ const LOCAL: &str = "e2e fake k3d minikube mock";
 const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
-    (Purpose::Retired, "archived attic deprecated obsolete old unused"),
+    (Purpose::Retired, "archived attic deprecated disabled obsolete old unused"),
     (Purpose::Development, "dev development doc docs hack kind local testing"),
     (Purpose::Vendored, VENDORED),
 ];

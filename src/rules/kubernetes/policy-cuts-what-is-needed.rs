@@ -114,7 +114,7 @@ pub(super) fn guards_nobody(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 /// Pods that may call others, and not ask for their names; one finding for those that the same policy restricts first.
-fn names(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
+fn names(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
     let mut cut: Vec<(Object<'_>, Vec<&str>)> = Vec::new();
     let variables = Variables::of(estate);
     for pods in cluster.all() {
@@ -124,6 +124,8 @@ fn names(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findin
         let serves = |policy: Object<'_>, peer: &Node| serves_names(cluster, policy, peer);
         if DNS.into_iter().any(|number| lets(&restricting, Direction::Egress, port(number), serves))
             || !calls_by_name(&variables, pods, &restricting)
+            // Objects without a namespace get one when they are applied, and each system its own.
+            || estate.places().are_apart(first.node.span.file, pods.object.node.span.file)
         {
             continue;
         }

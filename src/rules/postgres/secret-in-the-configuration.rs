@@ -244,7 +244,9 @@ fn is_to_be_written(text: &str) -> bool {
             || word.len() > 3 && word.bytes().all(|b| b == b'x')
     };
     let bracketed = text.split_once('<').is_some_and(|(_, behind)| behind.contains('>'));
-    bracketed || text.contains("placeholder") || words.clone().any(asks) || words.next_back() == Some("here")
+    // Signs around a word mark it as a gap: `--token--`, `__password__`.
+    let is_gap = ["--", "__"].iter().any(|sign| last.len() > 4 && last.starts_with(sign) && last.ends_with(sign));
+    bracketed || is_gap || text.contains("placeholder") || words.clone().any(asks) || words.next_back() == Some("here")
 }
 
 /// What the passwords of laboratories are made of: defaults, and what they are for.

@@ -3,7 +3,8 @@
 //! # What it finds
 //! `sentinel monitor` of one master in two or more files (or in one that knows others, `known-sentinel`), with a quorum of 1, or
 //! with one above the number of sentinels. The rule also reports two sentinels with any quorum (a warning, because a third may
-//! run elsewhere). Files do not show their zones. Files that name different addresses for the master are not counted together.
+//! run elsewhere). Files do not show their zones.
+//! Files count together only if they name one address for the master and lie at the same depth.
 //! A quorum of 1 is a warning too: failovers work, but may start without need.
 //! In hand-written files the finding is at most a warning, because more sentinels may run elsewhere.
 //!
@@ -52,8 +53,10 @@ struct Master<'a> {
 fn find_unsafe_sentinel_quorums(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (name, master) in masters(estate) {
         let files: BTreeSet<u32> = master.monitors.iter().map(|(entry, _)| entry.key_span.file).collect();
-        // Files that name different addresses belong to different setups, which use the same name for their master.
-        let sentinels = if master.addresses.len() > 1 { 1 } else { files.len() }.max(master.known + 1);
+        // The files of one setup name one address, and lie side by side. Other setups use the same name for their master.
+        let depths: BTreeSet<usize> = files.iter().map(|file| estate.places().own(*file).len()).collect();
+        let sentinels =
+            if master.addresses.len() > 1 || depths.len() > 1 { 1 } else { files.len() }.max(master.known + 1);
         if sentinels < 2 {
             continue;
         }
