@@ -7,6 +7,7 @@ import pathlib
 import re
 import sys
 
+from playbook import REPOSITORY
 from postgres import Failure, ok, say, wait
 from upgrade_machines import BACKUPS, PASSWORD, Machines, Page, each, writing
 
@@ -37,18 +38,17 @@ class Postgres:
     def shell(self, host, command):
         return self.machines.run(host, f"{(self.west if host == WEST else self.page).blocks[0]}\nhere {host}\n{command}")
 
-    def install(self, tree):
-        """What the playbook does with `--tags install`."""
+    def install(self, tree, option="--no-start"):
+        """From archives, as ansible/README.md describes. The client's machine is the workstation."""
         self.read(tree)
-        variables = [f"PATRONI_{name}_PASSWORD" for name in ("SUPERUSER", "REPLICATION", "REWIND", "RESTAPI")]
-        each([*EAST, WEST], lambda host: self.shell(host, f"""
-            mkdir -p "$config"; cd "$config"; cp {tree}/*/patroni/main/{host}/* .; chmod +x ./*.sh
-            cp ./*.service ./*.timer /etc/systemd/system; systemctl daemon-reload
-            printf '%s={PASSWORD}\\n' {' '.join(variables)} HAGEN_APPLICATION_PASSWORD DATA_SOURCE_PASS > main.env
-            printf '"%s" "{PASSWORD}"\\n' upgrades monitor > userlist.txt
-            chown postgres userlist.txt; chmod 600 main.env userlist.txt
-            install -d -o postgres "${{data%/*}}"
-            ./first-boot.sh || :  # It misses the exporters."""))
+        self.machines.run("client", f"""
+            mkdir -p ~/secrets/passwords/postgres-main; echo {PASSWORD} > ~/secrets/passwords/postgres-main/application-password
+            {tree}/global/machines/secrets.sh --no-vault --authority /etc/hagen-tls ~/secrets
+            rm -rf {BACKUPS}/archives; {tree}/global/machines/pack.sh ~/secrets {BACKUPS}/archives""")
+        settings = " ".join(f"{name.upper()}={value}" for name, value in REPOSITORY.items())
+        each([*EAST, WEST], lambda host: self.machines.run(host, f"""
+            cd; rm -rf {host}; tar -xzf {BACKUPS}/archives/{host}.tar.gz
+            {settings} {host}/install.sh {option}"""))
 
     def members(self, host):
         address = self.machines.addresses[host]
@@ -72,11 +72,8 @@ class Postgres:
 
     def form(self):
         self.machines.run(EAST[0], f"chown -R postgres {BACKUPS}")
-        self.install(self.out)
-        each([*EAST, WEST], lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}{{etcd,haproxy,pgbouncer}}"))
-        each(EAST, lambda host: self.machines.run(host, f"systemctl enable --now {UNIT}patroni {UNIT}backup-server"))
+        self.install(self.out, "")
         leader = self.healthy()[0]
-        self.machines.run(WEST, f"systemctl enable --now {UNIT}patroni")
         self.healthy(WEST)
         # One thing of each kind that a major upgrade must carry over.
         self.shell(leader, """ctl edit-config --force --pg work_mem=5MB
