@@ -26,9 +26,24 @@ pub fn check(
     known: &[Diagnostic],
     foreign: bool,
 ) -> Vec<Diagnostic> {
-    let read = |artifact: &&Artifact| is_read(artifact.kind) && (foreign || !is_copied(artifact, set));
-    let read: Vec<&Artifact> = set.values().filter(read).collect();
-    let sources = Arc::new(read.par_iter().map(|artifact| Source::new(&artifact.path, &artifact.text)).collect());
+    check_taken(blueprint, document, set.clone(), known, foreign)
+}
+
+/// The same for a caller that is done with the files. Their texts are then in memory only once.
+pub(crate) fn check_taken(
+    blueprint: &Blueprint,
+    document: &Document,
+    set: ArtifactSet,
+    known: &[Diagnostic],
+    foreign: bool,
+) -> Vec<Diagnostic> {
+    let wanted = |artifact: &Artifact| is_read(artifact.kind) && (foreign || !is_copied(artifact, &set));
+    let wanted: Vec<bool> = set.values().map(wanted).collect();
+    let mut read: Vec<Artifact> =
+        set.into_values().zip(wanted).filter_map(|(artifact, is_wanted)| is_wanted.then_some(artifact)).collect();
+    let source = |artifact: &mut Artifact| Source::new(&artifact.path, std::mem::take(&mut artifact.text));
+    let sources = Arc::new(read.par_iter_mut().map(source).collect());
+    let read: Vec<&Artifact> = read.iter().collect();
     // Every region has all services, so each region is a cluster. Otherwise only the files can tell which belong together.
     let in_files = if !foreign && blueprint.services.iter().any(Service::on_kubernetes) {
         check_rendered(by_region(&sources, &read))

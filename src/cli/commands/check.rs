@@ -219,11 +219,9 @@ impl Judges<'_> {
         let mut found = rules::check_assessed(&assessed);
         // Reading the rendered files needs most of the memory.
         drop(assessed);
-        let shown = rendered::check(blueprint, document, &set, &found, self.foreign);
-        found.extend(shown);
-        if let Some(own) = &self.own {
-            found.extend(own.evaluate(blueprint, document, &set, output)?);
-        }
+        let of_policies = self.own.map(|own| own.evaluate(blueprint, document, &set, output)).transpose()?;
+        let shown = rendered::check_taken(blueprint, document, set, &found, self.foreign);
+        found.extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
         Ok(found)
     }
 }
