@@ -159,6 +159,7 @@ fn a_removed_version_blocks_unless_the_object_has_a_newer_definition() {
     let (old, new) = (of("extensions/v1beta1"), of("networking.k8s.io/v1"));
     assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &old)]), [Error; 2]);
     assert_eq!(below(".", "K8109", &[("a/a.yaml", &old), ("b/a.yaml", &new)]), [Warning]);
+    assert_eq!(below(".", "K8109", &[("prod/a.yaml", &old), ("b/a.yaml", &new)]), [Error]);
 }
 
 #[test]
@@ -184,6 +185,19 @@ fn a_network_policy_does_not_cut_off_the_pods_of_another_system() {
     let own = web(1, "", "") + policy;
     let files = [("./a/a.yaml", own.clone()), ("./b/b.yaml", web(1, "", "").replace("web", "api"))];
     let estate = Estate::read(files.map(|(name, text)| (name.to_owned(), text)));
+    let titles: Vec<String> = rules::check_files(&estate).into_iter().map(|found| found.title).collect();
+    assert!(titles.contains(&"no NetworkPolicy lets `web` query DNS".to_owned()), "{titles:?}");
+}
+
+#[test]
+fn a_network_policy_with_a_namespace_cuts_off_its_pods_from_any_kustomization() {
+    let policy = "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: closed, namespace: shop}\n\
+                  spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}\n";
+    let pods = web(1, "", "").replace("metadata: {name: web}", "metadata: {name: web, namespace: shop}");
+    let list = "resources: [a.yaml]\n";
+    let files =
+        [("a/a.yaml", policy), ("a/kustomization.yaml", list), ("b/a.yaml", &pods), ("b/kustomization.yaml", list)];
+    let estate = Estate::read(files.map(|(name, text)| (format!("./{name}"), text.to_owned())));
     let titles: Vec<String> = rules::check_files(&estate).into_iter().map(|found| found.title).collect();
     assert!(titles.contains(&"no NetworkPolicy lets `web` query DNS".to_owned()), "{titles:?}");
 }

@@ -42,6 +42,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
     let lists: Vec<&str> = lists.collect();
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
         let Place::Span(span) = found.primary.place else { continue };
+        // A file for production is in use, whatever other files define.
+        let may_be_spare = !names_production(name(span));
         let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
         if derived.iter().any(|object| object.file == span.file && (object.start..object.end).contains(&span.start)) {
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
@@ -51,9 +53,12 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
             lower(found, Level::Warning, "a Kustomization lists only some of these objects");
-        } else if COMBINED.contains(&&*found.id) && places_of(found).any(|at| twins.has_rival(at, places)) {
+        } else if may_be_spare
+            && COMBINED.contains(&&*found.id)
+            && places_of(found).any(|at| twins.has_rival(at, places))
+        {
             lower(found, Level::Warning, "another file defines one of these objects too, and may be the one in use");
-        } else if found.id == "K8109" && found.level == Level::Error && twins.has_successor(span) {
+        } else if may_be_spare && found.id == "K8109" && found.level == Level::Error && twins.has_successor(span) {
             lower(found, Level::Warning, "another file has this object with another API version");
         } else if found.id == "PG105" && !names_production(name(span)) {
             lower(found, Level::Warning, "the files do not show who can reach the server");

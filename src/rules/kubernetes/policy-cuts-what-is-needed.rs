@@ -125,7 +125,8 @@ fn names(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policies<'_>, find
         if DNS.into_iter().any(|number| lets(&restricting, Direction::Egress, port(number), serves))
             || !calls_by_name(&variables, pods, &restricting)
             // Objects without a namespace get one when they are applied, and each system its own.
-            || estate.places().are_apart(first.node.span.file, pods.object.node.span.file)
+            || text_at(first.node, &["metadata", "namespace"]).is_none()
+                && estate.places().are_apart(first.node.span.file, pods.object.node.span.file)
         {
             continue;
         }
