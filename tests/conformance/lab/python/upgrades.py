@@ -353,7 +353,7 @@ class Redis:
                 for name in self.replicas_first():
                     self.page.run(name, "Steps", "upgrade redis-server", re.escape(version), back=version, back_in="The way back")
                     self.page.run(name, "Steps", "restart.sh NODE", "with version 7", NODE=name)
-        self.page.run(first, "Steps", "journalctl", r"redis-server\[\d+\]")
+        self.page.run(first, "Steps", "journalctl", r"\d+:[MS] .* Synchronization with replica|\d+:S .* sync: Finished with success")
 
     def upgrade(self):
         first, order = next(iter(self.nodes)), self.replicas_first()
