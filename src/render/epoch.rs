@@ -2,6 +2,7 @@
 //!
 //! It edits the rendered text, so that objects from replaced templates carry the epoch too. It touches no pod template.
 
+use super::jobs::fitted;
 use super::{Artifact, ArtifactKind};
 use crate::blueprint::Blueprint;
 use crate::blueprint::names::EPOCH;
@@ -35,8 +36,7 @@ fn stamped(text: &str, entry: &str) -> String {
             }
         }
     }
-    out.shrink_to_fit();
-    out
+    fitted(&out)
 }
 
 /// Where the entry goes in the text of `metadata`, and how it is written there.

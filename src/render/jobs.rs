@@ -192,7 +192,11 @@ fn rendered(engine: &Engine, template: &str, context: Seen, parts: Vec<Part>) ->
     if !text.ends_with('\n') {
         text.push('\n');
     }
-    // It is kept until everything is written: without what it was grown by.
-    text.shrink_to_fit();
-    Ok(text)
+    Ok(fitted(&text))
+}
+
+/// A copy without spare capacity, for a text that is kept until everything is written. `shrink_to_fit` would leave up to half of
+/// the block unused, because the allocator does not move a block for less.
+pub(super) fn fitted(text: &str) -> String {
+    text.to_owned()
 }

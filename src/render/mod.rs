@@ -89,10 +89,11 @@ pub(crate) fn render_assessed(
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
     docs::readme(plan, renderer, &mut jobs);
     let (mut set, mut errors) = (ArtifactSet::new(), Vec::new());
-    for result in jobs.into_iter().filter_map(Job::artifact) {
+    let mut results: Vec<_> = jobs.into_iter().filter_map(Job::artifact).collect();
+    results.par_iter_mut().flatten().for_each(|artifact| epoch::stamp(blueprint, artifact));
+    for result in results {
         match result {
-            Ok(mut artifact) => {
-                epoch::stamp(blueprint, &mut artifact);
+            Ok(artifact) => {
                 if let Some(twice) = set.insert(artifact.path.clone(), artifact) {
                     errors.push(TemplateError {
                         template: twice.template.to_owned(),
