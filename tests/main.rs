@@ -48,3 +48,7 @@ mod verify;
 mod virtual_address;
 mod workloads;
 mod write;
+
+/// The same allocator as in the program. The system's takes an eighth of the tests' time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
