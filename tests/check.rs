@@ -182,13 +182,15 @@ fn files_that_are_not_for_hagen_are_remarks() {
     }
     shell.write("all/jinja.yaml", "scope: {{ cluster }}\n");
     shell.write("all/jinja2.yaml", "{% if a %}\nscope: b\n{% endif %}\n");
+    shell.write("all/join.yaml", "a:\n  b: {{ ranges|join(',') }}\n  c: '1'\n");
+    shell.write("all/range.yaml", "{{- range $a := seq 1 3 }}\napiVersion: v1\n{{- end }}\n");
     // Templates are no chart because of their name.
     shell.write("all/templates/service.yaml", service);
     let said = shell.run("check --files all --fail-on off").ends(0).err;
     for part in [
         "3 files of the Helm chart `all/chart` skipped",
         "`helm template all/chart > DIR/FILE.yaml`",
-        "2 files skipped: templates are not YAML (all/jinja.yaml and others)",
+        "4 files skipped: templates are not YAML (all/jinja.yaml and others)",
         "4 files read; 2 not judged: not a supported kind of file",
     ] {
         assert!(said.contains(part), "{part}: {said}");

@@ -293,3 +293,42 @@ fn setups_for_tests_and_lessons_block_nothing() {
                   spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
     assert_eq!(levels("K8011", &[("tls-demo/a.yaml", &web(2, "", "")), ("b.yaml", scaler)]), [Info]);
 }
+
+#[test]
+fn every_patch_in_a_file_of_several_counts() {
+    let budget = "---\napiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: web}\n\
+                  spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}\n";
+    let patch = |name| {
+        format!("---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}}}\nspec: {{replicas: 2}}\n")
+    };
+    let text = web(1, "", "") + budget;
+    for key in ["patches: [{path: more.yaml}]", "patchesStrategicMerge: [more.yaml]"] {
+        let list = format!("resources: [a.yaml]\n{key}\n");
+        let found = |name| {
+            let patches = patch("api") + &patch(name);
+            levels("K8008", &[("a.yaml", &text), ("kustomization.yaml", &list), ("more.yaml", &patches)]).len()
+        };
+        assert_eq!(["web", "other"].map(found), [0, 1], "{key}");
+    }
+}
+
+#[test]
+fn a_container_reads_only_the_entries_that_it_mounts() {
+    let found = |items: &str, part: &str| {
+        let text = format!(
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: a}}\ndata:\n  redis.conf: |\n    port 6379\n    maxmemory 1gb\n  \
+             other.conf: ''\n---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: a}}\nspec:\n  template:\n    spec:\n      \
+             volumes: [{{name: v, configMap: {{name: a, items: [{items}]}}}}]\n      containers:\n        \
+             - {{image: 'redis:7', resources: {{limits: {{memory: 1Gi}}}}, volumeMounts: [{{name: v, subPath: '{part}'}}]}}\n"
+        );
+        levels("RD015", &[("a.yaml", &text)]).len()
+    };
+    assert_eq!([found("", ""), found("", "redis.conf"), found("{key: redis.conf, path: b}", "b")], [1; 3]);
+    assert_eq!([found("", "other.conf"), found("{key: other.conf, path: redis.conf}", "")], [0; 2]);
+}
+
+#[test]
+fn base64_does_not_make_a_default_password_real() {
+    let of = |password| levels("PG022", &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))]);
+    assert_eq!([of("cmVwLXBhc3M="), of("azdRMnhWOXBMbQ==")], [[Warning], [Error]]);
+}

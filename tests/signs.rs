@@ -136,10 +136,11 @@ fn a_hidden_pipeline_may_set_the_tag() {
 }
 
 #[test]
-fn a_reset_replica_count_blocks_only_where_a_program_applies_it() {
+fn a_reset_replica_count_blocks_only_where_a_program_applies_it_to_production() {
     let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
                   spec: {maxReplicas: 9, scaleTargetRef: {kind: Deployment, name: web}}\n";
-    let (plain, public) = (web(2, "", ""), ingress("shop.org"));
+    let (unmarked, public) = (web(2, "", ""), ingress("shop.org"));
+    let plain = unmarked.replacen("name: web", "name: web, labels: {stage: production}", 1);
     let of = |text: &str, others: &[(&str, &str)]| {
         let text = text.to_owned() + scaler;
         below(".", "K8010", &[&[("a.yaml", &*text), ("b.yaml", &public)], others].concat())[0]
@@ -147,6 +148,7 @@ fn a_reset_replica_count_blocks_only_where_a_program_applies_it() {
     let script = ("deploy.sh", "kubectl -n shop apply -f a.yaml\n");
     assert_eq!(of(&plain, &[]), Warning);
     assert_eq!(of(&plain, &[script]), Error);
+    assert_eq!(of(&unmarked, &[script]), Warning);
     assert_eq!(of(&plain, &[("c.yaml", "{apiVersion: argoproj.io/v1alpha1, kind: Application}")]), Error);
     assert_eq!(of(&plain, &[script, ("more/c.yaml", &plain)]), Warning, "either definition may be in use");
     assert_eq!(of(&plain.replace("shop/", "ghcr.io/your-org/"), &[script]), Warning);
@@ -200,4 +202,33 @@ fn a_network_policy_with_a_namespace_cuts_off_its_pods_from_any_kustomization() 
     let estate = Estate::read(files.map(|(name, text)| (format!("./{name}"), text.to_owned())));
     let titles: Vec<String> = rules::check_files(&estate).into_iter().map(|found| found.title).collect();
     assert!(titles.contains(&"no NetworkPolicy lets `web` query DNS".to_owned()), "{titles:?}");
+}
+
+#[test]
+fn a_file_that_is_only_for_show_blocks_nothing() {
+    let broken = web(2, "", "").replacen("app: web", "app: other", 1);
+    for (name, level) in [("k8s", Error), ("dev", Error), ("examples", Warning), ("test", Warning), ("docs", Warning)] {
+        let name = format!("{name}/a.yaml");
+        assert_eq!(below(".", "K8001", &[(&name, &broken)]), [level], "{name}");
+        let estate = Estate::read([(format!("./{name}"), format!("{broken}kind: [\n"))]).below(&[".".to_owned()]);
+        assert_eq!(estate.problems[0].level, level, "{name}");
+    }
+    let chapters = [1, 2, 3, 4].map(|number| format!("P2-Ch.0{number}/a.yaml"));
+    let files: Vec<_> = chapters.iter().map(|name| (&**name, &*broken)).collect();
+    assert_eq!(below(".", "K8001", &files), [Warning; 4]);
+}
+
+#[test]
+fn a_file_that_its_neighbours_replace_blocks_nothing() {
+    let broken = web(2, "", "").replacen("app: web", "app: other", 1);
+    let beside = |list| below(".", "K8001", &[("k8s/a.yaml", &broken), (list, "resources: []\n")]);
+    assert_eq!(beside("k8s/base/kustomization.yaml"), [Warning]);
+    assert_eq!(beside("k8s/monitoring/kustomization.yaml"), [Error]);
+
+    let (good, bad) = ("port 6379\nappendonly yes\n", "port 6379 # usual\nappendonly yes\n");
+    let mounting = |name: &str| {
+        let compose = format!("services:\n  a:\n    volumes:\n      - ./{name}:/etc/redis.conf\n");
+        below(".", "RD002", &[("redis.conf", bad), ("redis-1.conf", good), ("compose.yaml", &compose)])
+    };
+    assert_eq!(["redis.conf", "redis-1.conf", "other.conf"].map(mounting), [[Error], [Warning], [Error]]);
 }

@@ -39,7 +39,8 @@ fn the_purpose_of_a_file_lowers_advice_risks_and_decay() {
     }
     let patroni = "scope: a\npostgresql: {}\nrestapi: {listen: '0.0.0.0:8008'}\n";
     assert_eq!(levels("PG021", &[("fixtures/a.yml", patroni)]), [Info]);
-    assert_eq!(levels("PG021", &[("test/a.yml", patroni)]), [Warning]);
+    assert_eq!(levels("PG021", &[("test/a.yml", patroni)]), [Info]);
+    assert_eq!(levels("PG021", &[("dev/a.yml", patroni)]), [Warning]);
 }
 
 #[test]

@@ -1,9 +1,11 @@
-//! Finds PostgreSQL and Redis clusters that Docker Compose or Vagrant runs on one machine. Such a cluster demonstrates failover and survives no lost host.
+//! Finds what Docker Compose and Vagrant do with configuration files: which they use, and which clusters they run on one machine.
+//! Such a cluster demonstrates failover and survives no lost host.
 
 use std::collections::BTreeSet;
 
 use super::objects::{at, text_at};
-use super::{Estate, Kind};
+use super::purpose::split;
+use super::{Estate, File, Kind};
 use crate::document::{Node, Source, yaml};
 
 /// The Patroni, PostgreSQL, Redis and Sentinel files beside such a Compose file, or up to two directories below it; and those below such a Vagrantfile.
@@ -39,6 +41,21 @@ pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
             || labs.iter().any(|lab| name.starts_with(lab))
     });
     files
+}
+
+/// The files that no Compose file names, although one names a file of the same kind in the same directory.
+pub(crate) fn unmounted_files(estate: &Estate) -> BTreeSet<u32> {
+    let composes = estate.search("Compose files", |source| {
+        split(&source.name).1.contains("compose") && source.text.contains("services:")
+    });
+    // Only the left side of `./redis-1.conf:/etc/redis.conf` is a file of the repository.
+    let mounts = composes.iter().flat_map(|(source, _)| source.text.lines()).filter_map(|line| line.split_once(":/"));
+    let named: BTreeSet<&str> = mounts.map(|(left, _)| split(left).1).collect();
+    let place = |file: &File| split(estate.sources.get(file.index as usize).map_or("", |source| &source.name));
+    let of_hosts = estate.files.iter().filter(|file| file.kind != Kind::Kubernetes);
+    let (mounted, others): (Vec<_>, Vec<_>) = of_hosts.partition(|file| named.contains(place(file).1));
+    let groups: BTreeSet<_> = mounted.iter().map(|file| (place(file).0, file.kind)).collect();
+    others.iter().filter(|file| groups.contains(&(place(file).0, file.kind))).map(|file| file.index).collect()
 }
 
 /// The directory of a Vagrantfile that defines machines. An inventory or a published role shows that the files serve other hosts too.

@@ -6,7 +6,7 @@
 //! its name where the content leaves it open.
 
 mod clusters;
-mod compose;
+pub(crate) mod compose;
 mod directives;
 mod embedded;
 mod jinja;
@@ -41,6 +41,7 @@ use rayon::prelude::*;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Node, NodeKind, Source, yaml};
 
+pub(crate) use embedded::decoded;
 pub(crate) use jinja::has_conditions;
 pub use kind::Kind;
 pub(crate) use recognise::{is_pattern, is_sample, meant_for};

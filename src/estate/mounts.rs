@@ -27,30 +27,36 @@ pub fn holder<'a>(estate: &'a Estate, file: &Node) -> Option<Object<'a>> {
 /// The containers that mount what a file stands in; none for a file that stands by itself.
 pub fn readers<'a>(estate: &'a Estate, file: &Node) -> Vec<Reader<'a>> {
     let Some(holder) = holder(estate, file) else { return Vec::new() };
+    let entries = ["data", "stringData"].into_iter().filter_map(|key| holder.node.get(key)?.map()).flatten();
+    let key = entries.filter(|entry| entry.key_span.start <= file.span.start).max_by_key(|entry| entry.key_span.start);
+    let key = key.map_or("", |entry| &entry.key);
     let mut readers = Vec::new();
     for object in objects(estate).filter(|object| object.namespace() == holder.namespace()) {
         let Some(template) = object.template() else { continue };
-        let volumes: Vec<&str> = list_at(template, &["spec", "volumes"])
-            .filter(|volume| is_made_of(volume, holder))
-            .filter_map(|volume| text_at(volume, &["name"]))
+        let volumes: Vec<(&str, &str)> = list_at(template, &["spec", "volumes"])
+            .filter_map(|volume| Some((text_at(volume, &["name"])?, path_in(volume, holder, key)?)))
             .collect();
-        let mounts = |container: &&Node| {
-            let mut names = list_at(container, &["volumeMounts"]).filter_map(|mount| text_at(mount, &["name"]));
-            names.any(|name| volumes.contains(&name))
+        let shows_file = |mount: &Node| {
+            let (name, part) = (text_at(mount, &["name"]), text_at(mount, &["subPath"]).unwrap_or_default());
+            volumes.iter().any(|(volume, path)| name == Some(volume) && path.starts_with(part))
         };
+        let mounts = |container: &&Node| list_at(container, &["volumeMounts"]).any(shows_file);
         let containers = list_at(template, &["spec", "containers"]).filter(mounts);
         readers.extend(containers.map(|container| Reader { object, template, container }));
     }
     readers
 }
 
-/// Whether a volume shows the entries of a ConfigMap or a Secret, alone or among others.
-fn is_made_of(volume: &Node, holder: Object<'_>) -> bool {
-    let is = |source: &Node, path: &[&str]| text_at(source, path) == Some(holder.name());
-    let mut parts = list_at(volume, &["projected", "sources"]);
-    if holder.kind() == "Secret" {
-        is(volume, &["secret", "secretName"]) || parts.any(|part| is(part, &["secret", "name"]))
-    } else {
-        is(volume, &["configMap", "name"]) || parts.any(|part| is(part, &["configMap", "name"]))
-    }
+/// The path at which a volume shows one entry of a ConfigMap or a Secret. With `items`, a volume shows only those entries.
+fn path_in<'a>(volume: &'a Node, holder: Object<'_>, key: &'a str) -> Option<&'a str> {
+    let (kind, name) = if holder.kind() == "Secret" { ("secret", "secretName") } else { ("configMap", "name") };
+    let named = |part: &'a Node, name| part.get(kind).filter(|source| text_at(source, &[name]) == Some(holder.name()));
+    let projected = list_at(volume, &["projected", "sources"]).filter_map(|part| named(part, "name"));
+    named(volume, name).into_iter().chain(projected).find_map(|source| {
+        let mut items = list_at(source, &["items"]).peekable();
+        if items.peek().is_none() {
+            return Some(key);
+        }
+        text_at(items.find(|item| text_at(item, &["key"]) == Some(key))?, &["path"])
+    })
 }

@@ -32,9 +32,6 @@ struct Target {
     written: Written,
 }
 
-/// What a patch says of itself, where no target is written: kind and name.
-type Own = Option<(Option<String>, String)>;
-
 /// All patches that are among the files.
 pub(crate) struct Patches<'a> {
     /// Those that are written like what they change: kind and name.
@@ -83,32 +80,30 @@ impl<'a> Patches<'a> {
         for patch in paths.into_iter().flat_map(|path| list_at(object.node, path)) {
             let called = text_at(patch, &["path"]).and_then(|path| files.file(object, path));
             self.called.extend(called);
-            let (written, own) = match (text_at(patch, &["patch"]), called) {
-                (Some(text), _) => read(text),
-                (None, Some(file)) => {
-                    estate.sources.get(file as usize).map(|source| read(&source.text)).unwrap_or_default()
-                }
-                (None, None) => (Written { keys: BTreeSet::new(), all: true }, None),
+            let text = text_at(patch, &["patch"]).or_else(|| Some(&estate.sources.get(called? as usize)?.text));
+            let documents = text.map(read).unwrap_or_default();
+            let Some(target) = patch.get("target") else {
+                self.add_own(&documents, reached);
+                continue;
             };
-            let (kind, name) = match (patch.get("target"), own) {
-                (Some(target), _) => (text_at(target, &["kind"]), text_at(target, &["name"])),
-                (None, Some((kind, name))) => {
-                    self.add(Some(name), Target { kind, files: reached(), written });
-                    continue;
-                }
-                // A file of several patches was read as objects already.
-                (None, None) => continue,
-            };
-            let name = name.filter(|name| is_plain(name)).map(str::to_owned);
-            self.add(name, Target { kind: kind.map(str::to_owned), files: reached(), written });
+            let name = text_at(target, &["name"]).filter(|name| is_plain(name)).map(str::to_owned);
+            let kind = text_at(target, &["kind"]).map(str::to_owned);
+            self.add(name, Target { kind, files: reached(), written: Written::of(&documents) });
         }
         for text in list_at(object.node, &["patchesStrategicMerge"]).filter_map(|patch| Some(&*patch.scalar()?.text)) {
             let called = files.file(object, text);
             self.called.extend(called);
             let text = called.and_then(|file| estate.sources.get(file as usize)).map_or(text, |source| &source.text);
-            if let (written, Some((kind, name))) = read(text) {
-                self.add(Some(name), Target { kind, files: reached(), written });
-            }
+            self.add_own(&read(text), reached);
+        }
+    }
+
+    /// Adds patches without a `target`. Each document names the object that it changes.
+    fn add_own(&mut self, documents: &[Node], reached: impl Fn() -> Option<Arc<BTreeSet<u32>>>) {
+        for document in documents {
+            let Some(name) = text_at(document, &["metadata", "name"]) else { continue };
+            let (kind, written) = (text_at(document, &["kind"]), Written::of(std::slice::from_ref(document)));
+            self.add(Some(name.to_owned()), Target { kind: kind.map(str::to_owned), files: reached(), written });
         }
     }
 
@@ -148,6 +143,19 @@ impl<'a> Patches<'a> {
 }
 
 impl Written {
+    /// What these documents write. A patch that cannot be read has none, and may write anything.
+    fn of(documents: &[Node]) -> Self {
+        let mut written = Self { keys: BTreeSet::new(), all: documents.is_empty() };
+        for document in documents {
+            match &document.kind {
+                NodeKind::List(_) => list(document).for_each(|operation| written.operation(operation)),
+                NodeKind::Map(_) => written.add(document),
+                _ => written.all = true,
+            }
+        }
+        written
+    }
+
     fn has(&self, keys: &[&str]) -> bool {
         !keys.is_empty() && (self.all || keys.iter().any(|key| self.keys.contains(*key)))
     }
@@ -196,23 +204,9 @@ impl Written {
     }
 }
 
-/// What the text of a patch writes, and the kind and name that stand in it.
-fn read(text: &str) -> (Written, Own) {
-    let (documents, _) = yaml::parse_foreign(&Source::new("patch", text), 0);
-    let mut written = Written { keys: BTreeSet::new(), all: documents.is_empty() };
-    for document in &documents {
-        match &document.kind {
-            NodeKind::List(_) => list(document).for_each(|operation| written.operation(operation)),
-            NodeKind::Map(_) => written.add(document),
-            _ => written.all = true,
-        }
-    }
-    let own = match documents.as_slice() {
-        [one] => text_at(one, &["metadata", "name"])
-            .map(|name| (text_at(one, &["kind"]).map(str::to_owned), name.to_owned())),
-        _ => None,
-    };
-    (written, own)
+/// The documents in the text of a patch.
+fn read(text: &str) -> Vec<Node> {
+    yaml::parse_foreign(&Source::new("patch", text), 0).0
 }
 
 /// Whether an object is of a kind that is looked at here.

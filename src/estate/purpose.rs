@@ -81,7 +81,9 @@ const STUDY: &str = "bootcamp course courses lab labs learn learning practice st
 /// The subjects of such courses.
 const SUBJECTS: &str = "devops docker k8s kubernetes patroni postgres postgresql prometheus redis sentinel";
 /// How an author says that a file is not for production.
-const DISCLAIMERS: [&str; 12] = [
+const DISCLAIMERS: [&str; 14] = [
+    "# unfinished",
+    "# work in progress",
     "demo only",
     "demo purposes",
     "demonstration purposes",
@@ -149,6 +151,17 @@ impl<'a> Purposes<'a> {
     /// Whether a file is part of a course, whatever else its path calls it.
     pub fn is_exercise(&self, file: u32) -> bool {
         self.exercises.contains(&file) && !self.places.own(file).iter().any(|own| names_production(own))
+    }
+
+    /// Whether a file only shows or tests something. A file for a development environment does more: somebody applies it.
+    pub fn is_for_show(&self, file: u32) -> bool {
+        match self.get(file) {
+            None | Some(Purpose::Vendored) => false,
+            Some(Purpose::Example | Purpose::Described | Purpose::Exercise) => true,
+            Some(_) => {
+                self.places.is_marked_sample(file) || self.places.own(file).iter().any(|own| is_among(own, "doc docs"))
+            }
+        }
     }
 
     /// The purpose of a file; none where it may be in service.
@@ -258,7 +271,7 @@ pub fn is_raw_text(name: &str) -> bool {
 }
 
 /// The directory of a file with its final `/`, and its name.
-fn split(path: &str) -> (&str, &str) {
+pub(super) fn split(path: &str) -> (&str, &str) {
     path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
 }
 
@@ -380,14 +393,16 @@ fn syllabus(estate: &Estate, places: &Places) -> BTreeSet<u32> {
 /// The files in the numbered units of a course. Three units are too few: operators speak of day 0, day 1 and day 2.
 fn units(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     let is_unit = |name: &String| {
-        name.split_once(|c: char| c.is_ascii_digit())
-            .is_some_and(|(word, _)| is_among(word.trim_end_matches(['-', '_', ' ']), UNITS))
+        // The word may follow the number of a larger part: `P2-Ch.03`.
+        let mut before_numbers = name.split(|c: char| c.is_ascii_digit()).rev().skip(1);
+        before_numbers.any(|word| is_among(word.trim_matches(['-', '_', ' ', '.']), UNITS))
     };
     let mut courses: BTreeMap<&[String], BTreeMap<&str, Vec<u32>>> = BTreeMap::new();
-    for file in &estate.files {
-        let path = places.own(file.index);
+    // A file that cannot be parsed belongs to its unit too.
+    for file in estate.files.iter().map(|file| file.index).chain(estate.unknown.iter().copied()) {
+        let path = places.own(file);
         if let Some(depth) = path.iter().position(is_unit) {
-            courses.entry(&path[..depth]).or_default().entry(&path[depth]).or_default().push(file.index);
+            courses.entry(&path[..depth]).or_default().entry(&path[depth]).or_default().push(file);
         }
     }
     courses.into_values().filter(|units| units.len() >= COURSE).flat_map(BTreeMap::into_values).flatten().collect()

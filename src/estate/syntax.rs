@@ -53,6 +53,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "libyaml accepts the file")
         } else if problem.id == "BP002" && patroni.contains(&span.file) && replaces_one_value(&source.text, problem) {
             (Level::Warning, "Patroni starts, and takes the last value")
+        } else if purposes.is_for_show(span.file) {
+            (Level::Warning, "the file is an example or a test")
         } else {
             continue;
         };

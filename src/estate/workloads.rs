@@ -121,7 +121,8 @@ pub(crate) fn containers(template: &Node) -> impl Iterator<Item = &Node> {
 
 /// The name of an object as messages show it.
 pub(crate) fn shown(object: Object<'_>) -> String {
-    object.name().escape_debug().to_string()
+    // A name such as `{name}` is a placeholder, which YAML reads as a map.
+    if object.name().is_empty() { "(no name)".to_owned() } else { object.name().escape_debug().to_string() }
 }
 
 /// The name of a container as messages show it: that of its object, and its own where it is another.

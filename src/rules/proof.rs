@@ -1,13 +1,15 @@
 //! Lowers the findings that hand-written files do not prove. Such files seldom show a whole system, and they declare no targets.
 
+use std::cell::LazyCell;
+
 use super::stakes::lower;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
-use crate::estate::Estate;
 use crate::estate::objects::{at, list_at};
 use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
 use crate::estate::twins::Twins;
+use crate::estate::{Estate, compose};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
 const UNPROVEN: [(&str, &str); 15] = [
@@ -37,6 +39,7 @@ const MISSING: [&str; 7] = ["K8007", "K8011", "K8020", "K8038", "K8101", "K8103"
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
     let (derived, twins) = (derived(estate), Twins::of(estate));
+    let unmounted = LazyCell::new(|| compose::unmounted_files(estate));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
     let lists = estate.sources.iter().filter_map(|source| Some(source.name.rsplit_once("kustomization.y")?.0));
     let lists: Vec<&str> = lists.collect();
@@ -68,9 +71,11 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, "Kustomizations list the directories beside this one, but not this one");
         } else if found.id.starts_with("K8")
             && !places.is_built(span.file)
-            && lists.iter().any(|above| name(span).starts_with(above))
+            && lists.iter().any(|list| covers(list, name(span)))
         {
             lower(found, Level::Warning, "no Kustomization beside or above the file lists it");
+        } else if found.id != "PG022" && found.level == Level::Error && unmounted.contains(&span.file) {
+            lower(found, Level::Warning, "Compose mounts the files beside this one, but not this one");
         } else if found.id != "PG022" && is_raw_text(name(span)) {
             lower(found, Level::Warning, RAW_TEXT);
         }
@@ -81,6 +86,12 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
 fn places_of(found: &Diagnostic) -> impl Iterator<Item = Span> {
     let labels = std::iter::once(&found.primary).chain(&found.related);
     labels.filter_map(|label| if let Place::Span(span) = label.place { Some(span) } else { None })
+}
+
+/// Whether the Kustomization in a directory would list a file that is in use: the file is in or below it, or beside a `base`.
+fn covers(list: &str, path: &str) -> bool {
+    let beside = list.strip_suffix("/base/").and_then(|parent| path.strip_prefix(parent)?.strip_prefix('/'));
+    path.starts_with(list) || beside.is_some_and(|name| !name.contains('/'))
 }
 
 /// Whether several directories beside that of a file have a Kustomization. `lists` has those directories, each with its final `/`.

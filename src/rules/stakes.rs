@@ -1,6 +1,6 @@
 //! Lowers the level of a finding in a hand-written file that is not in service. No finding is removed, and each one says why.
 //!
-//! A defect is one wherever it is. Advice on availability and the risk of losing data count only where somebody depends on the system.
+//! A defect blocks unless the file is only for show. Advice and risks count only where somebody depends on the system.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -22,12 +22,14 @@ const ADVICE: [&str; 36] = [
 const RISKS: [&str; 11] =
     ["K8008", "K8010", "K8011", "K8101", "K8102", "K8106", "PG101", "PG105", "RD018", "RD101", "RD102"];
 
+/// Those of the risks that only make an autoscaler choose the wrong number of pods.
+const SCALING: [&str; 3] = ["K8010", "K8011", "K8106"];
+
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
 const OPERATIONS: [&str; 7] = ["PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
 
 /// Rules of these three lists that need no sign of service. They find a setting that misses its author's own aim.
-const SELF_DEFEATING: [&str; 10] =
-    ["AL001", "AL002", "AL003", "AL018", "AL021", "K8017", "PG016", "PG018", "RD003", "RD018"];
+const SELF_DEFEATING: [&str; 9] = ["AL001", "AL002", "AL003", "AL018", "AL021", "K8017", "PG016", "PG018", "RD003"];
 
 /// Lowers the findings in these files by the purpose of each file, and where nothing shows that the file is in service.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
@@ -54,9 +56,15 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             let level =
                 if is_unused || is_dead || is_idle { Level::Info } else { highest(&found.id, found.level, purpose) };
             lower(found, level, reason(purpose));
+            if purposes.is_for_show(span.file) && found.id != "PG022" {
+                let is_defect = super::find(&found.id).is_some_and(|rule| rule.level == Level::Error);
+                lower(found, if is_defect { Level::Warning } else { Level::Info }, reason(purpose));
+            }
         }
         if needs_sign && found.level < below && !signs.speak_for(span.file) {
             lower(found, below, "nothing in the files shows that this system is in service");
+        } else if SCALING.contains(&&*found.id) && found.level == Level::Error && !signs.is_production(span.file) {
+            lower(found, Level::Warning, "the pods still serve, and nothing marks them as production");
         } else if found.id == "K8010" && found.level == Level::Error && !signs.is_applied(span.file) {
             lower(found, Level::Warning, "no script, pipeline or GitOps tool in the files applies it");
         }

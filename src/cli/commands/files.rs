@@ -227,8 +227,8 @@ const fn span(problem: &Diagnostic) -> Option<Span> {
     }
 }
 
-/// Whether a text that is no YAML at a line is a template: it speaks Helm's or Jinja's language, or that very line holds a
-/// place to fill. What stands between braces in rules of Prometheus has its quotes forgotten instead.
+/// Whether a text with a syntax error at a line is a template. A template has statements of Go or Jinja, or a placeholder on that
+/// line or the one above, where the parser may have been misled. Braces in Prometheus rules only lack their quotes.
 fn is_template(text: &str, line: usize) -> bool {
     const WORDS: [&str; 6] = [".Values.", ".Release.", ".Chart.", "{{- include ", "{{ include ", "{{- template "];
     const PROMETHEUS: [&str; 4] = ["$labels", "$value", "$externalLabels", "$externalURL"];
@@ -238,7 +238,13 @@ fn is_template(text: &str, line: usize) -> bool {
         line.contains("{{") && !PROMETHEUS.iter().any(|word| line.contains(word)) || line.split_whitespace().any(named)
     };
     let spoken = |line: &str| {
-        line.trim_start().starts_with("{%") || line.contains("{{") && WORDS.iter().any(|word| line.contains(word))
+        // The text of an alert may have statements too, but it is indented.
+        line.starts_with("{{")
+            || line.trim_start().starts_with("{%")
+            || line.contains("{{") && WORDS.iter().any(|word| line.contains(word))
     };
-    text.lines().any(spoken) || text.lines().nth(line.saturating_sub(1)).is_some_and(holds)
+    let above = line.checked_sub(2).and_then(|above| text.lines().nth(above));
+    text.lines().any(spoken)
+        || text.lines().nth(line.saturating_sub(1)).is_some_and(holds)
+        || above.is_some_and(|above| above.contains(": {{") && holds(above))
 }

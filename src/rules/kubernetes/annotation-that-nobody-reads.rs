@@ -46,7 +46,8 @@ fn find_unknown_annotations(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             if KNOWN.lines().any(|known| known == name) || super::services::is_later(name) {
                 continue;
             }
-            let near = nearest(name, KNOWN.lines());
+            let is_rate = name.starts_with("rate-limit") && !name.contains("window");
+            let near = if is_rate { Some("limit-rps") } else { nearest(name, KNOWN.lines()) };
             let why = if name.contains("health") {
                 "ingress-nginx has no health checks; it sends requests to all endpoints that pass their readiness probes (F-LB-06)"
             } else {

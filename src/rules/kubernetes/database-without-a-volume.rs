@@ -97,7 +97,11 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
         )
         .label(label)
         .because(why)
-        .fix("make it a StatefulSet with `volumeClaimTemplates`"),
+        .fix(if workload.object.kind() == "StatefulSet" {
+            "add `volumeClaimTemplates`, and mount the claim at the data directory"
+        } else {
+            "make it a StatefulSet with `volumeClaimTemplates`"
+        }),
     )
 }
 

@@ -9,7 +9,7 @@
 //! examples. A trivial password (`postgres`, `123abc`) usually belongs to a test setup, so it is reported as info, once per file.
 //! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
-//! A short word in lower case, with or without `123`, is a warning too: no generator makes it.
+//! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //! A guide's sample key is an info. So is a provider's token, key or webhook URL without a run of random characters.
 //!
@@ -35,8 +35,8 @@
 
 use crate::document::node::Entry;
 use crate::document::{Node, NodeKind};
-use crate::estate::is_sample;
 use crate::estate::mounts::holder;
+use crate::estate::{decoded, is_sample};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -299,7 +299,7 @@ fn level_of_one(text: &str) -> Level {
         {
             Level::Warning
         }
-        () if is_made_up(own) => Level::Warning,
+        () if is_made_up(own) || decoded(own).is_some_and(|text| text.len() >= 4 && is_plain(&text)) => Level::Warning,
         () => RULE.level,
     }
 }
