@@ -184,13 +184,20 @@ fn files_that_are_not_for_hagen_are_remarks() {
     shell.write("all/jinja2.yaml", "{% if a %}\nscope: b\n{% endif %}\n");
     shell.write("all/join.yaml", "a:\n  b: {{ ranges|join(',') }}\n  c: '1'\n");
     shell.write("all/range.yaml", "{{- range $a := seq 1 3 }}\napiVersion: v1\n{{- end }}\n");
+    for (name, value) in [("maven", "@name@"), ("percent", "%NAME%:1"), ("sed", "{name}-a"), ("person", "[host]:80")] {
+        shell.write(
+            &format!("all/{name}.yaml"),
+            &format!("apiVersion: v1\nkind: Service\nmetadata:\n  name: {value}\n"),
+        );
+    }
+    shell.write("all/ruby.yaml", "apiVersion: v1\n<% if a %>\nkind: Service\n<% end %>\n");
     // Templates are no chart because of their name.
     shell.write("all/templates/service.yaml", service);
     let said = shell.run("check --files all --fail-on off").ends(0).err;
     for part in [
         "3 files of the Helm chart `all/chart` skipped",
         "`helm template all/chart > DIR/FILE.yaml`",
-        "4 files skipped: templates are not YAML (all/jinja.yaml and others)",
+        "9 files skipped: templates are not YAML (all/jinja.yaml and others)",
         "4 files read; 2 not judged: not a supported kind of file",
     ] {
         assert!(said.contains(part), "{part}: {said}");

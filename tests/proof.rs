@@ -332,3 +332,23 @@ fn base64_does_not_make_a_default_password_real() {
     let of = |password| levels("PG022", &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))]);
     assert_eq!([of("cmVwLXBhc3M="), of("azdRMnhWOXBMbQ==")], [[Warning], [Error]]);
 }
+
+#[test]
+fn a_placeholder_is_no_wrong_value() {
+    let of = |value: &str| {
+        let rules = format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: up == 0\n    for: {value}\n");
+        levels("AL101", &[("a.yml", &rules)])
+    };
+    assert_eq!(["<%= p('wait') %>", "'%WAIT%'", "..."].map(of), [[Info]; 3]);
+    assert_eq!(of("5 minutes"), [Error]);
+}
+
+#[test]
+fn the_parameters_of_postgresql_9_are_not_known() {
+    let of = |release: &str| {
+        let text =
+            format!("data_directory = '/var/lib/postgresql/{release}/main'\nwal_sender_delay = 1s\nport = 5432\n");
+        levels("PG106", &[("postgresql.conf", &text)]).len()
+    };
+    assert_eq!(["9.1", "16"].map(of), [0, 1]);
+}

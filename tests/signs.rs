@@ -136,22 +136,14 @@ fn a_hidden_pipeline_may_set_the_tag() {
 }
 
 #[test]
-fn a_reset_replica_count_blocks_only_where_a_program_applies_it_to_production() {
+fn a_reset_replica_count_blocks_only_in_a_named_file() {
     let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
                   spec: {maxReplicas: 9, scaleTargetRef: {kind: Deployment, name: web}}\n";
-    let (unmarked, public) = (web(2, "", ""), ingress("shop.org"));
-    let plain = unmarked.replacen("name: web", "name: web, labels: {stage: production}", 1);
-    let of = |text: &str, others: &[(&str, &str)]| {
-        let text = text.to_owned() + scaler;
-        below(".", "K8010", &[&[("a.yaml", &*text), ("b.yaml", &public)], others].concat())[0]
-    };
-    let script = ("deploy.sh", "kubectl -n shop apply -f a.yaml\n");
-    assert_eq!(of(&plain, &[]), Warning);
-    assert_eq!(of(&plain, &[script]), Error);
-    assert_eq!(of(&unmarked, &[script]), Warning);
-    assert_eq!(of(&plain, &[("c.yaml", "{apiVersion: argoproj.io/v1alpha1, kind: Application}")]), Error);
-    assert_eq!(of(&plain, &[script, ("more/c.yaml", &plain)]), Warning, "either definition may be in use");
-    assert_eq!(of(&plain.replace("shop/", "ghcr.io/your-org/"), &[script]), Warning);
+    let text = web(2, "", "") + scaler;
+    assert_eq!(
+        [".", "./prod/a.yaml"].map(|root| below(root, "K8010", &[("prod/a.yaml", &text)])),
+        [[Warning], [Error]]
+    );
 }
 
 #[test]
@@ -231,4 +223,27 @@ fn a_file_that_its_neighbours_replace_blocks_nothing() {
         below(".", "RD002", &[("redis.conf", bad), ("redis-1.conf", good), ("compose.yaml", &compose)])
     };
     assert_eq!(["redis.conf", "redis-1.conf", "other.conf"].map(mounting), [[Error], [Warning], [Error]]);
+}
+
+#[test]
+fn a_project_that_has_ended_blocks_nothing() {
+    let of = |readme| below(".", "K8109", &[("a.yaml", OLD), ("README.md", readme)]);
+    assert_eq!(of("# This project is no longer maintained\n"), [Info]);
+    assert_eq!(of("# Shop\n\nIt sells.\n\nThe flag --old is deprecated.\n"), [Error]);
+}
+
+#[test]
+fn a_syntax_problem_blocks_only_if_a_program_meets_it_and_loses_something() {
+    let level = |files: &[(&str, &str)]| {
+        let texts = files.iter().map(|(name, text)| (format!("./{name}"), (*text).to_owned()));
+        let problems = Estate::read(texts).below(&[".".to_owned()]).problems;
+        problems.iter().map(|problem| problem.level).collect::<Vec<_>>()
+    };
+    let head = "apiVersion: v1\nkind: Service\nmetadata:\n  name: a\n";
+    let broken = format!("{head}spec: [\n");
+    assert_eq!(level(&[("a.yaml", &broken), ("kustomization.yaml", "resources: [a.yaml]\n")]), [Error]);
+    assert_eq!(level(&[("a.yaml", &broken), ("kustomization.yaml", "resources: [] # a.yaml\n")]), [Warning]);
+    assert_eq!(level(&[("a.yaml", &format!("{head}spec:\nspec: {{type: NodePort}}\n"))]), [Info]);
+    assert_eq!(level(&[("a.yaml", &format!("{head}{head}spec: {{type: NodePort}}\n"))]), [Warning]);
+    assert_eq!(level(&[("a.json", "local a = import 'b';\n{\n  apiVersion: 'v1',\n  kind: a,\n}\n")]), []);
 }

@@ -117,7 +117,8 @@ fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
         ("deprecated/a.yaml", "  a: [\n", Some(Info)),
     ] {
         let text = format!("---\napiVersion: v1\nkind: ConfigMap\ndata:\n{data}").repeat(2);
-        let files = [(format!("./{name}"), text), ("./kustomization.yaml".into(), "resources: [built.yaml]\n".into())];
+        let files =
+            [(format!("./{name}"), text), ("./k/kustomization.yaml".into(), "resources: [../built.yaml]\n".into())];
         let estate = Estate::read(files).below(&[".".to_owned()]);
         assert_eq!(estate.problems.first().map(|problem| problem.level), expected, "{name} {data}");
     }

@@ -15,6 +15,7 @@ pub(crate) mod kustomize;
 pub(crate) mod mounts;
 pub(crate) mod objects;
 pub(crate) mod patches;
+pub(crate) mod placeholders;
 pub(crate) mod places;
 pub(crate) mod prometheus;
 #[cfg_attr(not(feature = "promql"), allow(dead_code, reason = "without the parser no expression is read"))]
@@ -38,7 +39,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::diagnostics::{Diagnostic, Place};
+use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Node, NodeKind, Source, yaml};
 
 pub(crate) use embedded::decoded;
@@ -120,6 +121,11 @@ impl Estate {
         syntax::weigh(&self, &mut problems);
         self.problems = problems;
         self
+    }
+
+    /// Whether a file was found in a named directory, and not named itself.
+    pub(crate) fn was_walked(&self, file: u32) -> bool {
+        self.walked.contains(&file)
     }
 
     /// Adds the texts of the CI pipelines that deploy these files. No rule checks them.
@@ -232,6 +238,17 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let first = twice.into_iter().find(|key| matches!(*key, "apiVersion" | "kind"));
     let told = problems.into_iter().filter_map(|problem| match key(&problem) {
         None => Some(problem),
+        own if own == first && repeats_head(source, &problem) => Some(
+            Diagnostic::new(
+                "BP002",
+                Level::Warning,
+                problem.primary.place,
+                "the first lines of the object are repeated",
+            )
+            .label("they begin again here")
+            .because("a strict reader rejects duplicate keys")
+            .fix("remove the lines above this one"),
+        ),
         own if own == first => Some(
             Diagnostic::error("BP002", problem.primary.place, "two documents are glued together")
                 .label("another object begins here")
@@ -241,6 +258,15 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
         Some(_) => None,
     });
     told.collect()
+}
+
+/// Whether the text from a duplicate key on begins with everything that its document has above it.
+fn repeats_head(source: &Source, problem: &Diagnostic) -> bool {
+    let Place::Span(span) = problem.primary.place else { return false };
+    source.text.split_at_checked(span.start as usize).is_some_and(|(above, rest)| {
+        let head = above.rsplit("---").next().unwrap_or(above).trim();
+        !head.contains("\nspec:") && rest.starts_with(head) && rest[head.len()..].contains("\nspec:")
+    })
 }
 
 /// The objects of a `List` of Kubernetes, of a list of one kind (`DeploymentList`) or of a `Template` of OpenShift; otherwise

@@ -14,7 +14,7 @@ pub enum Purpose {
     Input,
     /// It was put aside.
     Retired,
-    /// A word in its path calls it old, and no Kustomization lists it. It may still run.
+    /// Its path calls it old and no Kustomization lists it, or a README says that its project has ended. It may still run.
     Legacy,
     /// It is part of a copy of another project's whole tree, of which a team applies only some files.
     Copied,
@@ -53,7 +53,7 @@ const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
     (Purpose::Retired, "archived attic deprecated disabled obsolete old unused"),
-    (Purpose::Development, "dev development doc docs hack kind local testing"),
+    (Purpose::Development, "dev development doc docs hack kind learning local testing"),
     (Purpose::Vendored, VENDORED),
 ];
 /// Names of directories that hold other projects.
@@ -97,6 +97,16 @@ const DISCLAIMERS: [&str; 14] = [
     "only for testing",
     "testing only",
 ];
+/// How the start of a README says that its project has ended.
+const FAREWELLS: [&str; 7] = [
+    "# archived",
+    "# deprecated",
+    "end of project",
+    "project is deprecated",
+    "no longer maintained",
+    "repository is deprecated",
+    "unmaintained",
+];
 /// Words that mark production.
 const PRODUCTION: &str = "prd prod production";
 
@@ -106,6 +116,8 @@ pub struct Purposes<'a> {
     places: &'a Places,
     /// The directories whose README calls them examples, each with its final `/`.
     described: Vec<&'a str>,
+    /// The directories whose README says that the project has ended, each with its final `/`.
+    ended: Vec<&'a str>,
     /// The files that install an extension of Kubernetes.
     bundles: BTreeSet<u32>,
     exercises: BTreeSet<u32>,
@@ -138,6 +150,12 @@ impl<'a> Purposes<'a> {
             estate,
             places,
             described,
+            ended: estate
+                .sources
+                .iter()
+                .filter(|source| has_ended(source))
+                .map(|source| split(&source.name).0)
+                .collect(),
             bundles,
             exercises,
             single_host: compose::single_host_files(estate),
@@ -189,6 +207,7 @@ impl<'a> Purposes<'a> {
             {
                 Some(Purpose::Legacy)
             }
+            () if self.ended.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Legacy),
             // A course has a lesson about production, too.
             () if says(PRODUCTION) && !self.is_exercise(file) => None,
             () if self.copies.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Copied),
@@ -200,7 +219,9 @@ impl<'a> Purposes<'a> {
             () if self.unpublished.contains(&file) => Some(Purpose::Unpublished),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
-            () if says(LOCAL) || name.contains("-kind.") => Some(Purpose::Development),
+            () if says(LOCAL) || ["-dev.", "-kind.", "-test."].iter().any(|end| name.contains(end)) => {
+                Some(Purpose::Development)
+            }
             () if self.bundles.contains(&file)
                 || directories.iter().any(|own| is_unpacked_release(own))
                 || name.starts_with("upstream.")
@@ -237,6 +258,13 @@ pub(super) fn title(source: &Source) -> Option<&str> {
     head.find(|line| line.starts_with("# "))
 }
 
+/// Whether a file is a README whose first lines say that the project has ended.
+fn has_ended(source: &Source) -> bool {
+    let mut head = source.text.lines().filter(|line| !line.trim().is_empty()).take(2).map(str::to_ascii_lowercase);
+    split(&source.name).1.eq_ignore_ascii_case("README.md")
+        && head.any(|line| FAREWELLS.iter().any(|words| line.contains(words)))
+}
+
 /// Whether a title names a course or a lab by its subject: `Kubernetes course`, `learn-k8s`.
 fn names_a_course(title: &str) -> bool {
     let words: Vec<&str> = title.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
@@ -261,6 +289,9 @@ pub fn names_production(path: &str) -> bool {
 pub fn names_patch(path: &str) -> bool {
     path.rsplit('/').take(2).any(|name| has_word(name, "patch patches"))
 }
+
+/// Why a finding in a file of [`Purpose::Legacy`] is lowered.
+pub const LEGACY_FILE: &str = "its path or a README marks the file as old";
 
 /// Why a finding in a file of [`is_raw_text`] is lowered.
 pub const RAW_TEXT: &str = "the file's ending suggests that no program reads it as it is";

@@ -74,6 +74,10 @@ pub(super) fn is_meant(name: &str) -> bool {
 /// How a file is read: by its name where that is one that programs look for, otherwise by what stands in it.
 pub(super) fn of(source: &Source) -> Form {
     let name = base(&source.name);
+    // Jsonnet is sometimes saved as `.json`.
+    if name.ends_with(".json") && source.text.trim_start().starts_with("local ") {
+        return Form::Unknown;
+    }
     if is_meant(&source.name) {
         return Form::Yaml;
     }

@@ -19,12 +19,8 @@ pub struct Signs<'a> {
     for_all: bool,
     /// Whether a sign speaks for the files that Kubernetes does not read.
     for_hosts: bool,
-    /// Whether a program applies the manifests.
-    applied: bool,
     /// The files with objects of Kubernetes.
     manifests: BTreeSet<u32>,
-    /// Those of them that mention production.
-    production: BTreeSet<u32>,
 }
 
 impl<'a> Signs<'a> {
@@ -40,26 +36,12 @@ impl<'a> Signs<'a> {
             || any(&|source, file| places.own(file).is_empty() && title(source).is_some_and(names_production));
         let for_hosts = for_all || any(&|source, _| names_production(&source.name) || backs_up(source));
         let manifests = objects(estate).map(|object| object.node.span.file).collect();
-        let production = objects(estate).filter(|object| is_production(estate, *object));
-        let production = production.map(|object| object.node.span.file).collect();
-        let applies = |text: &str| text.lines().any(|line| line.contains("kubectl") && line.contains(" apply "));
-        let applied = objects(estate).any(is_gitops) || estate.deploying_texts().into_iter().any(applies);
-        Self { estate, for_all, for_hosts, applied, manifests, production }
+        Self { estate, for_all, for_hosts, manifests }
     }
 
     /// Whether anything suggests that a file is in service. A file that somebody names comes without the files that would show it.
     pub fn speak_for(&self, file: u32) -> bool {
-        self.for_all || self.for_hosts && !self.manifests.contains(&file) || !self.estate.walked.contains(&file)
-    }
-
-    /// Whether a file or one of its objects says production. A file that somebody names counts as such.
-    pub fn is_production(&self, file: u32) -> bool {
-        !self.estate.walked.contains(&file) || self.production.contains(&file)
-    }
-
-    /// Whether a program applies a file again and again: a GitOps tool, a script or a pipeline.
-    pub fn is_applied(&self, file: u32) -> bool {
-        self.applied || !self.estate.walked.contains(&file)
+        self.for_all || self.for_hosts && !self.manifests.contains(&file) || !self.estate.was_walked(file)
     }
 }
 

@@ -1,14 +1,15 @@
 //! Lowers the YAML problems of hand-written files that stop no deployment.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::places::Places;
-use super::purpose::{Purpose, Purposes, RAW_TEXT, is_raw_text};
+use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, split};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::document::Source;
 use crate::document::yaml::{NOT_YAML, SAME_VALUE};
 
 /// Sets the level of each problem by its file's purpose and by the program that reads the file.
@@ -23,6 +24,9 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let mut strict: BTreeSet<u32> = strict.collect();
     strict.extend(estate.containing("\nscrape_configs:").into_iter().map(|(_, file)| file));
     let patroni: BTreeSet<u32> = estate.of(Kind::Patroni).map(|tree| tree.span.file).collect();
+    let lists =
+        estate.sources.iter().filter_map(|source| Some((source.name.rsplit_once("kustomization.y")?.0, source)));
+    let lists: BTreeMap<&str, &Source> = lists.collect();
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
@@ -55,6 +59,10 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Warning, "Patroni starts, and takes the last value")
         } else if purposes.is_for_show(span.file) {
             (Level::Warning, "the file is an example or a test")
+        } else if purposes.get(span.file) == Some(Purpose::Legacy) {
+            (Level::Warning, LEGACY_FILE)
+        } else if !places.is_built(span.file) && is_left_out(&lists, &source.name) {
+            (Level::Warning, "the Kustomization beside the file does not list it")
         } else {
             continue;
         };
@@ -63,13 +71,28 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     }
 }
 
-/// Whether the block below a nested duplicate key begins with the whole block below the first one. kubectl takes the last value.
+/// Whether a Kustomization in the directory of a manifest does not mention it outside comments. `lists` has them by directory.
+fn is_left_out(lists: &BTreeMap<&str, &Source>, path: &str) -> bool {
+    let (directory, name) = split(path);
+    let mentions = |line: &str| line.split('#').next().is_some_and(|code| code.contains(name));
+    !name.starts_with("kustomization.y") && lists.get(directory).is_some_and(|list| !list.text.lines().any(mentions))
+}
+
+/// Whether the block below a nested duplicate key begins with the whole block below the first one, or the first key has no
+/// value. kubectl takes the last value.
 fn loses_nothing(text: &str, problem: &Diagnostic) -> bool {
     let [first, second] = [problem.related.first(), Some(&problem.primary)].map(|label| match label?.place {
         Place::Span(span) => block(text, span.start as usize),
         _ => None,
     });
-    first.zip(second).is_some_and(|(first, second)| second.starts_with(&first))
+    let is_empty = || {
+        let (Place::Span(first), Place::Span(second)) = (&problem.related.first()?.place, &problem.primary.place)
+        else {
+            return None;
+        };
+        Some(text.get(first.end as usize..second.start as usize)?.trim() == ":")
+    };
+    first.zip(second).is_some_and(|(first, second)| second.starts_with(&first)) || is_empty() == Some(true)
 }
 
 /// Whether the first of two equal keys has no block below it that would be lost.

@@ -6,6 +6,7 @@ use super::stakes::lower;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
 use crate::estate::objects::{at, list_at};
+use crate::estate::placeholders::is_placeholder;
 use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
 use crate::estate::twins::Twins;
@@ -41,6 +42,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
     let (derived, twins) = (derived(estate), Twins::of(estate));
     let unmounted = LazyCell::new(|| compose::unmounted_files(estate));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
+    let text = |span: Span| estate.sources.get(span.file as usize)?.text.get(span.start as usize..span.end as usize);
+    let is_gap = |span: Span| text(span).is_some_and(is_placeholder);
     let lists = estate.sources.iter().filter_map(|source| Some(source.name.rsplit_once("kustomization.y")?.0));
     let lists: Vec<&str> = lists.collect();
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
@@ -50,6 +53,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
         if derived.iter().any(|object| object.file == span.file && (object.start..object.end).contains(&span.start)) {
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
+        } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
+            lower(found, Level::Info, "the value looks like a placeholder that something fills in");
         } else if MISSING.contains(&&*found.id) && names_patch(name(span)) && !places.is_built(span.file) {
             lower(found, Level::Info, "the path marks the file as a patch, so it shows only a part of the object");
         } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::Estate;
 use crate::estate::places::Places;
-use crate::estate::purpose::{Purpose, Purposes};
+use crate::estate::purpose::{LEGACY_FILE, Purpose, Purposes};
 use crate::estate::signs::Signs;
 
 /// Rules that ask for a precaution. The file works without it.
@@ -63,10 +63,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         }
         if needs_sign && found.level < below && !signs.speak_for(span.file) {
             lower(found, below, "nothing in the files shows that this system is in service");
-        } else if SCALING.contains(&&*found.id) && found.level == Level::Error && !signs.is_production(span.file) {
-            lower(found, Level::Warning, "the pods still serve, and nothing marks them as production");
-        } else if found.id == "K8010" && found.level == Level::Error && !signs.is_applied(span.file) {
-            lower(found, Level::Warning, "no script, pipeline or GitOps tool in the files applies it");
+        } else if SCALING.contains(&&*found.id) && found.level == Level::Error && estate.was_walked(span.file) {
+            lower(found, Level::Warning, "the pods still serve; only their number is wrong");
         }
     }
 }
@@ -121,7 +119,7 @@ const fn reason(purpose: Purpose) -> &'static str {
     match purpose {
         Purpose::Input => "the file is test data",
         Purpose::Retired => "the path marks the file as no longer used",
-        Purpose::Legacy => "the path marks the file as old, and no Kustomization lists it",
+        Purpose::Legacy => LEGACY_FILE,
         Purpose::Copied => "the file is part of a copy of another project",
         Purpose::Welcome => "the workload only serves a web server's welcome page",
         Purpose::Unpublished => "an image is a placeholder, or exists only on one machine",

@@ -17,6 +17,7 @@ use crate::cli::output::Output;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Document, Source, Span};
+use crate::estate::placeholders::has_placeholder;
 use crate::estate::{Estate, is_pattern, meant_for};
 use crate::rules;
 use crate::rules::about::{self, Trees};
@@ -227,20 +228,17 @@ const fn span(problem: &Diagnostic) -> Option<Span> {
     }
 }
 
-/// Whether a text with a syntax error at a line is a template. A template has statements of Go or Jinja, or a placeholder on that
+/// Whether a text with a syntax error at a line is a template. A template has statements of Go, Jinja or ERB, or a placeholder on that
 /// line or the one above, where the parser may have been misled. Braces in Prometheus rules only lack their quotes.
 fn is_template(text: &str, line: usize) -> bool {
     const WORDS: [&str; 6] = [".Values.", ".Release.", ".Chart.", "{{- include ", "{{ include ", "{{- template "];
     const PROMETHEUS: [&str; 4] = ["$labels", "$value", "$externalLabels", "$externalURL"];
-    // Maven fills in `@name@`.
-    let named = |word: &str| word.len() > 2 && word.starts_with('@') && word.ends_with('@');
-    let holds = |line: &str| {
-        line.contains("{{") && !PROMETHEUS.iter().any(|word| line.contains(word)) || line.split_whitespace().any(named)
-    };
+    let holds =
+        |line: &str| line.contains("{{") && !PROMETHEUS.iter().any(|word| line.contains(word)) || has_placeholder(line);
     let spoken = |line: &str| {
         // The text of an alert may have statements too, but it is indented.
         line.starts_with("{{")
-            || line.trim_start().starts_with("{%")
+            || ["{%", "<%"].iter().any(|mark| line.trim_start().starts_with(mark))
             || line.contains("{{") && WORDS.iter().any(|word| line.contains(word))
     };
     let above = line.checked_sub(2).and_then(|above| text.lines().nth(above));

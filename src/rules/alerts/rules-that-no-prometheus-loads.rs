@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! The labels of a PrometheusRule do not match the `ruleSelector` of any Prometheus or ThanosRuler in the files. The rule reports
-//! nothing if the files contain neither, if one of them selects everything, or if a Kustomization adds labels.
+//! nothing if the files contain neither, if one of them selects everything, if a Kustomization adds labels, or if they
+//! mention the chart kube-prometheus-stack, which makes a Prometheus of its own.
 //!
 //! # Why it matters
 //! The cluster accepts the object, but none of its alerts is loaded.
@@ -39,7 +40,10 @@ pub static RULE: Rule = Rule {
 fn find_unselected_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let loading: Vec<Object<'_>> = of_kind(estate, "Prometheus").chain(of_kind(estate, "ThanosRuler")).collect();
     let relabels = |object: Object<'_>| ["commonLabels", "labels"].iter().any(|key| object.node.get(key).is_some());
-    if loading.is_empty() || of_kind(estate, "Kustomization").any(relabels) {
+    if loading.is_empty()
+        || of_kind(estate, "Kustomization").any(relabels)
+        || estate.mentions(&["kube-prometheus-stack"])
+    {
         return;
     }
     for rules in of_kind(estate, "PrometheusRule") {

@@ -7,8 +7,8 @@
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
 //! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
-//! It is also a warning if a Kustomization lists only one of the two objects, and for a data store with one pod. In a directory,
-//! an error needs a file that says production, and a script, pipeline or GitOps tool that applies files.
+//! It is also a warning if a Kustomization lists only one of the two objects, for a data store with one pod, and in a directory
+//! of hand-written files.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
 //! # Why it matters

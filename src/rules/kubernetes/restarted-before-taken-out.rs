@@ -9,7 +9,7 @@
 //! failures. The rule reports only if liveness always fails first: its latest time is before the earliest time of readiness. A
 //! liveness probe with its own `terminationGracePeriodSeconds` is exempt, because it fences a process that must stop. The rule
 //! skips examples, tests and fields that a kustomize patch in the files may change. The finding is an info for a workload with
-//! at most one pod, because no other pod can take its requests.
+//! at most one pod, because no other pod can take its requests. It is also an info if only liveness runs a certain command.
 //!
 //! # Why it matters
 //! A slow pod needs less load, and a failed readiness probe gives it that. A restart discards its work and caches and moves its
@@ -103,6 +103,9 @@ fn find_early_restarts_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic
             let workload = workloads(estate).iter().find(|workload| std::ptr::eq(workload.template, template));
             if workload.and_then(Workload::most).is_some_and(|most| most.count <= 1) {
                 lower(&mut found, Level::Info, "no other pod can take the requests");
+            } else if live.written("exec").is_some_and(|own| ready.written("exec").is_none_or(|other| !other.same(own)))
+            {
+                lower(&mut found, Level::Info, "the command of the liveness probe may still succeed in a slow pod");
             }
             findings.push(found);
         }

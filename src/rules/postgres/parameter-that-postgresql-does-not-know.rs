@@ -3,7 +3,8 @@
 //! # What it finds
 //! A name in `parameters`, in a postgresql.conf, in a patroni.yml or in a Cluster of CloudNativePG, that no release of PostgreSQL
 //! since 9.3 has. Names with a dot belong to extensions and are always accepted. A file with many unknown names is skipped,
-//! because it is not a PostgreSQL file. The rule also reports a removed parameter if the version is known, from the blueprint, an
+//! because it is not a PostgreSQL file, and so is one for PostgreSQL 9.
+//! The rule also reports a removed parameter if the version is known, from the blueprint, an
 //! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
 //! `wal_keep_segments` by itself.
 //!
@@ -73,6 +74,10 @@ fn find_unknown_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         findings.extend(all.iter().filter_map(|entry| gone(Place::Span(entry.key_span), &entry.key, patroni, version)));
         let (mut unknown, rest): (Vec<&Entry>, Vec<&Entry>) =
             all.into_iter().partition(|entry| is_unknown(&entry.key, &known));
+        // The list of known names begins with 9.3, and the releases of 9 are not told apart.
+        if version == Some(9) {
+            continue;
+        }
         // A fork has parameters of its own, and other files look alike: there only a few slips tell.
         if unknown.len() * 3 > rest.len() + 2 {
             let few = unknown.len() <= 3;

@@ -11,7 +11,7 @@
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
-//! A guide's sample key is an info. So is a provider's token, key or webhook URL without a run of random characters.
+//! The name of an S3 key and a guide's sample key are infos. So is a provider's token, key or webhook URL without a run of random characters.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
@@ -139,6 +139,8 @@ fn found(entry: &Entry, what: &'static str) -> Diagnostic {
     finding.level = entry.value.scalar().map_or(RULE.level, |text| level(&text.text));
     if entry.value.scalar().is_some_and(|value| is_imitation(entry.key.trim(), &value.text)) {
         lower(&mut finding, Level::Info, "the value looks like a placeholder or a sample from a guide");
+    } else if entry.key.trim().ends_with("-s3-key") {
+        lower(&mut finding, Level::Info, "the value only names the key, and is useless without its secret");
     }
     finding
 }
@@ -265,7 +267,9 @@ fn is_plain(text: &str) -> bool {
 fn is_made_up(text: &str) -> bool {
     let says = |text: &str| text.split(|c: char| !c.is_ascii_lowercase()).any(|word| word.len() >= 4 && is_plain(word));
     let text = text.to_ascii_lowercase();
-    text.len() <= 32 && !text.contains("://") && (says(&text) || says(&text.replace('@', "a").replace('0', "o")))
+    text.len() <= 32
+        && !text.contains("://")
+        && (says(&text) || says(&text.replace('@', "a").replace('0', "o").replace('3', "e")))
 }
 
 /// How much it weighs that a secret is known: little where everybody tries it first.

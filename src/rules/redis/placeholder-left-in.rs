@@ -6,7 +6,8 @@
 //! brackets in expressions and messages of Prometheus, in named groups, in markup and in multi-line texts are not placeholders.
 //! Descriptions are skipped. In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
-//! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked.
+//! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
+//! and neither is an object that argocd-vault-plugin fills in.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
 //! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
@@ -69,7 +70,9 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             };
             let mut found = Vec::new();
             walk(document, "", brackets, &mut found);
-            if found.is_empty() || is_generated_anew(estate, document) {
+            // The Vault plugin of Argo CD fills in `<name>`.
+            let is_filled = text_at(document, &["metadata", "annotations", "avp.kubernetes.io/path"]).is_some();
+            if found.is_empty() || is_filled || is_generated_anew(estate, document) {
                 continue;
             }
             found.retain(|(_, node, _)| !is_replaced(node, &renamed));
