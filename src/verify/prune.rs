@@ -4,6 +4,7 @@
 //! begins to read one of these parts must take it off the list.
 
 use super::tree::Node;
+use crate::blueprint::names::EPOCH;
 use crate::render::ArtifactKind;
 
 /// Paths of keys. A list on the way stands for each of its items.
@@ -47,4 +48,13 @@ fn prune_object(object: &mut Node<'_>) {
         object.empty("data");
     }
     paths.iter().for_each(|path| object.remove(path));
+    object.remove(&["metadata", "annotations", EPOCH]);
+    for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
+        for key in ["failureThreshold", "periodSeconds", "timeoutSeconds"] {
+            object.remove(&["spec", "template", "spec", "containers", probe, key]);
+        }
+    }
+    for key in ["matchLabelKeys", "maxSkew", "nodeTaintsPolicy", "whenUnsatisfiable"] {
+        object.remove(&["spec", "template", "spec", "topologySpreadConstraints", key]);
+    }
 }

@@ -11,6 +11,7 @@ use crate::cli::args::{FindingsFormat, Render};
 use crate::cli::output::Output;
 use crate::cli::{ExitStatus, Failure};
 use crate::diff::Masks;
+use crate::document::NodeKind;
 use crate::env::Os;
 use crate::render::{ArtifactKind, ArtifactSet, Selection};
 use crate::report::{self, Format, Section};
@@ -27,7 +28,11 @@ pub fn run(args: &Render, output: &mut Output) -> Result<ExitStatus, Failure> {
     });
     let mut status = ExitStatus::Ok;
     for args in own.into_iter().chain(others) {
-        let loaded = rendering::one(&args.blueprint)?;
+        let mut loaded = rendering::one(&args.blueprint)?;
+        // The tree only serves to locate problems, and it is large.
+        if loaded.problems.is_empty() {
+            loaded.document.root.kind = NodeKind::Map(Vec::new());
+        }
         status = status.max(tree(&args, &loaded, output)?);
         // The other environments would repeat its faults.
         if loaded.is_invalid() {

@@ -44,6 +44,7 @@ pub(super) fn rendered(args: &Rendering, blueprint: &Blueprint) -> Result<Render
     let engine = templates::engine(args.templates.as_deref())?;
     let selection = Selection { only: args.only.clone(), skip: args.skip.clone(), regions: args.region.clone() };
     let set = render(blueprint, &engine, &selection).map_err(|errors| templates::failure(&errors))?;
+    drop(engine);
     let verified = verify(blueprint, &set, &selection);
     if !verified.problems.is_empty() {
         return Err(templates::refused(&verified.problems));
