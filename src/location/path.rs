@@ -30,17 +30,18 @@ impl Path {
     /// This path and a key below it.
     #[must_use]
     pub fn key(&self, key: impl fmt::Display) -> Self {
-        let mut steps = self.0.clone();
-        steps.push(Step::Key(key.to_string()));
-        Self(steps)
+        self.and(Step::Key(key.to_string()))
     }
 
     /// This path and a place in the list there.
     #[must_use]
     pub fn index(&self, index: usize) -> Self {
-        let mut steps = self.0.clone();
-        steps.push(Step::Index(index));
-        Self(steps)
+        self.and(Step::Index(index))
+    }
+
+    /// Many paths are kept, so each gets exactly the room that it needs.
+    fn and(&self, step: Step) -> Self {
+        Self(self.0.iter().cloned().chain([step]).collect())
     }
 
     /// Whether it is `other` or lies below it.

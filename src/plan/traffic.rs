@@ -28,7 +28,9 @@ fn prober(blueprint: &Blueprint) -> Option<Peer> {
 }
 
 fn callers(blueprint: &Blueprint, reference: &str, picks: impl Fn(&Need) -> bool) -> Vec<Peer> {
-    let all = calls::callers(blueprint, reference).into_iter();
+    // `into_iter` would hand the much larger block of the needs on to the peers, and the plan would keep it.
+    let all = calls::callers(blueprint, reference);
+    let all = all.iter();
     all.filter(|(_, need)| picks(need)).map(|(service, _)| Peer::Service(service.name.clone())).collect()
 }
 
