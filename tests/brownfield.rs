@@ -126,7 +126,7 @@ fn a_password_that_may_be_in_use_is_no_info() {
     for (password, level) in [
         ("admin123", Level::Info),
         ("123abc", Level::Info),
-        ("9174abc", Level::Error),
+        ("9174abc", Level::Warning),
         ("cache_password_1", Level::Info),
         ("MyPassword2024", Level::Warning),
         ("Shop@admin1", Level::Warning),

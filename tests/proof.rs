@@ -328,9 +328,10 @@ fn a_container_reads_only_the_entries_that_it_mounts() {
 }
 
 #[test]
-fn base64_does_not_make_a_default_password_real() {
+fn a_password_that_no_generator_makes_is_a_warning() {
     let of = |password| levels("PG022", &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))]);
-    assert_eq!([of("cmVwLXBhc3M="), of("azdRMnhWOXBMbQ==")], [[Warning], [Error]]);
+    assert_eq!(["cmVwLXBhc3M=", "1111", "S3cureRedis!2025", "mySupeSecretPassword"].map(of), [[Warning]; 4]);
+    assert_eq!(of("azdRMnhWOXBMbQ=="), [Error]);
 }
 
 #[test]
@@ -351,4 +352,15 @@ fn the_parameters_of_postgresql_9_are_not_known() {
         levels("PG106", &[("postgresql.conf", &text)]).len()
     };
     assert_eq!(["9.1", "16"].map(of), [0, 1]);
+}
+
+#[test]
+fn an_overlay_may_pin_the_image_with_a_patch() {
+    let text = web(2, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    let of = |key: &str| {
+        let operation = format!("[{{op: replace, path: /spec/template/spec/containers/0/{key}, value: a}}]");
+        let list = format!("resources: [a.yaml]\npatches: [{{target: {{kind: Deployment}}, patch: '{operation}'}}]\n");
+        levels("K8002", &[("a.yaml", &text), ("kustomization.yaml", &list)])
+    };
+    assert_eq!(["image", "workingDir"].map(of), [[Info], [Warning]]);
 }

@@ -247,3 +247,11 @@ fn a_syntax_problem_blocks_only_if_a_program_meets_it_and_loses_something() {
     assert_eq!(level(&[("a.yaml", &format!("{head}{head}spec: {{type: NodePort}}\n"))]), [Warning]);
     assert_eq!(level(&[("a.json", "local a = import 'b';\n{\n  apiVersion: 'v1',\n  kind: a,\n}\n")]), []);
 }
+
+#[test]
+fn a_few_lost_requests_matter_only_where_many_people_wait() {
+    let (text, public) = (web(2, "", ""), ingress("shop.org"));
+    let of = |name, title| below(".", "K8103", &[(name, &text), ("b.yaml", &public), ("README.md", title)]);
+    assert_eq!([of("a.yaml", "# Home deliveries"), of("prod/stage/a.yaml", "")], [[Warning]; 2]);
+    assert_eq!([of("a.yaml", "# My home-ops"), of("staging/a.yaml", "")], [[Info]; 2]);
+}

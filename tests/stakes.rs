@@ -390,7 +390,7 @@ fn a_course_is_known_by_its_title_or_its_parts() {
         ("# kubernetes-course", Level::Info),
         ("# Learn K8s", Level::Info),
         ("# Course shop on Kubernetes", Level::Warning),
-        ("# My home Kubernetes lab", Level::Warning),
+        ("# Machine learning lab on Kubernetes", Level::Warning),
     ] {
         assert_eq!(levels("K8103", &[("a.yaml", &text), ("README.md", title)]), [level], "{title}");
     }

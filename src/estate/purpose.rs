@@ -118,6 +118,8 @@ pub struct Purposes<'a> {
     described: Vec<&'a str>,
     /// The directories whose README says that the project has ended, each with its final `/`.
     ended: Vec<&'a str>,
+    /// The directories whose README calls them a home lab, each with its final `/`.
+    homes: Vec<&'a str>,
     /// The files that install an extension of Kubernetes.
     bundles: BTreeSet<u32>,
     exercises: BTreeSet<u32>,
@@ -144,18 +146,17 @@ impl<'a> Purposes<'a> {
         let is_chart =
             |file: u32| estate.sources.get(file as usize).is_some_and(|own| own.text.starts_with("---\n# Source: "));
         let bundles = bundles.filter(|file| !is_chart(*file));
+        let directories = |has: fn(&Source) -> bool| {
+            estate.sources.iter().filter(|source| has(source)).map(|source| split(&source.name).0).collect()
+        };
         let (described, bundles) = (described.collect(), bundles.collect());
         let exercises = [variations, lessons, syllabus, units].iter().flat_map(|find| find(estate, places)).collect();
         Self {
             estate,
             places,
             described,
-            ended: estate
-                .sources
-                .iter()
-                .filter(|source| has_ended(source))
-                .map(|source| split(&source.name).0)
-                .collect(),
+            ended: directories(has_ended),
+            homes: directories(|source| title(source).is_some_and(names_a_home)),
             bundles,
             exercises,
             single_host: compose::single_host_files(estate),
@@ -182,6 +183,15 @@ impl<'a> Purposes<'a> {
         }
     }
 
+    /// Whether few people wait for the workloads of a file: they run in a home lab or on a staging system.
+    pub fn has_few_users(&self, file: u32) -> bool {
+        let Some(source) = self.estate.sources.get(file as usize) else { return false };
+        let mut names = self.places.own(file).iter().map(String::as_str).chain([split(&source.name).1]);
+        let is_staging =
+            names.clone().any(|name| has_word(name, "qa stage staging stg uat")) && !names.any(names_production);
+        is_staging || self.homes.iter().any(|above| source.name.starts_with(above))
+    }
+
     /// The purpose of a file; none where it may be in service.
     pub fn get(&self, file: u32) -> Option<Purpose> {
         let source = self.estate.sources.get(file as usize)?;
@@ -192,7 +202,7 @@ impl<'a> Purposes<'a> {
         let marked = DIRECTORIES.iter().find(|(_, names)| is_in(names));
         let marked = marked.map(|(purpose, _)| *purpose);
         // A directory `archive` that holds files itself may be an application of that name.
-        let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive"));
+        let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive archives"));
         let is_copy = COPIES.split(' ').any(|end| name.ends_with(end));
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
@@ -263,6 +273,12 @@ fn has_ended(source: &Source) -> bool {
     let mut head = source.text.lines().filter(|line| !line.trim().is_empty()).take(2).map(str::to_ascii_lowercase);
     split(&source.name).1.eq_ignore_ascii_case("README.md")
         && head.any(|line| FAREWELLS.iter().any(|words| line.contains(words)))
+}
+
+/// Whether a title names a home lab: `My homelab`, `home-ops`.
+fn names_a_home(title: &str) -> bool {
+    has_word(title, "homelab homeops")
+        || has_word(title, "home") && has_word(title, "cluster kubernetes lab operations ops")
 }
 
 /// Whether a title names a course or a lab by its subject: `Kubernetes course`, `learn-k8s`.

@@ -18,6 +18,9 @@ const ADVICE: [&str; 36] = [
     "K8103", "K8104", "K8105", "K8108", "LB003", "LB004", "LB006", "LB008", "PG024", "PG039", "PG040", "RD003",
 ];
 
+/// The part of that advice which only saves some requests during a rollout or a drain.
+const SMOOTHNESS: [&str; 9] = ["K8005", "K8007", "K8016", "K8017", "K8020", "K8021", "K8025", "K8032", "K8103"];
+
 /// Rules about load, data and access, which an example does not have to protect.
 const RISKS: [&str; 11] =
     ["K8008", "K8010", "K8011", "K8101", "K8102", "K8106", "PG101", "PG105", "RD018", "RD101", "RD102"];
@@ -29,7 +32,7 @@ const SCALING: [&str; 3] = ["K8010", "K8011", "K8106"];
 const OPERATIONS: [&str; 7] = ["PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
 
 /// Rules of these three lists that need no sign of service. They find a setting that misses its author's own aim.
-const SELF_DEFEATING: [&str; 9] = ["AL001", "AL002", "AL003", "AL018", "AL021", "K8017", "PG016", "PG018", "RD003"];
+const SELF_DEFEATING: [&str; 8] = ["AL001", "AL002", "AL003", "AL018", "AL021", "PG016", "PG018", "RD003"];
 
 /// Lowers the findings in these files by the purpose of each file, and where nothing shows that the file is in service.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
@@ -63,6 +66,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         }
         if needs_sign && found.level < below && !signs.speak_for(span.file) {
             lower(found, below, "nothing in the files shows that this system is in service");
+        } else if SMOOTHNESS.contains(&&*found.id) && purposes.has_few_users(span.file) {
+            lower(found, Level::Info, "few people depend on a home lab or a staging system");
         } else if SCALING.contains(&&*found.id) && found.level == Level::Error && estate.was_walked(span.file) {
             lower(found, Level::Warning, "the pods still serve; only their number is wrong");
         }

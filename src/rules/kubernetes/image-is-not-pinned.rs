@@ -13,7 +13,8 @@
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
 //! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
 //! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
-//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image` or `sed`.
+//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image` or `sed`,
+//! or if a kustomize patch may replace the image.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -74,6 +75,8 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 lower(&mut found, Level::Info, "nothing shows that users or data depend on this workload");
             } else if is_set_by(&commands, object, image) {
                 lower(&mut found, Level::Info, "a script sets the image during the deployment");
+            } else if !estate.is_whole() && estate.workloads().patches.may_write(object, &["image"]) {
+                lower(&mut found, Level::Info, "a patch may replace the image");
             } else if !estate.is_whole() && !said.insert((image.span.file, text_at(image, &[]))) {
                 found.level = Level::Info;
             }

@@ -9,7 +9,8 @@
 //! examples. A trivial password (`postgres`, `123abc`) usually belongs to a test setup, so it is reported as info, once per file.
 //! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
-//! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64.
+//! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64,
+//! and any password of fewer than eight characters.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //! The name of an S3 key and a guide's sample key are infos. So is a provider's token, key or webhook URL without a run of random characters.
 //!
@@ -265,7 +266,11 @@ fn is_plain(text: &str) -> bool {
 /// Whether a password says what it is for, also with signs for letters: `Shop@admin1`, `P@ssw0rd#7`. No generator makes such a one,
 /// and a file does not tell whether it guards anything.
 fn is_made_up(text: &str) -> bool {
-    let says = |text: &str| text.split(|c: char| !c.is_ascii_lowercase()).any(|word| word.len() >= 4 && is_plain(word));
+    let says = |text: &str| {
+        text.contains("password")
+            || text.contains("secret")
+            || text.split(|c: char| !c.is_ascii_lowercase()).any(|word| word.len() >= 4 && is_plain(word))
+    };
     let text = text.to_ascii_lowercase();
     text.len() <= 32
         && !text.contains("://")
@@ -296,7 +301,7 @@ fn level_of_one(text: &str) -> Level {
     let plain = is_plain(&stem.get(counted..).unwrap_or(stem).to_ascii_lowercase());
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
-        () if plain && !stem.is_empty() => Level::Warning,
+        () if plain && !stem.is_empty() || own.len() < 8 => Level::Warning,
         () if counts
             && (1..=if end.len() < 3 { 12 } else { 24 }).contains(&stem.len())
             && stem.bytes().all(|b| b.is_ascii_lowercase()) =>
