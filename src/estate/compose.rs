@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::objects::{at, text_at};
-use super::purpose::split;
+use super::places::split;
 use super::{Estate, File, Kind};
 use crate::document::{Node, Source, yaml};
 

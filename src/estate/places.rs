@@ -179,6 +179,11 @@ impl Places {
     }
 }
 
+/// The directory of a file with its final `/`, and its name.
+pub(super) fn split(path: &str) -> (&str, &str) {
+    path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
+}
+
 /// Whether the name of a workload, or of an image without its registry, says that it is made to show something.
 fn is_shown(name: &str) -> bool {
     const PARTS: [&str; 6] = ["demos", "example", "guestbook", "helloworld", "sample", "tutorial"];

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::{Object, at, list_at, objects, text_at, texts};
-use super::places::Places;
+use super::places::{Places, split};
 use super::{Estate, Kind, compose};
 use crate::document::{Node, Source, Span};
 
@@ -315,11 +315,6 @@ pub const RAW_TEXT: &str = "the file's ending suggests that no program reads it 
 /// Whether a name is that of a note, of saved output or of a generator's input.
 pub fn is_raw_text(name: &str) -> bool {
     [".txt", ".in", ".log"].iter().any(|end| name.ends_with(end))
-}
-
-/// The directory of a file with its final `/`, and its name.
-pub(super) fn split(path: &str) -> (&str, &str) {
-    path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
 }
 
 fn is_among(word: &str, words: &str) -> bool {

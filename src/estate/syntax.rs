@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::places::Places;
-use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, split};
+use super::places::{Places, split};
+use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
