@@ -481,3 +481,12 @@ fn in_hand_written_files_a_text_is_no_waiver_and_a_comment_is_one() {
     let said = shell.run(check).ends(1).err;
     assert!(said.contains("[K8002]") && !said.contains("waived") && !said.contains("BP17"), "{said}");
 }
+
+#[test]
+fn a_stray_bracket_makes_no_template() {
+    let shell = Shell::new();
+    for value in ["[serve]]", "[serve],", "[CRITICAL]: host down"] {
+        shell.write("all/a.yaml", &format!("apiVersion: v1\nkind: Service\nmetadata:\n  name: {value}\n"));
+        assert!(shell.run("check --files all").ends(1).err.contains("BP001"), "{value}");
+    }
+}

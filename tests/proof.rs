@@ -331,7 +331,7 @@ fn a_container_reads_only_the_entries_that_it_mounts() {
 fn a_password_that_no_generator_makes_is_a_warning() {
     let of = |password| levels("PG022", &[("redis.conf", &format!("port 6379\nrequirepass {password}\n"))]);
     assert_eq!(["cmVwLXBhc3M=", "1111", "S3cureRedis!2025", "mySupeSecretPassword"].map(of), [[Warning]; 4]);
-    assert_eq!(of("azdRMnhWOXBMbQ=="), [Error]);
+    assert_eq!(["azdRMnhWOXBMbQ==", "Xk9fQ2mZ7vLp4Rt8-secret"].map(of), [[Error]; 2]);
 }
 
 #[test]
@@ -341,7 +341,7 @@ fn a_placeholder_is_no_wrong_value() {
         levels("AL101", &[("a.yml", &rules)])
     };
     assert_eq!(["<%= p('wait') %>", "'%WAIT%'", "..."].map(of), [[Info]; 3]);
-    assert_eq!(of("5 minutes"), [Error]);
+    assert_eq!(["5 minutes", "5 {unit}s"].map(of), [[Error]; 2]);
 }
 
 #[test]

@@ -223,12 +223,17 @@ fn a_file_that_its_neighbours_replace_blocks_nothing() {
         below(".", "RD002", &[("redis.conf", bad), ("redis-1.conf", good), ("compose.yaml", &compose)])
     };
     assert_eq!(["redis.conf", "redis-1.conf", "other.conf"].map(mounting), [[Error], [Warning], [Error]]);
+    assert_eq!(mounting("other/redis-1.conf"), [Error], "a file of the same name elsewhere");
+    assert_eq!(mounting("redis-1.conf:/a\n      - source: ./redis.conf\n        target"), [Error], "the long form");
 }
 
 #[test]
 fn a_project_that_has_ended_blocks_nothing() {
     let of = |readme| below(".", "K8109", &[("a.yaml", OLD), ("README.md", readme)]);
     assert_eq!(of("# This project is no longer maintained\n"), [Info]);
+    assert_eq!(of("# Shop\n\n**DEPRECATED**\n"), [Info]);
+    assert_eq!(of("# Archived orders\nIt replaces the unmaintained setup.\n"), [Error]);
+    assert_eq!(below(".", "K8109", &[("prod/a.yaml", OLD), ("README.md", "# Deprecated\n")]), [Error]);
     assert_eq!(of("# Shop\n\nIt sells.\n\nThe flag --old is deprecated.\n"), [Error]);
 }
 
@@ -245,6 +250,9 @@ fn a_syntax_problem_blocks_only_if_a_program_meets_it_and_loses_something() {
     assert_eq!(level(&[("a.yaml", &broken), ("kustomization.yaml", "resources: [] # a.yaml\n")]), [Warning]);
     assert_eq!(level(&[("a.yaml", &format!("{head}spec:\nspec: {{type: NodePort}}\n"))]), [Info]);
     assert_eq!(level(&[("a.yaml", &format!("{head}{head}spec: {{type: NodePort}}\n"))]), [Warning]);
+    let rules = "groups:\n- name: a\n  rules: [\n";
+    assert_eq!(level(&[("a.yml", rules), ("kustomization.yaml", "resources: []\n")]), [Error], "it is no manifest");
+    assert_eq!(level(&[("prod/a.yaml", &broken), ("prod/kustomization.yaml", "resources: []\n")]), [Error]);
     assert_eq!(level(&[("a.json", "local a = import 'b';\n{\n  apiVersion: 'v1',\n  kind: a,\n}\n")]), []);
 }
 
@@ -254,4 +262,10 @@ fn a_few_lost_requests_matter_only_where_many_people_wait() {
     let of = |name, title| below(".", "K8103", &[(name, &text), ("b.yaml", &public), ("README.md", title)]);
     assert_eq!([of("a.yaml", "# Home deliveries"), of("prod/stage/a.yaml", "")], [[Warning]; 2]);
     assert_eq!([of("a.yaml", "# My home-ops"), of("staging/a.yaml", "")], [[Info]; 2]);
+}
+
+#[test]
+fn a_gap_in_a_published_manifest_is_an_info() {
+    let text = "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {externalName: <host-name>}\n";
+    assert_eq!([".", "./prod/a.yaml"].map(|root| below(root, "RD003", &[("prod/a.yaml", text)])), [[Info], [Warning]]);
 }

@@ -35,6 +35,7 @@ impl Estate {
     fn with(&self, files: Vec<Arc<File>>) -> Self {
         Self {
             named: Arc::clone(&self.named),
+            walked: Arc::clone(&self.walked),
             shared: Arc::clone(&self.shared),
             ..Self::of_files(Arc::clone(&self.sources), files)
         }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::kustomize::plain;
 use super::objects::{at, text_at};
 use super::places::split;
 use super::{Estate, File, Kind};
@@ -43,19 +44,30 @@ pub(super) fn single_host_files(estate: &Estate) -> BTreeSet<u32> {
     files
 }
 
-/// The files that no Compose file names, although one names a file of the same kind in the same directory.
+/// The files that no Compose file mentions, although one mounts a file of the same kind in the same directory.
 pub(crate) fn unmounted_files(estate: &Estate) -> BTreeSet<u32> {
     let composes = estate.search("Compose files", |source| {
         split(&source.name).1.contains("compose") && source.text.contains("services:")
     });
-    // Only the left side of `./redis-1.conf:/etc/redis.conf` is a file of the repository.
-    let mounts = composes.iter().flat_map(|(source, _)| source.text.lines()).filter_map(|line| line.split_once(":/"));
-    let named: BTreeSet<&str> = mounts.map(|(left, _)| split(left).1).collect();
-    let place = |file: &File| split(estate.sources.get(file.index as usize).map_or("", |source| &source.name));
-    let of_hosts = estate.files.iter().filter(|file| file.kind != Kind::Kubernetes);
-    let (mounted, others): (Vec<_>, Vec<_>) = of_hosts.partition(|file| named.contains(place(file).1));
-    let groups: BTreeSet<_> = mounted.iter().map(|file| (place(file).0, file.kind)).collect();
-    others.iter().filter(|file| groups.contains(&(place(file).0, file.kind))).map(|file| file.index).collect()
+    let (mut mounted, mut mentioned) = (BTreeSet::new(), BTreeSet::new());
+    for (source, _) in composes {
+        for word in source.text.split(|c: char| c.is_whitespace() || "\"'[],".contains(c)) {
+            // Only the left side of `./redis-1.conf:/etc/redis.conf` is a file of the repository.
+            let left = word.split(':').next().unwrap_or(word);
+            mentioned.insert(split(left).1);
+            mounted.extend(left.starts_with('.').then(|| plain(&format!("{}{left}", split(&source.name).0))));
+        }
+    }
+    let path = |file: &File| estate.sources.get(file.index as usize).map_or("", |source| &source.name);
+    let group = |file: &File| (split(path(file)).0, file.kind);
+    let of_hosts = || estate.files.iter().filter(|file| file.kind != Kind::Kubernetes);
+    let groups: BTreeSet<_> =
+        of_hosts().filter(|file| mounted.contains(&plain(path(file)))).map(|file| group(file)).collect();
+    let is_left_out = |file: &File| {
+        let (directory, name) = split(path(file));
+        groups.contains(&group(file)) && !mentioned.contains(name) && !mounted.contains(&plain(directory))
+    };
+    of_hosts().filter(|file| is_left_out(file)).map(|file| file.index).collect()
 }
 
 /// The directory of a Vagrantfile that defines machines. An inventory or a published role shows that the files serve other hosts too.

@@ -118,7 +118,7 @@ fn is_kustomization(object: Object<'_>) -> bool {
 }
 
 /// A path without `.` and `..`.
-fn plain(path: &str) -> String {
+pub(super) fn plain(path: &str) -> String {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
         match part {

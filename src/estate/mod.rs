@@ -76,7 +76,7 @@ pub struct Estate {
     /// How many directories at the front of each source's name somebody named; empty where nobody said so.
     named: Arc<Vec<usize>>,
     /// The files that were found in a named directory and not named themselves.
-    walked: BTreeSet<u32>,
+    walked: Arc<BTreeSet<u32>>,
     /// What was derived from the sources so far.
     shared: Arc<search::Shared>,
 }
@@ -116,7 +116,8 @@ impl Estate {
         };
         self.named = Arc::new(self.sources.iter().map(depth).collect());
         let files = self.sources.iter().zip(0u32..);
-        self.walked = files.filter(|(source, _)| !roots.contains(&parts(&source.name))).map(|(_, file)| file).collect();
+        let walked = files.filter(|(source, _)| !roots.contains(&parts(&source.name)));
+        self.walked = Arc::new(walked.map(|(_, file)| file).collect());
         let mut problems = std::mem::take(&mut self.problems);
         syntax::weigh(&self, &mut problems);
         self.problems = problems;

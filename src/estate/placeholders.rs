@@ -9,10 +9,12 @@ pub(crate) fn has_placeholder(line: &str) -> bool {
             value.strip_prefix(mark).and_then(|rest| rest.split_once(mark)).is_some_and(|(name, _)| is_name(name))
         })
     };
+    // A stray bracket or comma after a list is a typing mistake.
+    let continues = |rest: &str| rest.trim_start_matches(['-', '_', '.', ':', '/']).starts_with(char::is_alphanumeric);
     let begins_with_gap = |word: &str| {
         [('{', '}'), ('[', ']')].iter().any(|(open, close)| {
             let gap = word.strip_prefix(*open).and_then(|rest| rest.split_once(*close));
-            gap.is_some_and(|(name, rest)| is_name(name) && !rest.is_empty())
+            gap.is_some_and(|(name, rest)| is_name(name) && continues(rest))
         })
     };
     line.contains("<%")
@@ -24,7 +26,10 @@ pub(crate) fn has_placeholder(line: &str) -> bool {
 pub(crate) fn is_placeholder(value: &str) -> bool {
     let value = value.trim().trim_matches(['"', '\'']);
     let is_variable = value.strip_prefix('$').is_some_and(|name| is_name(name.trim_matches(['{', '}', '(', ')'])));
-    value == "..." || is_variable || !value.contains('\n') && has_placeholder(value)
+    value == "..."
+        || is_variable
+        || value.contains("<%")
+        || !value.contains(char::is_whitespace) && has_placeholder(value)
 }
 
 fn is_name(text: &str) -> bool {

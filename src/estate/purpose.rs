@@ -53,7 +53,7 @@ const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
 const DIRECTORIES: [(Purpose, &str); 3] = [
     (Purpose::Retired, "archived attic deprecated disabled obsolete old unused"),
-    (Purpose::Development, "dev development doc docs hack kind learning local testing"),
+    (Purpose::Development, "dev development doc docs hack kind local testing"),
     (Purpose::Vendored, VENDORED),
 ];
 /// Names of directories that hold other projects.
@@ -81,9 +81,7 @@ const STUDY: &str = "bootcamp course courses lab labs learn learning practice st
 /// The subjects of such courses.
 const SUBJECTS: &str = "devops docker k8s kubernetes patroni postgres postgresql prometheus redis sentinel";
 /// How an author says that a file is not for production.
-const DISCLAIMERS: [&str; 14] = [
-    "# unfinished",
-    "# work in progress",
+const DISCLAIMERS: [&str; 12] = [
     "demo only",
     "demo purposes",
     "demonstration purposes",
@@ -97,16 +95,8 @@ const DISCLAIMERS: [&str; 14] = [
     "only for testing",
     "testing only",
 ];
-/// How the start of a README says that its project has ended.
-const FAREWELLS: [&str; 7] = [
-    "# archived",
-    "# deprecated",
-    "end of project",
-    "project is deprecated",
-    "no longer maintained",
-    "repository is deprecated",
-    "unmaintained",
-];
+/// How a README says that its project has ended.
+const FAREWELLS: [&str; 5] = ["archived", "deprecated", "end of project", "no longer maintained", "unmaintained"];
 /// Words that mark production.
 const PRODUCTION: &str = "prd prod production";
 
@@ -217,9 +207,9 @@ impl<'a> Purposes<'a> {
             {
                 Some(Purpose::Legacy)
             }
-            () if self.ended.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Legacy),
             // A course has a lesson about production, too.
             () if says(PRODUCTION) && !self.is_exercise(file) => None,
+            () if self.ended.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Legacy),
             () if self.copies.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Copied),
             () if self.places.is_marked_sample(file) && !says("test") || says(EXAMPLE) => Some(Purpose::Example),
             () if self.described.iter().any(|above| source.name.starts_with(above)) => Some(Purpose::Described),
@@ -229,9 +219,7 @@ impl<'a> Purposes<'a> {
             () if self.unpublished.contains(&file) => Some(Purpose::Unpublished),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
             () if self.places.is_sample(file) => Some(Purpose::Trial),
-            () if says(LOCAL) || ["-dev.", "-kind.", "-test."].iter().any(|end| name.contains(end)) => {
-                Some(Purpose::Development)
-            }
+            () if says(LOCAL) || ["-dev.", "-kind."].iter().any(|end| name.contains(end)) => Some(Purpose::Development),
             () if self.bundles.contains(&file)
                 || directories.iter().any(|own| is_unpacked_release(own))
                 || name.starts_with("upstream.")
@@ -268,11 +256,19 @@ pub(super) fn title(source: &Source) -> Option<&str> {
     head.find(|line| line.starts_with("# "))
 }
 
-/// Whether a file is a README whose first lines say that the project has ended.
+/// Whether a file is a README that begins with the end of its project: as a whole line, or in a sentence about "this project".
 fn has_ended(source: &Source) -> bool {
     let mut head = source.text.lines().filter(|line| !line.trim().is_empty()).take(2).map(str::to_ascii_lowercase);
-    split(&source.name).1.eq_ignore_ascii_case("README.md")
-        && head.any(|line| FAREWELLS.iter().any(|words| line.contains(words)))
+    let says_so = |line: String| {
+        let line = line.replace(":warning:", "");
+        let bare = line.trim_matches(|c: char| !c.is_ascii_alphabetic());
+        let of_itself =
+            ["this project is ", "this repo is ", "this repository is "].map(|start| bare.split_once(start));
+        FAREWELLS
+            .iter()
+            .any(|words| bare == *words || of_itself.iter().flatten().any(|(_, rest)| rest.starts_with(words)))
+    };
+    split(&source.name).1.eq_ignore_ascii_case("README.md") && head.any(says_so)
 }
 
 /// Whether a title names a home lab: `My homelab`, `home-ops`.

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::places::{Places, split};
-use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text};
+use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, names_production};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
@@ -27,6 +27,9 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let lists =
         estate.sources.iter().filter_map(|source| Some((source.name.rsplit_once("kustomization.y")?.0, source)));
     let lists: BTreeMap<&str, &Source> = lists.collect();
+    let has_branch = |line: &str| line.trim_start().starts_with("#@ if");
+    let of_ytt = estate.matching("ytt templates", |source| source.text.lines().any(has_branch));
+    let manifests = estate.matching("manifests", |source| source.text.contains("apiVersion"));
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
@@ -35,7 +38,7 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
             (Level::Info, "the file is test data")
-        } else if source.text.lines().any(|line| line.trim_start().starts_with("#@ if")) {
+        } else if of_ytt.binary_search(&span.file).is_ok() {
             (Level::Info, "the file is a ytt template, whose branches may exclude each other")
         } else if is_raw_text(&source.name) {
             (Level::Info, RAW_TEXT)
@@ -61,7 +64,11 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Warning, "the file is an example or a test")
         } else if purposes.get(span.file) == Some(Purpose::Legacy) {
             (Level::Warning, LEGACY_FILE)
-        } else if !places.is_built(span.file) && is_left_out(&lists, &source.name) {
+        } else if manifests.binary_search(&span.file).is_ok()
+            && !places.is_built(span.file)
+            && !names_production(&source.name)
+            && is_left_out(&lists, &source.name)
+        {
             (Level::Warning, "the Kustomization beside the file does not list it")
         } else {
             continue;

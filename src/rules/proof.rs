@@ -79,7 +79,7 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             && lists.iter().any(|list| covers(list, name(span)))
         {
             lower(found, Level::Warning, "no Kustomization beside or above the file lists it");
-        } else if found.id != "PG022" && found.level == Level::Error && unmounted.contains(&span.file) {
+        } else if may_be_spare && found.id != "PG022" && found.level == Level::Error && unmounted.contains(&span.file) {
             lower(found, Level::Warning, "Compose mounts the files beside this one, but not this one");
         } else if found.id != "PG022" && is_raw_text(name(span)) {
             lower(found, Level::Warning, RAW_TEXT);
@@ -96,7 +96,7 @@ fn places_of(found: &Diagnostic) -> impl Iterator<Item = Span> {
 /// Whether the Kustomization in a directory would list a file that is in use: the file is in or below it, or beside a `base`.
 fn covers(list: &str, path: &str) -> bool {
     let beside = list.strip_suffix("/base/").and_then(|parent| path.strip_prefix(parent)?.strip_prefix('/'));
-    path.starts_with(list) || beside.is_some_and(|name| !name.contains('/'))
+    path.starts_with(list) || beside.is_some_and(|name| !name.contains('/')) && !names_production(path)
 }
 
 /// Whether several directories beside that of a file have a Kustomization. `lists` has those directories, each with its final `/`.

@@ -2,8 +2,8 @@
 //!
 //! # What it finds
 //! The labels of a PrometheusRule do not match the `ruleSelector` of any Prometheus or ThanosRuler in the files. The rule reports
-//! nothing if the files contain neither, if one of them selects everything, if a Kustomization adds labels, or if they
-//! mention the chart kube-prometheus-stack, which makes a Prometheus of its own.
+//! nothing if the files contain neither, if one of them selects everything, or if a Kustomization adds labels.
+//! The finding is an info if the files install the chart kube-prometheus-stack, which makes a Prometheus of its own.
 //!
 //! # Why it matters
 //! The cluster accepts the object, but none of its alerts is loaded.
@@ -40,10 +40,7 @@ pub static RULE: Rule = Rule {
 fn find_unselected_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let loading: Vec<Object<'_>> = of_kind(estate, "Prometheus").chain(of_kind(estate, "ThanosRuler")).collect();
     let relabels = |object: Object<'_>| ["commonLabels", "labels"].iter().any(|key| object.node.get(key).is_some());
-    if loading.is_empty()
-        || of_kind(estate, "Kustomization").any(relabels)
-        || estate.mentions(&["kube-prometheus-stack"])
-    {
+    if loading.is_empty() || of_kind(estate, "Kustomization").any(relabels) {
         return;
     }
     for rules in of_kind(estate, "PrometheusRule") {
@@ -61,15 +58,18 @@ fn find_unselected_rules(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         let Some(selector) = near.first().copied().flatten() else { continue };
         let place = at(rules.node, &["metadata"]).and_then(|metadata| metadata.entry("labels"));
-        findings.push(
-            RULE.finding(
+        let mut found = RULE
+            .finding(
                 place.map_or_else(|| rules.place(), |entry| Place::Span(entry.key_span)),
                 format!("no Prometheus loads the rules of `{}`", rules.name().escape_debug()),
             )
             .label("the labels do not match the selector")
             .also(Place::Span(selector.span), "this selects the rules to load")
             .because("the cluster accepts the object, but none of its alerts is loaded")
-            .fix("add the labels that `ruleSelector` requires"),
-        );
+            .fix("add the labels that `ruleSelector` requires");
+        if estate.mentions(&["chart: kube-prometheus-stack", "name: kube-prometheus-stack"]) {
+            lower(&mut found, Level::Info, "the Prometheus of kube-prometheus-stack may load them");
+        }
+        findings.push(found);
     }
 }

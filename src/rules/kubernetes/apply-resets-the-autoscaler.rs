@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! `spec.replicas` is above zero on a workload that a HorizontalPodAutoscaler or KEDA ScaledObject in the same namespace scales.
-//! Zero disables autoscaling and may be intended. K8102 covers workloads that must not scale because their pods share a
+//! Zero disables autoscaling and may be intended, and so may an autoscaler that allows only that count.
+//! K8102 covers workloads that must not scale because their pods share a
 //! single-node volume.
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
@@ -54,6 +55,9 @@ fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if scaler.object.namespace() != workload.object.namespace()
             || estate.places().is_input(node.span.file)
             || single(estate, workload).is_some()
+            || [scaler.least(), scaler.most()]
+                .iter()
+                .all(|bound| bound.as_ref().is_some_and(|(count, _)| *count == replicas))
         {
             continue;
         }

@@ -271,8 +271,12 @@ fn is_made_up(text: &str) -> bool {
             || text.contains("secret")
             || text.split(|c: char| !c.is_ascii_lowercase()).any(|word| word.len() >= 4 && is_plain(word))
     };
+    // A generated part switches between digits and letters again and again.
+    let is_random =
+        text.as_bytes().windows(2).filter(|two| two[0].is_ascii_digit() && two[1].is_ascii_alphabetic()).count() > 3;
     let text = text.to_ascii_lowercase();
-    text.len() <= 32
+    !is_random
+        && text.len() <= 32
         && !text.contains("://")
         && (says(&text) || says(&text.replace('@', "a").replace('0', "o").replace('3', "e")))
 }

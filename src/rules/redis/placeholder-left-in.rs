@@ -8,6 +8,7 @@
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
+//! In a directory, a manifest's value in angle brackets is an info: published manifests leave such gaps on purpose.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
 //! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
@@ -80,7 +81,9 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let is_form =
                 found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager || is_called_a_template(estate, file);
             for (key, node, mut found) in found {
-                if is_form || addresses_the_reader(estate, node) {
+                let is_gap =
+                    file.kind == Kind::Kubernetes && text_at(node, &[]).is_some_and(|text| text.starts_with('<'));
+                if is_form || is_gap && estate.was_walked(file.index) || addresses_the_reader(estate, node) {
                     lower(&mut found, Level::Info, "the value looks meant to be filled in at installation");
                 } else if text_at(node, &[]).is_some_and(|text| text.trim().contains('\n')) {
                     lower(&mut found, Level::Info, "the word may be in a comment or an unused part of this text");
