@@ -13,20 +13,47 @@ type Paths = &'static [&'static [&'static str]];
 /// Only the labels of namespaces, Services and workloads select anything or decide a finding.
 const LABELS: &[&str] = &["metadata", "labels"];
 
+/// What refers to no other object in the `spec` of a pod.
+const OF_PODS: Paths = &[
+    &["automountServiceAccountToken"],
+    &["containers", "lifecycle", "preStop", "sleep"],
+    &["containers", "resources"],
+    &["containers", "securityContext"],
+    &["enableServiceLinks"],
+    &["securityContext"],
+    &["terminationGracePeriodSeconds"],
+    &["tolerations"],
+    &["topologySpreadConstraints", "matchLabelKeys"],
+    &["topologySpreadConstraints", "maxSkew"],
+    &["topologySpreadConstraints", "nodeTaintsPolicy"],
+    &["topologySpreadConstraints", "whenUnsatisfiable"],
+    &["volumes", "emptyDir"],
+];
+
 /// What refers to no other object, by kind.
 fn unread(kind: &str) -> Paths {
     match kind {
-        "ConfigMap" | "PodDisruptionBudget" | "ServiceAccount" => &[LABELS],
+        "ConfigMap" => &[LABELS],
         "Deployment" => &[
+            &["spec", "progressDeadlineSeconds"],
+            &["spec", "revisionHistoryLimit"],
             &["spec", "strategy"],
-            &["spec", "template", "spec", "securityContext"],
-            &["spec", "template", "spec", "tolerations"],
-            &["spec", "template", "spec", "containers", "securityContext"],
+            &["spec", "template", "metadata", "annotations"],
         ],
         "HorizontalPodAutoscaler" => &[LABELS, &["spec", "behavior"], &["spec", "metrics"]],
         "NetworkPolicy" => &[LABELS, &["spec", "ingress", "ports"], &["spec", "egress", "ports"]],
+        "PodDisruptionBudget" => &[LABELS, &["spec", "unhealthyPodEvictionPolicy"]],
         "PrometheusRule" => &[&["spec"]],
-        "ServiceMonitor" => &[LABELS, &["spec", "endpoints", "relabelings"]],
+        "Service" => &[&["spec", "ports", "appProtocol"], &["spec", "trafficDistribution"]],
+        "ServiceAccount" => &[LABELS, &["automountServiceAccountToken"]],
+        "ServiceMonitor" => &[
+            LABELS,
+            &["spec", "endpoints", "honorLabels"],
+            &["spec", "endpoints", "interval"],
+            &["spec", "endpoints", "path"],
+            &["spec", "endpoints", "relabelings"],
+            &["spec", "endpoints", "scrapeTimeout"],
+        ],
         _ => &[],
     }
 }
@@ -49,12 +76,20 @@ fn prune_object(object: &mut Node<'_>) {
     }
     paths.iter().for_each(|path| object.remove(path));
     object.remove(&["metadata", "annotations", EPOCH]);
+    if object.at(&["metadata", "annotations"]).is_some_and(|rest| rest.entries().is_empty()) {
+        object.remove(&["metadata", "annotations"]);
+    }
+    if let Some(pod) = object.at_mut(&["spec", "template", "spec"]) {
+        prune_pod(pod);
+    }
+}
+
+fn prune_pod(pod: &mut Node<'_>) {
+    OF_PODS.iter().for_each(|path| pod.remove(path));
     for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
         for key in ["failureThreshold", "periodSeconds", "timeoutSeconds"] {
-            object.remove(&["spec", "template", "spec", "containers", probe, key]);
+            pod.remove(&["containers", probe, key]);
         }
-    }
-    for key in ["matchLabelKeys", "maxSkew", "nodeTaintsPolicy", "whenUnsatisfiable"] {
-        object.remove(&["spec", "template", "spec", "topologySpreadConstraints", key]);
+        pod.remove(&["containers", probe, "httpGet", "path"]);
     }
 }

@@ -63,6 +63,14 @@ impl<'a> Node<'a> {
         }
     }
 
+    /// The value at the end of a path of keys, to change it.
+    pub(super) fn at_mut(&mut self, path: &[&str]) -> Option<&mut Self> {
+        path.iter().try_fold(self, |node, key| match &mut node.value {
+            Value::Map(entries) => entries.iter_mut().find(|(known, _)| known.text == *key).map(|(_, value)| value),
+            _ => None,
+        })
+    }
+
     /// Drops what the values of a map hold, and keeps its keys.
     pub(super) fn empty(&mut self, key: &str) {
         if let Value::Map(entries) = &mut self.value
