@@ -64,9 +64,11 @@ fn samples_side_by_side_are_judged_by_themselves() {
 #[test]
 fn objects_without_a_line_between_them_are_one_problem() {
     let text = "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n".repeat(2);
-    let estate = Estate::read([("a.yaml".to_owned(), text)]);
+    let estate = Estate::read([("a.yaml".to_owned(), text.clone())]);
     let titles: Vec<&str> = estate.problems.iter().map(|problem| &*problem.title).collect();
     assert_eq!(titles, ["two documents are glued together"]);
+    let estate = Estate::read([("a.yaml".to_owned(), text + "spec: {finalizers: []}\n")]);
+    assert_eq!(estate.problems[0].title, "the first lines of the object are repeated");
 }
 
 #[test]

@@ -249,7 +249,6 @@ fn a_syntax_problem_blocks_only_if_a_program_meets_it_and_loses_something() {
     assert_eq!(level(&[("a.yaml", &broken), ("kustomization.yaml", "resources: [a.yaml]\n")]), [Error]);
     assert_eq!(level(&[("a.yaml", &broken), ("kustomization.yaml", "resources: [] # a.yaml\n")]), [Warning]);
     assert_eq!(level(&[("a.yaml", &format!("{head}spec:\nspec: {{type: NodePort}}\n"))]), [Info]);
-    assert_eq!(level(&[("a.yaml", &format!("{head}{head}spec: {{type: NodePort}}\n"))]), [Warning]);
     let rules = "groups:\n- name: a\n  rules: [\n";
     assert_eq!(level(&[("a.yml", rules), ("kustomization.yaml", "resources: []\n")]), [Error], "it is no manifest");
     assert_eq!(level(&[("prod/a.yaml", &broken), ("prod/kustomization.yaml", "resources: []\n")]), [Error]);

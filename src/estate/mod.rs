@@ -39,7 +39,7 @@ use std::sync::Arc;
 
 use rayon::prelude::*;
 
-use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Node, NodeKind, Source, yaml};
 
 pub(crate) use embedded::decoded;
@@ -240,15 +240,10 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let told = problems.into_iter().filter_map(|problem| match key(&problem) {
         None => Some(problem),
         own if own == first && repeats_head(source, &problem) => Some(
-            Diagnostic::new(
-                "BP002",
-                Level::Warning,
-                problem.primary.place,
-                "the first lines of the object are repeated",
-            )
-            .label("they begin again here")
-            .because("a strict reader rejects duplicate keys")
-            .fix("remove the lines above this one"),
+            Diagnostic::error("BP002", problem.primary.place, "the first lines of the object are repeated")
+                .label("they begin again here")
+                .because("a strict reader rejects duplicate keys")
+                .fix("remove the first copy of these lines"),
         ),
         own if own == first => Some(
             Diagnostic::error("BP002", problem.primary.place, "two documents are glued together")
