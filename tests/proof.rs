@@ -364,3 +364,30 @@ fn an_overlay_may_pin_the_image_with_a_patch() {
     };
     assert_eq!(["image", "workingDir"].map(of), [[Info], [Warning]]);
 }
+
+#[test]
+fn an_apply_resets_nothing_if_the_autoscaler_allows_one_count() {
+    let found = |most: u8| {
+        let scaler = format!(
+            "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: web}}\n\
+             spec: {{minReplicas: 2, maxReplicas: {most}, scaleTargetRef: {{kind: Deployment, name: web}}}}\n"
+        );
+        levels("K8010", &[("a.yaml", &(web(2, "", "") + &scaler))]).len()
+    };
+    assert_eq!([2, 9].map(found), [0, 1]);
+}
+
+#[test]
+fn the_id_of_an_access_key_is_not_its_secret() {
+    let of = |key| levels("PG022", &[("pgbackrest.conf", &format!("[global]\n{key}=Xk9fQ2mZ7vLp4Rt8Wn3c\n"))]);
+    assert_eq!(["repo1-s3-key", "repo1-s3-key-secret"].map(of), [[Info], [Error]]);
+}
+
+#[test]
+fn a_chart_may_load_the_rules_but_a_mention_of_it_does_not() {
+    let text = "apiVersion: monitoring.coreos.com/v1\nkind: Prometheus\nmetadata: {name: a}\n\
+                spec: {ruleSelector: {matchLabels: {role: alerts}}}\n---\n\
+                apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata: {name: a}\nspec: {groups: []}\n";
+    let of = |other| levels("AL105", &[("a.yaml", text), ("b.yaml", other)]);
+    assert_eq!(["chart: kube-prometheus-stack\n", "# not kube-prometheus-stack\n"].map(of), [[Info], [Warning]]);
+}

@@ -2,14 +2,14 @@
 //!
 //! # What it finds
 //! `spec.replicas` is above zero on a workload that a HorizontalPodAutoscaler or KEDA ScaledObject in the same namespace scales.
-//! Zero disables autoscaling and may be intended, and so may an autoscaler that allows only that count.
+//! Zero disables autoscaling and may be intended. The rule skips an autoscaler whose minimum and maximum both equal `replicas`.
 //! K8102 covers workloads that must not scale because their pods share a
 //! single-node volume.
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
 //! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
-//! It is also a warning if a Kustomization lists only one of the two objects, for a data store with one pod, and in a directory
-//! of hand-written files.
+//! It is also a warning if a Kustomization lists only one of the two objects, for a data store with one pod, and if you
+//! name a directory instead of the file.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
 //!
 //! # Why it matters

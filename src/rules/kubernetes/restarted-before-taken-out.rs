@@ -9,7 +9,8 @@
 //! failures. The rule reports only if liveness always fails first: its latest time is before the earliest time of readiness. A
 //! liveness probe with its own `terminationGracePeriodSeconds` is exempt, because it fences a process that must stop. The rule
 //! skips examples, tests and fields that a kustomize patch in the files may change. The finding is an info for a workload with
-//! at most one pod, because no other pod can take its requests. It is also an info if only liveness runs a certain command.
+//! at most one pod, because no other pod can take its requests.
+//! It is also an info if the liveness probe runs a command that the readiness probe does not run: a slow pod may still pass it.
 //!
 //! # Why it matters
 //! A slow pod needs less load, and a failed readiness probe gives it that. A restart discards its work and caches and moves its

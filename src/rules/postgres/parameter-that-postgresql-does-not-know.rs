@@ -3,7 +3,7 @@
 //! # What it finds
 //! A name in `parameters`, in a postgresql.conf, in a patroni.yml or in a Cluster of CloudNativePG, that no release of PostgreSQL
 //! since 9.3 has. Names with a dot belong to extensions and are always accepted. A file with many unknown names is skipped,
-//! because it is not a PostgreSQL file, and so is one for PostgreSQL 9.
+//! because it is not a PostgreSQL file. The rule reports no unknown name in a file for PostgreSQL 9.
 //! The rule also reports a removed parameter if the version is known, from the blueprint, an
 //! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
 //! `wal_keep_segments` by itself.

@@ -12,7 +12,8 @@
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64,
 //! and any password of fewer than eight characters.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
-//! The name of an S3 key and a guide's sample key are infos. So is a provider's token, key or webhook URL without a run of random characters.
+//! An S3 access key ID is an info, and so is a guide's sample key.
+//! So is a provider's token, key or webhook URL without a run of random characters.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
