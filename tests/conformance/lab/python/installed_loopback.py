@@ -104,7 +104,7 @@ def main(work):
     as_locked(tree)
     redis_fails_over(tree)
     cluster = Installed(tree / "home/patroni/main")
-    few = ("switchover", "leader lost (kill -9 of Patroni and PostgreSQL)") if os.environ.get("HAGEN_SHORT") else None
+    few = ("leader lost (kill -9 of Patroni and PostgreSQL)",) if os.environ.get("HAGEN_SHORT") else None
     faults.run(cluster, lambda: is_complete(cluster), patroni_bin(), 1, few, [])
 
 

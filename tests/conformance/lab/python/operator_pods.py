@@ -118,11 +118,11 @@ def install(region, port):
         api.kubectl("create", "--validate=false", *missing)
     wait(f"{region.name} has the operator's kinds", 180, lambda: api.kubectl("wait", "--for=condition=Established", "--timeout=10s", "crd", "--all"))
     api.call("PATCH", "/api/v1/namespaces/cnpg-system?fieldManager=lab", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "cnpg-system"}}, APPLY)
-    queries = yaml.safe_load((where["operator"] / "default-monitoring.yaml").read_text(encoding="utf-8"))
+    queries = yaml.load((where["operator"] / "default-monitoring.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader)
     queries["metadata"]["name"] = "cnpg-default-monitoring"
     api.call("POST", "/api/v1/namespaces/cnpg-system/configmaps", queries)
     authority = base64.b64encode(region.lab.store.trust.read_bytes()).decode()
-    for hooks in yaml.safe_load_all((where["operator"] / "manifests.yaml").read_text(encoding="utf-8")):
+    for hooks in yaml.load_all((where["operator"] / "manifests.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader):
         hooks["metadata"]["name"] = f"cnpg-{hooks['metadata']['name']}"
         for hook in hooks["webhooks"]:
             hook["clientConfig"] = {"url": f"https://localhost:{port}{hook['clientConfig']['service']['path']}", "caBundle": authority}

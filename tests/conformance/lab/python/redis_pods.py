@@ -79,7 +79,7 @@ class Pods:
         self.scratch.chmod(0o755)
         self.objects = {}
         with open(manifest, encoding="utf-8") as file:
-            for thing in filter(None, yaml.safe_load_all(file)):
+            for thing in filter(None, yaml.load_all(file, yaml.CSafeLoader)):
                 self.objects.setdefault(thing["kind"], {})[thing["metadata"]["name"]] = thing
         self.path, self.roles = pathlib.Path(roles), json.loads(pathlib.Path(roles).read_text())
         self.names = list(self.objects["StatefulSet"])

@@ -359,10 +359,8 @@ def trial(manifest, roles):
     pods, figures = StorePods(manifest, roles), {"store": roles.parent.name}
     try:
         starts(pods, figures)
-        renewed(pods, figures)
-        lost(pods, figures)
-        handed(pods, figures)
-        broken(pods, figures)
+        for fault in [lost] if os.environ.get("HAGEN_SHORT") else [renewed, lost, handed, broken]:
+            fault(pods, figures)
         if any("backup" in name for name in pods.objects["CronJob"]):
             restored(pods, figures)
         wait_for(lambda: Writer(pods, "").primary())

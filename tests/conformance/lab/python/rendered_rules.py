@@ -60,7 +60,7 @@ class Rules:
         self.files = sorted(pathlib.Path(directory).glob("*.rules.yaml"))
         self.alerts, self.records = [], []
         for path in self.files:
-            for group in yaml.safe_load(path.read_text())["groups"]:
+            for group in yaml.load(path.read_text(), yaml.CSafeLoader)["groups"]:
                 interval = seconds(group["interval"])
                 for rule in group["rules"]:
                     if "alert" in rule:

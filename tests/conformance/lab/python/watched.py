@@ -29,7 +29,7 @@ class Watched:
     def __init__(self, out):
         self.region = next(out.glob("*/alerts/prometheus.yaml")).parent.parent
         self.alerts = self.region / "alerts"
-        self.configuration = yaml.safe_load((self.alerts / "prometheus.yaml").read_text())
+        self.configuration = yaml.load((self.alerts / "prometheus.yaml").read_text(), yaml.CSafeLoader)
         self.alertmanager = out / "global/alerts/alertmanager.yaml"
         self.rules = Rules(self.alerts)
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="hagen-alerts-"))
@@ -64,7 +64,7 @@ class Watched:
     def start_receivers(self):
         """Where alerts and the results of jobs go: they must be there before whoever sends them."""
         self.receiver = Receiver("127.0.0.63", 9099)
-        for receiver in yaml.safe_load(self.alertmanager.read_text())["receivers"]:
+        for receiver in yaml.load(self.alertmanager.read_text(), yaml.CSafeLoader)["receivers"]:
             for chat in receiver.get("slack_configs", ()):
                 file = pathlib.Path(chat["api_url_file"])
                 file.parent.mkdir(parents=True, exist_ok=True)
