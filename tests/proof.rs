@@ -81,8 +81,10 @@ fn a_command_that_discards_wal_is_reported_instead_of_the_timeout() {
 fn a_script_may_pin_the_image() {
     let text = web(2, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
     for (name, level) in [("web", Info), ("other", Warning)] {
-        let script = format!("kubectl set image deploy/{name} a=$IMAGE:$TAG\n");
-        assert_eq!(levels("K8002", &[("a.yaml", &text), ("ship.sh", &script)]), [level]);
+        for tag in ["$TAG", "main-$COMMIT"] {
+            let script = format!("kubectl set image deploy/{name} a=$IMAGE:{tag}\n");
+            assert_eq!(levels("K8002", &[("a.yaml", &text), ("ship.sh", &script)]), [level]);
+        }
     }
 }
 
@@ -97,12 +99,12 @@ fn the_nearest_configuration_says_whether_targets_vanish() {
 
 #[test]
 fn a_shared_timeout_says_little_about_one_service() {
-    for (other, level) in [("web", Warning), ("uploads", Info)] {
+    for (other, pods, level) in [("web", 2, Warning), ("uploads", 2, Info), ("web", 1, Info)] {
         let ingress = "apiVersion: networking.k8s.io/v1\nkind: Ingress\n\
             metadata: {name: a, annotations: {nginx.ingress.kubernetes.io/proxy-read-timeout: '120'}}\n\
             spec: {defaultBackend: {service: {name: OTHER}}, rules: [{http: {paths: [{backend: {service: {name: web}}}]}}]}\n";
         assert_eq!(
-            levels("K8021", &[("a.yaml", &web(2, "", "")), ("b.yaml", &ingress.replace("OTHER", other))]),
+            levels("K8021", &[("a.yaml", &web(pods, "", "")), ("b.yaml", &ingress.replace("OTHER", other))]),
             [level]
         );
     }
@@ -390,4 +392,49 @@ fn a_chart_may_load_the_rules_but_a_mention_of_it_does_not() {
                 apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule\nmetadata: {name: a}\nspec: {groups: []}\n";
     let of = |other| levels("AL105", &[("a.yaml", text), ("b.yaml", other)]);
     assert_eq!(["chart: kube-prometheus-stack\n", "# not kube-prometheus-stack\n"].map(of), [[Info], [Warning]]);
+}
+
+#[test]
+fn a_probe_is_missed_less_where_no_request_can_fail() {
+    let internal = web(2, "", "").replace("LoadBalancer", "ClusterIP");
+    assert_eq!(levels("K8103", &[("a.yaml", &internal)]), [Warning]);
+    assert_eq!(levels("K8103", &[("a.yaml", &internal.replace("name: web", "name: mail-worker"))]), [Info]);
+    let mounted = web(2, "volumeMounts: []", "");
+    assert_eq!(levels("K8103", &[("a.yaml", &mounted.replace("shop/web", "nginx"))]), [Info]);
+    assert_eq!(levels("K8103", &[("a.yaml", &mounted.replace("shop/web:1", "auto"))]), []);
+}
+
+#[test]
+fn a_base_has_the_probe_of_an_overlay_that_repeats_one_of_its_objects() {
+    let base = web(2, "", "");
+    let service = base.split("---\n").nth(1).unwrap();
+    let patch = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, \
+                 spec: {template: {spec: {containers: [{name: web, readinessProbe: {}}]}}}}";
+    let files = |overlay| {
+        let list = ("base/kustomization.yaml", "resources: [a.yaml]");
+        let own = [("live/kustomization.yaml", overlay), ("live/p.yaml", patch), ("live/s.yaml", service)];
+        levels("K8103", &[&[("base/a.yaml", &*base), list][..], &own].concat())
+    };
+    assert_eq!(files("resources: [../base]\npatches: [path: p.yaml]"), []);
+    assert_eq!(files("resources: [../base]"), [Warning]);
+}
+
+#[test]
+fn a_release_makes_the_services_that_begin_with_its_name() {
+    let route = "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: a}, \
+                 spec: {defaultBackend: {service: {name: metrics-grafana}}}}";
+    let release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: NAME, namespace: flux}}";
+    let found = |name| {
+        levels("K8040", &[("a.yaml", &web(2, "", "")), ("b.yaml", route), ("c.yaml", &release.replace("NAME", name))])
+    };
+    assert_eq!([found("metrics"), found("logs")], [vec![], vec![Warning]]);
+}
+
+#[test]
+fn an_alert_that_names_its_pods_may_meet_no_job() {
+    let rules = "groups:\n- name: a\n  rules:\n  - alert: Down\n    \
+                 expr: kube_pod_status_ready{condition=\"false\", pod=~\"PODS\"} == 1\n";
+    for (pods, level) in [("db-.*", Info), (".+", Warning)] {
+        assert_eq!(levels("AL007", &[("a.yml", &rules.replace("PODS", pods))]), [level]);
+    }
 }

@@ -33,6 +33,8 @@ fn the_purpose_of_a_file_lowers_advice_risks_and_decay() {
         ("a.yaml", extension, "", [Info, Error, Error]),
         ("a.yaml", &*chart, "", [Warning, Error, Error]),
         ("a.yaml.bak", "", "", [Info, Info, Info]),
+        ("broken/a.yaml", "", "", [Info, Info, Info]),
+        ("prod-examples/a.yaml", "", "", [Info, Info, Warning]),
     ] {
         let files = [(name, &*format!("{head}{text}")), ("README.md", title)];
         assert_eq!(["K8103", "K8101", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {head} {title}");
@@ -239,7 +241,16 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
 #[test]
 fn a_welcome_page_and_a_developer_need_no_advice() {
     for (more, level) in [("", Level::Info), ("volumeMounts: [{name: site}]", Level::Warning)] {
-        assert_eq!(levels("K8103", &[("a.yaml", &web(2, more, "").replace("shop/web", "nginx"))]), [level]);
+        assert_eq!(
+            levels(
+                "K8002",
+                &[(
+                    "a.yaml",
+                    &web(2, &format!("resources: {{limits: {{cpu: 1}}}}, {more}"), "").replace("shop/web:1", "nginx")
+                )]
+            ),
+            [level]
+        );
     }
     let database = web(1, "livenessProbe: {exec: {command: [ok]}}", "").replace("shop/web", "postgres");
     assert_eq!(levels("K8017", &[("dev/a.yaml", &database)]), [Level::Info]);

@@ -56,11 +56,13 @@ impl Estate {
             let alike = groups.values().filter(|group| group.iter().any(|other| other.last() == name));
             let others: BTreeSet<&[&str]> =
                 alike.flatten().filter(|other| other.last() != name).map(Vec::as_slice).collect();
-            let own = self
-                .files
-                .iter()
-                .zip(&directories)
-                .filter(|(_, path)| !(1..=path.len()).any(|depth| others.contains(&path[..depth])));
+            // A base is applied through its overlays, whose patches may change it.
+            let may_patch = |file: &File| {
+                name == Some(&"base") && file.documents.iter().any(|own| text(own, &["kind"]) == "Kustomization")
+            };
+            let own = self.files.iter().zip(&directories).filter(|(file, path)| {
+                may_patch(file) || !(1..=path.len()).any(|depth| others.contains(&path[..depth]))
+            });
             let files = own.map(|(file, _)| Arc::clone(file)).collect();
             self.with(files)
         });

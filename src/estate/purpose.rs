@@ -10,7 +10,7 @@ use crate::document::{Node, Source, Span};
 /// Why a file is not taken for a part of a system in service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// A program is tested with it.
+    /// A program or a person is tested with it.
     Input,
     /// It was put aside.
     Retired,
@@ -51,7 +51,8 @@ const LOCAL: &str = "e2e fake k3d minikube mock";
 /// Words that mark what something else has replaced, anywhere in a directory's name.
 const LEGACY: &str = "archived deprecated legacy obsolete old unused";
 /// Whole names of directories, by what they mark.
-const DIRECTORIES: [(Purpose, &str); 3] = [
+const DIRECTORIES: [(Purpose, &str); 4] = [
+    (Purpose::Input, "broken buggy faulty"),
     (Purpose::Retired, "archived attic deprecated disabled obsolete old unused"),
     (Purpose::Development, "dev development doc docs hack kind local testing"),
     (Purpose::Vendored, VENDORED),
@@ -182,6 +183,12 @@ impl<'a> Purposes<'a> {
         is_staging || self.homes.iter().any(|above| source.name.starts_with(above))
     }
 
+    /// Whether the path of a file names a cluster with one node.
+    pub fn has_one_node(&self, file: u32) -> bool {
+        let name = self.estate.sources.get(file as usize).map_or("", |source| split(&source.name).1);
+        self.places.own(file).iter().map(String::as_str).chain([name]).any(|part| has_word(part, "minikube"))
+    }
+
     /// The purpose of a file; none where it may be in service.
     pub fn get(&self, file: u32) -> Option<Purpose> {
         let source = self.estate.sources.get(file as usize)?;
@@ -201,11 +208,15 @@ impl<'a> Purposes<'a> {
             }
             () if self.notes.contains(&file) || is_raw_text(name) && marked.is_some() => Some(Purpose::Note),
             () if directories.iter().any(|own| has_word(own, LEGACY))
-                && !self.places.is_built(file)
+                // A whole former tree has its own Kustomizations.
+                && (!self.places.is_built(file) || directories.first().is_some_and(|top| is_among(top, LEGACY)))
                 && !self.places.is_sample(file)
                 && !directories.iter().any(|own| names_production(own)) =>
             {
                 Some(Purpose::Legacy)
+            }
+            () if directories.iter().any(|own| names_production(own) && has_word(own, "examples samples")) => {
+                Some(Purpose::Example)
             }
             // A course has a lesson about production, too.
             () if says(PRODUCTION) && !self.is_exercise(file) => None,

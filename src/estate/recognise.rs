@@ -104,11 +104,28 @@ pub(super) fn of(source: &Source) -> Form {
     };
     // Saved output and patches may hold objects, but a few lines in them make no configuration file.
     let quotes = [".diff", ".out", ".patch", ".spec"].iter().any(|end| name.ends_with(end));
-    match named.or_else(|| by_lines(&source.text).filter(|_| !quotes)) {
+    let fits = |kind: &Kind| !has_other_syntax(*kind, &source.text);
+    match named.filter(fits).or_else(|| by_lines(&source.text).filter(|kind| !quotes && fits(kind))) {
         Some(kind) => Form::Lines(kind),
         None if looks_like_tree(&source.text) => Form::Yaml,
         None => Form::Unknown,
     }
+}
+
+/// Whether most lines are in a syntax that a kind does not have. Clients and supervisors name their files after the server, too.
+fn has_other_syntax(kind: Kind, text: &str) -> bool {
+    let has_assignments = matches!(kind, Kind::Pgbackrest | Kind::Pgbouncer | Kind::Postgres);
+    let is_other = |line: &&str| {
+        let mut words = line.split_whitespace();
+        let assigns = words.next().is_some_and(|word| word.contains('=')) || words.next() == Some("=");
+        let code = line.split(" #").next().unwrap_or(line).trim_end();
+        code.ends_with([';', '{']) || code == "}" || !has_assignments && (assigns || line.starts_with(['[', '<']))
+    };
+    // The statements of a template say nothing of what it makes.
+    let is_content =
+        |line: &&str| !line.is_empty() && !["#", ";", "{", "<%"].iter().any(|start| line.starts_with(start));
+    let lines = || text.lines().map(str::trim).filter(is_content);
+    lines().filter(is_other).count() * 2 > lines().count()
 }
 
 /// Whether a file is a program or a text for people, in which words of any configuration may stand.
@@ -119,19 +136,21 @@ fn is_program(name: &str, text: &str) -> bool {
     // Escapes are those of a recorded terminal.
     text.starts_with("#!")
         || text.contains('\u{1b}')
+        || name.split(['.', '-', '_']).any(|word| matches!(word, "containerfile" | "dockerfile"))
         || name.rsplit_once('.').is_some_and(|(_, end)| ENDS.split(' ').any(|known| known == end))
 }
 
 /// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what this reader
 /// does not, such as JSON with comments.
-pub(super) fn may_be_known(text: &str) -> bool {
+pub(super) fn may_be_known(source: &Source) -> bool {
+    let text = &*source.text;
     let has = |key: &str| {
         text.lines().map(|line| line.trim_start_matches([' ', '\t', '-', '"', '{', ','])).any(|line| {
             line.strip_prefix(key).is_some_and(|rest| rest.trim_start_matches('"').trim_start().starts_with(':'))
         })
     };
-    // Of templates somebody is told that they are left out.
-    ["#cloud-config", "{{", "{%"].iter().any(|mark| text.contains(mark))
+    // Of templates somebody is told that they are left out. In JSON, braces are mostly in the texts of dashboards.
+    !source.name.ends_with(".json") && ["#cloud-config", "{{", "{%"].iter().any(|mark| text.contains(mark))
         || [
             ("apiVersion", "kind"),
             ("groups", "rules"),
@@ -346,6 +365,29 @@ mod tests {
         assert_eq!(kinds("backup", "#!/usr/bin/lua\nlocal name = 1\nlocal path = 2\n"), []);
         assert_eq!(kinds("functions", "local name=$1\nlocal path=$2\n"), []);
         assert_eq!(kinds("notes.txt", "Note: this is a text.\nIt goes on.\nAnd on.\n"), []);
+    }
+
+    #[test]
+    fn a_file_that_is_only_named_after_a_server_is_not_its_configuration() {
+        for (name, text) in [
+            ("history_redis.conf", "servers = cache:6379; # where\ncompress = true;\n"),
+            ("redis.conf", "[program:redis]\ncommand=redis-server # all\n"),
+            ("redis.conf", "upstream redis {\n  server cache:6379; # one\n}\n"),
+            ("haproxy.conf", "[[inputs.haproxy]]\n  servers = [\"a\"]\n"),
+            ("site.conf", "server {\n  listen 80;\n  listen 443;\n}\n"),
+            ("Dockerfile.sentinel", "FROM redis:8\nEXPOSE 26379 # its port\n"),
+        ] {
+            assert_eq!(kinds(name, text), [], "{text}");
+        }
+        assert_eq!(kinds("redis.conf", "requirepass a=b\nhz = 10\n"), [Kind::Redis]);
+        assert_eq!(kinds("redis.conf.j2", "{% if a %}\nhz {{ hz }}\n{% endif %}\n"), [Kind::Redis]);
+    }
+
+    #[test]
+    fn a_fault_in_the_json_of_another_program_is_no_problem() {
+        let problems = |text: &str| Estate::read([("a.json".to_owned(), text.to_owned())]).problems.len();
+        assert_eq!(problems("{\"id\": 1, \"legend\": \"{{pod}}\", \"id\": 2}"), 0);
+        assert_eq!(problems("{\"Changes\": [], \"Changes\": []}"), 1);
     }
 
     #[test]

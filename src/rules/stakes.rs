@@ -68,6 +68,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, below, "nothing in the files shows that this system is in service");
         } else if SMOOTHNESS.contains(&&*found.id) && purposes.has_few_users(span.file) {
             lower(found, Level::Info, "few people depend on a home lab or a staging system");
+        } else if found.id == "K8102" && purposes.has_one_node(span.file) {
+            lower(found, Level::Info, "minikube has one node, where all pods can mount the volume");
         } else if SCALING.contains(&&*found.id) && found.level == Level::Error && estate.was_walked(span.file) {
             lower(found, Level::Warning, "the pods still serve; only their number is wrong");
         }
@@ -107,6 +109,8 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
+        // No number of sentinels survives the loss of the only host.
+        Purpose::SingleHost if id == "RD025" => Level::Info,
         Purpose::Legacy | Purpose::Copied => Level::Warning,
         // The file was right when it was written, and no system waits for it.
         _ if id == "K8109" => Level::Warning,

@@ -3,6 +3,7 @@
 //! # What it finds
 //! An alert on `kube_pod_status_ready` with `condition="false"`, or with `condition="true"` compared with 0, without
 //! `kube_pod_status_phase` in the same expression. The rule reads hand-written rule files and PrometheusRule objects.
+//! The finding is an info if the alert picks pods by the start of their names.
 //!
 //! # Why it matters
 //! The pod of a successful Job stays not ready until it is deleted. Every backup and migration fires the alert, so people ignore
@@ -49,11 +50,15 @@ fn find_alerts_on_completed_pods(estate: &View<'_>, findings: &mut Vec<Diagnosti
         if !(unready || none) || picks_owners || alert.series().any(|series| series.name == "kube_pod_status_phase") {
             continue;
         }
-        findings.push(
-            RULE.finding(alert.place(), format!("`{}` fires for every completed pod", alert.name))
-                .label("also matches pods of successful Jobs")
-                .because("a completed pod stays not ready until it is deleted (R-AL-07)")
-                .fix("add `and on (namespace, pod) kube_pod_status_phase{phase=\"Running\"} == 1`"),
-        );
+        let mut found = RULE
+            .finding(alert.place(), format!("`{}` fires for every completed pod", alert.name))
+            .label("also matches pods of successful Jobs")
+            .because("a completed pod stays not ready until it is deleted (R-AL-07)")
+            .fix("add `and on (namespace, pod) kube_pod_status_phase{phase=\"Running\"} == 1`");
+        let mut matchers = alert.series().flat_map(|series| &series.matchers);
+        if matchers.any(|asked| &*asked.label == "pod" && asked.is_positive() && !asked.value.starts_with('.')) {
+            lower(&mut found, Level::Info, "the alert picks pods by name, and those may belong to no Job");
+        }
+        findings.push(found);
     }
 }

@@ -1,7 +1,7 @@
 //! Replication lag alerts do not detect a disconnected standby.
 //!
 //! # What it finds
-//! Alerts about replication lag that use only `pg_replication_lag_seconds`, `pg_replication_lag` or `pg_stat_replication_*`,
+//! Alerts about replication lag that use only `pg_replication_lag_seconds` or `pg_stat_replication_*`,
 //! where no rule among the files looks at the WAL that is kept for a slot (`pg_replication_slot…`), at Patroni's positions
 //! (`patroni_xlog_…`), or at how many standbys there are (`count()` of `pg_stat_replication_*`, `absent()` of it, or
 //! `pg_stat_wal_receiver…`). The rule reads hand-written rule files and PrometheusRule objects. AL010 reports a blueprint that
@@ -54,7 +54,7 @@ fn find_alerts_missing_disconnected_standbys(estate: &View<'_>, findings: &mut V
 }
 
 fn is_lag(name: &str) -> bool {
-    matches!(name, "pg_replication_lag_seconds" | "pg_replication_lag") || name.starts_with("pg_stat_replication_")
+    name == "pg_replication_lag_seconds" || name.starts_with("pg_stat_replication_")
 }
 
 /// Whether an alert notices a standby that is not connected.

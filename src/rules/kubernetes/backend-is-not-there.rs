@@ -5,7 +5,8 @@
 //! Service does not have.
 //!
 //! The rule reports this only if the files contain Services of that namespace, and nothing there creates more (a chart, an
-//! operator's custom resource). If chart values lie beside the files, it reports only names that look like typos. In a
+//! operator's custom resource). It skips a name that begins with that of a HelmRelease.
+//! If chart values lie beside the files, it reports only names that look like typos. In a
 //! VirtualService it checks only hosts that must be Services and that no ServiceEntry declares.
 //! A missing Service is an error if another Service has nearly its name. Otherwise it is a warning, because it may be defined
 //! elsewhere.
@@ -70,6 +71,9 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         .flat_map(|entry| list_at(entry.node, &["spec", "hosts"]))
         .filter_map(|host| Some(&*host.scalar()?.text))
         .collect();
+    // A chart names its Services after the release. A Kustomization may set the namespace of that.
+    let releases: BTreeSet<&str> =
+        of_kind(estate, "HelmRelease").map(|release| release.name()).filter(|name| !name.is_empty()).collect();
     for backend in all(estate, &declared) {
         // A namespace none of whose Services are known may have any.
         let Some(services) = namespaces.get(backend.namespace) else { continue };
@@ -77,6 +81,7 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         match services.get(backend.name) {
+            None if releases.iter().any(|release| backend.name.starts_with(release)) => {}
             None => {
                 let near = nearest(backend.name, services.keys().copied());
                 let file = backend.route.node.span.file;

@@ -91,11 +91,17 @@ fn image_commands(estate: &Estate) -> Vec<String> {
         line.contains("set image ")
             || line.contains("sed ") && ["image:", ":latest"].iter().any(|word| line.contains(word))
     };
-    let pins = |line: &&str| line.contains(":$") && !line.trim_start().starts_with('#');
+    // The variable may follow a word: `api:main-$COMMIT`.
+    let has_variable_tag = |line: &str| {
+        line.split(':')
+            .skip(1)
+            .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
+    };
+    let pins = |line: &&str| has_variable_tag(line) && !line.trim_start().starts_with('#');
     let commands = |text: &str| -> Vec<String> {
         text.replace("\\\n", " ").lines().filter(pins).filter(sets).map(str::to_owned).collect()
     };
-    estate.deploying_texts().into_iter().filter(|text| text.contains(":$")).flat_map(commands).collect()
+    estate.deploying_texts().into_iter().filter(|text| text.contains('$')).flat_map(commands).collect()
 }
 
 /// Whether one of these commands names the workload or its image.

@@ -219,7 +219,9 @@ fn may_scrape(cluster: &Cluster<'_>, policy: Object<'_>, peer: &Node) -> bool {
     if peer.get("ipBlock").is_some() || peer.get("namespaceSelector").is_some() || cluster.is_open(own) {
         return true;
     }
-    let Some(selector) = peer.get("podSelector") else { return true };
+    // An empty selector picks every pod of the namespace, and a chart may put Prometheus there.
+    let names_pods = |selector: &&Node| selector.map().is_some_and(|entries| !entries.is_empty());
+    let Some(selector) = peer.get("podSelector").filter(names_pods) else { return true };
     let picked = cluster.fitting(own, Selector::Labels(selector));
     let scrapes = |pods: &&Pods<'_>| {
         let mut images = pods.containers().filter_map(|container| text_at(container, &["image"]));

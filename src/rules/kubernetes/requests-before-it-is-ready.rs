@@ -5,8 +5,9 @@
 //! workload is behind an internal Service or receives external traffic through an Ingress, a route or a LoadBalancer Service.
 //!
 //! The finding is a warning with several pods. It is an info with one pod, which is down during each restart anyway. It is also
-//! an info for a large internal StatefulSet of workers, whose pods are mostly called by name. Workloads with zero pods are
-//! exempt. The rule skips examples, tests and fields that a kustomize patch in the files may change.
+//! an info for a large internal StatefulSet of workers, whose pods are mostly called by name, for an internal workload whose
+//! name ends in `worker` or `consumer`, and for a stock `nginx` or `httpd`. Workloads with zero pods and Istio's gateways
+//! (`image: auto`) are exempt. The rule skips examples, tests and fields that a kustomize patch in the files may change.
 //!
 //! # Why it matters
 //! Without a probe, a pod counts as ready as soon as its process exists. Every rollout, scale-up and restart sends requests to a
@@ -47,6 +48,8 @@ fn find_missing_readiness_probes(estate: &View<'_>, findings: &mut Vec<Diagnosti
     for workload in settled(estate, &["readinessProbe", "startupProbe"]).filter(|workload| workload.is_counted()) {
         let probed = containers(workload.template)
             .any(|container| ["readinessProbe", "startupProbe"].iter().any(|key| container.get(key).is_some()));
+        // Istio replaces the image `auto` with its proxy, which has a probe.
+        let probed = probed || containers(workload.template).any(|own| text_at(own, &["image"]) == Some("auto"));
         let gated = list_at(workload.template, &["spec", "readinessGates"]).next().is_some();
         let runs = workload.least().is_none_or(|least| least.count > 0);
         if probed || gated || !runs || estate.places().is_sample(workload.object.node.span.file) {
@@ -62,6 +65,7 @@ fn find_missing_readiness_probes(estate: &View<'_>, findings: &mut Vec<Diagnosti
                 .next()
                 .map(|service| (service.place(), format!("Service `{}` routes to it", shown(service))))
         };
+        let is_internal = outside.is_none();
         let Some((sender, says)) = outside.or_else(inside) else { continue };
         let Some(container) = containers(workload.template).next() else { continue };
         let port = list_at(container, &["ports"]).find_map(|port| text_at(port, &["containerPort"]));
@@ -81,6 +85,12 @@ fn find_missing_readiness_probes(estate: &View<'_>, findings: &mut Vec<Diagnosti
                 port.unwrap_or("PORT").escape_debug()
             ));
         found.level = if matters { Level::Warning } else { Level::Info };
+        let image = text_at(container, &["image"]).and_then(|image| image.split([':', '@']).next());
+        if containers(workload.template).count() == 1 && matches!(image, Some("httpd" | "nginx")) {
+            lower(&mut found, Level::Info, "a stock web server opens its port at once");
+        } else if is_internal && ["consumer", "worker"].iter().any(|end| workload.object.name().ends_with(end)) {
+            lower(&mut found, Level::Info, "the name suggests that the workload takes its work from a queue");
+        }
         findings.push(found);
     }
 }

@@ -3,7 +3,7 @@
 //! # What it finds
 //! `cluster-node-timeout` with different values in redis.conf of nodes that belong together: their paths differ in
 //! numbers only (`redis-1.conf`, `redis-2.conf`; `node-1/redis.conf`, `node-2/redis.conf`). A node without it has the
-//! default, 15000.
+//! default, 15000. The rule skips a file without any number in its path.
 //!
 //! # Why it matters
 //! A node counts as failed when a majority of primaries report it. Primaries with a longer timeout report it later. The failover
@@ -52,7 +52,11 @@ fn find_differing_node_timeouts(estate: &View<'_>, findings: &mut Vec<Diagnostic
     let mut clusters: BTreeMap<String, Vec<Timeout<'_>>> = BTreeMap::new();
     for file in estate.of(Kind::Redis).filter(|file| is_on(file, "cluster-enabled")) {
         let name = estate.sources.get(file.span.file as usize).map_or("", |source| source.name.as_str());
-        let unnumbered = name.chars().filter(|c| !c.is_ascii_digit()).collect();
+        let unnumbered: String = name.chars().filter(|c| !c.is_ascii_digit()).collect();
+        // A file without a number is the pattern of the numbered ones beside it.
+        if unnumbered == name {
+            continue;
+        }
         clusters.entry(unnumbered).or_default().push(timeout(file));
     }
     for nodes in clusters.values() {
