@@ -44,6 +44,7 @@ mod scripts;
 mod signs;
 mod stakes;
 mod support;
+mod tools;
 mod verify;
 mod virtual_address;
 mod workloads;

@@ -287,7 +287,7 @@ fn a_retired_controller_and_a_single_pod_matter_in_service() {
 fn pods_that_an_affinity_keeps_together_may_share_a_volume() {
     let claim =
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, spec: {accessModes: [ReadWriteOnce]}}";
-    for (app, expected) in [("web", &[][..]), ("other", &[Level::Error])] {
+    for (app, expected) in [("web", &[][..]), ("other", &[Level::Info])] {
         let pod = format!(
             "volumes: [{{name: a, persistentVolumeClaim: {{claimName: a}}}}], affinity: {{podAffinity: \
              {{requiredDuringSchedulingIgnoredDuringExecution: \

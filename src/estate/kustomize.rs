@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Estate;
-use super::objects::{Object, list_at, of_kind, text_at};
+use super::objects::{Object, list_at, objects, of_kind, text_at};
 
 /// The files by their names, and the Kustomizations among them.
 pub struct Kustomize<'a> {
@@ -99,6 +99,51 @@ impl<'a> Kustomize<'a> {
             object.node.get("commonLabels").is_some() || list_at(object.node, &["labels"]).any(with)
         };
         self.own.values().flatten().filter(selects).flat_map(|object| self.reached(*object)).collect()
+    }
+
+    /// The files of the builds whose objects do not show what belongs together: the build has objects from elsewhere, has labels from
+    /// a transformer, or moves objects of several namespaces into one.
+    pub fn rewritten(&self) -> BTreeSet<u32> {
+        let mut namespaces: BTreeMap<u32, BTreeSet<&str>> = BTreeMap::new();
+        let is_matched = |object: &Object<'_>| {
+            object.template().is_some() || matches!(object.kind(), "Ingress" | "PodDisruptionBudget" | "Service")
+        };
+        for object in objects(self.estate).filter(is_matched) {
+            namespaces.entry(object.node.span.file).or_default().insert(object.namespace());
+        }
+        let is_mixed = |object: Object<'a>| {
+            let files = self.reached(object);
+            files.iter().filter_map(|file| namespaces.get(file)).flatten().collect::<BTreeSet<_>>().len() > 1
+        };
+        let rewrites = |object: &Object<'a>| {
+            let mut paths = ["resources", "bases"].into_iter().flat_map(|key| list_at(object.node, &[key]));
+            let is_remote = |path: &str| path.contains("://") || path.starts_with("github.com/");
+            let has = |key| object.node.get(key).is_some();
+            paths.any(|path| text_at(path, &[]).is_some_and(is_remote))
+                || has("transformers")
+                || has("commonLabels") && object.kind() == "Component"
+                || list_at(object.node, &["labels"])
+                    .any(|own| own.get("fields").or(own.get("includeTemplates")).is_some())
+                || has("namespace") && is_mixed(*object)
+        };
+        let mut files = BTreeSet::new();
+        for object in self.own.values().flatten().filter(|object| rewrites(object)) {
+            files.extend(self.reached(*object));
+            files.extend(self.patches(*object));
+            // A Component changes the objects of the builds that include it.
+            if object.kind() == "Component" {
+                files.extend(self.built().into_iter().filter(|build| build.contains(&object.node.span.file)).flatten());
+            }
+        }
+        files
+    }
+
+    /// A name without the prefixes and suffixes that Kustomizations add.
+    pub fn unadorned<'n>(&self, name: &'n str) -> &'n str {
+        self.own.values().flatten().fold(name, |name, object| {
+            let name = text_at(object.node, &["namePrefix"]).and_then(|own| name.strip_prefix(own)).unwrap_or(name);
+            text_at(object.node, &["nameSuffix"]).and_then(|own| name.strip_suffix(own)).unwrap_or(name)
+        })
     }
 
     /// The files of its patches.

@@ -75,6 +75,12 @@ impl<'a> Patches<'a> {
             let written = Written { keys: BTreeSet::from(["replicas".to_owned()]), all: false };
             self.add(Some(name.to_owned()), Target { kind: None, files: reached(), written });
         }
+        for target in list_at(object.node, &["replacements"]).flat_map(|own| list_at(own, &["targets"])) {
+            let paths = list_at(target, &["fieldPaths"]).filter_map(|path| text_at(path, &[]));
+            let keys = paths.flat_map(|path| path.split('.')).map(str::to_owned).collect();
+            let [kind, name] = ["kind", "name"].map(|key| text_at(target, &["select", key]).map(str::to_owned));
+            self.add(name, Target { kind, files: reached(), written: Written { keys, all: false } });
+        }
         // Flux writes them below `spec`.
         let paths = [["patches"].as_slice(), &["spec", "patches"], &["patchesJson6902"]];
         for patch in paths.into_iter().flat_map(|path| list_at(object.node, path)) {

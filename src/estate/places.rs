@@ -20,7 +20,7 @@ pub struct Places {
     front: Vec<usize>,
     /// The directories of which most workloads are made to show something, by their names or images.
     shows: BTreeSet<Vec<String>>,
-    /// The files in which a test says what it expects to find in a cluster.
+    /// The files in which a test says what it expects to find in a cluster, or gives a policy its input.
     assertions: BTreeSet<u32>,
 }
 
@@ -108,7 +108,16 @@ impl Places {
         let shared = shared(&directories);
         let front = (0..directories.len()).map(|file| estate.named(file as u32).unwrap_or(shared)).collect();
         let shows = shows(estate, &directories);
-        let assertions = estate.matching("assertions", |source| is_assertion(&source.name)).iter().copied().collect();
+        let mut assertions: BTreeSet<u32> =
+            estate.matching("assertions", |source| is_assertion(&source.name)).iter().copied().collect();
+        // The files beside a test of Kyverno or Gatekeeper break their policies on purpose.
+        let is_suite = |text: &str| {
+            ["apiVersion: cli.kyverno.io/", "apiVersion: test.gatekeeper.sh/"].iter().any(|own| text.contains(own))
+        };
+        let suites = estate.search("policy tests", |source| !source.name.ends_with(".md") && is_suite(&source.text));
+        let suites: BTreeSet<&str> = suites.iter().map(|(source, _)| split(&source.name).0).collect();
+        let beside = estate.sources.iter().zip(0u32..).filter(|(source, _)| suites.contains(split(&source.name).0));
+        assertions.extend(beside.map(|(_, file)| file));
         Self { directories, built, below, front, shows, assertions }
     }
 

@@ -436,7 +436,7 @@ fn syllabus(estate: &Estate, places: &Places) -> BTreeSet<u32> {
         root = parent.get(..shared);
     }
     let Some(root) = root.filter(|_| seen.len() >= SYLLABUS) else { return BTreeSet::new() };
-    loose().map(|object| object.node.span.file).filter(|file| places.own(*file).starts_with(root)).collect()
+    objects(estate).map(|object| object.node.span.file).filter(|file| places.own(*file).starts_with(root)).collect()
 }
 
 /// The files in the numbered units of a course. Three units are too few: operators speak of day 0, day 1 and day 2.

@@ -65,13 +65,13 @@ impl Requirement<'_> {
 
     /// Whether what it asks for is written on pods that run, so that no template has to have it.
     pub fn is_given(&self) -> bool {
-        GIVEN.contains(&self.key) || is_role(self)
+        GIVEN.contains(&self.key) || ROLES.contains(&self.key) || is_role(self)
     }
 
     /// Whether it is about a label of somebody's domain: an operator or a mesh may write it.
     pub fn is_foreign(&self) -> bool {
         self.key.split_once('/').is_some_and(|(domain, _)| domain != "app.kubernetes.io")
-            || self.key.starts_with("vault-")
+            || ["openbao-", "vault-"].iter().any(|start| self.key.starts_with(start))
     }
 
     /// Whether it is about a label that controllers write on the pods that they make: of a Gateway, for a certificate, of a database.

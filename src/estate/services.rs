@@ -125,7 +125,25 @@ impl<'a> Pods<'a> {
 
 /// Whether a text is filled in later, by Helm, envsubst or the like.
 pub fn is_later(text: &str) -> bool {
-    text.contains(['$', '{', '<', '%'])
+    text.contains(['$', '{', '<', '%']) || text.matches("__").count() > 1
+}
+
+/// Whether a name is a slip of the keys for another. A different word or number names a different object: `user-api`, `api-v2`.
+pub fn is_mistyped(name: &str, other: &str) -> bool {
+    let front = name.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
+    let (name, other) = (&name.as_bytes()[front..], &other.as_bytes()[front..]);
+    let back = name.iter().rev().zip(other.iter().rev()).take_while(|(one, other)| one == other).count();
+    [name, other].iter().all(|rest| rest.len() - back <= 2 && !rest[..rest.len() - back].iter().any(u8::is_ascii_digit))
+}
+
+/// Whether a file that was not read with these, such as a template, has an object of this kind and name.
+pub fn is_named_elsewhere(estate: &Estate, kind: &str, name: &str) -> bool {
+    let read: BTreeSet<u32> = estate.files.iter().map(|file| file.index).collect();
+    let has = |text: &str| text.lines().any(|line| line.strip_prefix("  name: ").is_some_and(|own| own.trim() == name));
+    let mut others = estate.containing(&format!("kind: {kind}")).into_iter();
+    others.any(|(source, index)| {
+        !read.contains(&index) && !source.name.ends_with(".md") && source.text.contains("{{") && has(&source.text)
+    })
 }
 
 /// What a selector picks.

@@ -27,10 +27,15 @@ impl<'a> Twins<'a> {
         twins
     }
 
+    /// The object around a place.
+    pub fn object_at(&self, at: Span) -> Option<Object<'a>> {
+        let before = self.by_start.range((at.file, 0)..=(at.file, at.start)).next_back().map(|(_, own)| *own);
+        before.filter(|own| at.start < own.node.span.end)
+    }
+
     /// The object around a place, paired with each of its definitions in other files.
     fn around(&self, at: Span) -> impl Iterator<Item = (Object<'a>, Object<'a>)> {
-        let before = self.by_start.range((at.file, 0)..=(at.file, at.start)).next_back().map(|(_, own)| *own);
-        let own = before.filter(|own| at.start < own.node.span.end);
+        let own = self.object_at(at);
         let pairs = own.into_iter().flat_map(|own| self.by_name[&identity(own)].iter().map(move |other| (own, *other)));
         pairs.filter(move |(_, other)| other.node.span.file != at.file)
     }

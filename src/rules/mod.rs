@@ -13,6 +13,7 @@ pub mod rendered;
 mod rule;
 mod settings;
 mod stakes;
+mod tools;
 mod view;
 pub mod waiver;
 
@@ -31,12 +32,14 @@ pub use rule::{Check, Group, HEADINGS, Rule};
 pub(crate) use view::View;
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use rayon::prelude::*;
 
 use crate::blueprint::Blueprint;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::places::Places;
+use crate::estate::twins::Twins;
 use crate::estate::{Estate, Kind, has_conditions};
 use crate::verdict::Assessed;
 
@@ -105,8 +108,9 @@ pub fn check_files(estate: &Estate) -> Vec<Diagnostic> {
         Check::Blueprint(_) => None,
     });
     if findings.iter().any(|found| found.level != Level::Info) {
-        let places = Places::of(estate);
-        proof::weigh(estate, &places, &mut findings);
+        let (places, twins) = (Arc::new(Places::of(estate)), Twins::of(estate));
+        tools::weigh(estate, &places, &twins, &mut findings);
+        proof::weigh(estate, &places, &twins, &mut findings);
         stakes::weigh(estate, &places, &mut findings);
     }
     findings

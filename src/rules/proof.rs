@@ -3,21 +3,24 @@
 use std::cell::LazyCell;
 
 use super::stakes::lower;
+use super::tools::places_of;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
 use crate::estate::objects::{at, list_at};
 use crate::estate::placeholders::is_placeholder;
 use crate::estate::places::Places;
-use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_patch, names_production};
+use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
 use crate::estate::twins::Twins;
 use crate::estate::{Estate, compose};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
-const UNPROVEN: [(&str, &str); 15] = [
+const UNPROVEN: [(&str, &str); 17] = [
     ("DN001", "the hosted zone may already have a default record"),
     ("DN005", "the hosted zone may have more records"),
     ("DN019", "the setting may be deliberate"),
+    ("K8003", "the files do not show the number of zones"),
     ("K8004", "the files do not show the number of zones"),
+    ("K8005", "the files do not show the number of zones"),
     ("K8033", "the files do not show what stands in front of the controller"),
     ("PG002", "Patroni may replace the value and run"),
     ("PG009", "the server runs, and no target says how much data may be lost"),
@@ -32,14 +35,11 @@ const UNPROVEN: [(&str, &str); 15] = [
 ];
 
 /// Rules whose fault arises only if all the objects of a finding are applied together.
-const COMBINED: [&str; 6] = ["K8003", "K8008", "K8010", "K8011", "K8102", "K8106"];
-
-/// Rules that report a missing field, which a patch has no need to repeat.
-const MISSING: [&str; 7] = ["K8007", "K8011", "K8020", "K8038", "K8101", "K8103", "K8104"];
+const COMBINED: [&str; 5] = ["K8008", "K8010", "K8011", "K8102", "K8106"];
 
 /// Lowers each finding to the level that its evidence supports.
-pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
-    let (derived, twins) = (derived(estate), Twins::of(estate));
+pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
+    let derived = derived(estate);
     let unmounted = LazyCell::new(|| compose::unmounted_files(estate));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
     let text = |span: Span| estate.sources.get(span.file as usize)?.text.get(span.start as usize..span.end as usize);
@@ -55,8 +55,6 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");
-        } else if MISSING.contains(&&*found.id) && names_patch(name(span)) && !places.is_built(span.file) {
-            lower(found, Level::Info, "the path marks the file as a patch, so it shows only a part of the object");
         } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
@@ -85,12 +83,6 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, RAW_TEXT);
         }
     }
-}
-
-/// The places in files that a finding shows.
-fn places_of(found: &Diagnostic) -> impl Iterator<Item = Span> {
-    let labels = std::iter::once(&found.primary).chain(&found.related);
-    labels.filter_map(|label| if let Place::Span(span) = label.place { Some(span) } else { None })
 }
 
 /// Whether the Kustomization in a directory would list a file that is in use: the file is in or below it, or beside a `base`.

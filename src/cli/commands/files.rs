@@ -137,7 +137,11 @@ fn judge(
     found.extend(marked);
     let blueprints = mistaken::blueprints(&estate, output);
     let said = how_much(estate.sources.len() - templates.len(), estate.unknown.len(), blueprints);
-    found.extend(rules::check_files(&estate));
+    // The documents above the syntax error of a template are only a part of it.
+    let is_skipped = |place: &Place| matches!(place, Place::Span(span) if templates.contains(&span.file));
+    let shows_skipped =
+        |found: &Diagnostic| found.related.iter().chain([&found.primary]).any(|label| is_skipped(&label.place));
+    found.extend(rules::check_files(&estate).into_iter().filter(|found| !shows_skipped(found)));
     if let Some(own) = own {
         found.extend(own.check_files(&estate, output)?);
     }
@@ -228,7 +232,7 @@ const fn span(problem: &Diagnostic) -> Option<Span> {
     }
 }
 
-/// Whether a text with a syntax error at a line is a template. A template has statements of Go, Jinja or ERB, or a placeholder on that
+/// Whether a text with a syntax error at a line is a template. A template has statements of Go, Jinja, ERB or Terraform, or a placeholder on that
 /// line or the one above, where the parser may have been misled. Braces in Prometheus rules only lack their quotes.
 fn is_template(text: &str, line: usize) -> bool {
     const WORDS: [&str; 6] = [".Values.", ".Release.", ".Chart.", "{{- include ", "{{ include ", "{{- template "];
@@ -238,11 +242,26 @@ fn is_template(text: &str, line: usize) -> bool {
     let spoken = |line: &str| {
         // The text of an alert may have statements too, but it is indented.
         line.starts_with("{{")
-            || ["{%", "<%"].iter().any(|mark| line.trim_start().starts_with(mark))
+            || ["{%", "{#", "<%", "%{"].iter().any(|mark| line.trim_start().starts_with(mark))
             || line.contains("{{") && WORDS.iter().any(|word| line.contains(word))
     };
     let above = line.checked_sub(2).and_then(|above| text.lines().nth(above));
     text.lines().any(spoken)
-        || text.lines().nth(line.saturating_sub(1)).is_some_and(holds)
+        || text.lines().nth(line.saturating_sub(1)).is_some_and(|line| holds(line) || has_variable(line))
+        || above.is_some_and(is_variable)
         || above.is_some_and(|above| above.contains(": {{") && holds(above))
+}
+
+/// Whether a line has a variable of envsubst or Terraform where YAML cannot read it: alone, in a list in brackets, or as an expression.
+fn has_variable(line: &str) -> bool {
+    line.split_once("${").is_some_and(|(before, rest)| {
+        before.contains(['[', '{']) || rest.split('}').next().is_some_and(|inside| inside.contains([' ', '(']))
+    }) || is_variable(line)
+}
+
+/// Whether a line holds only a variable or a token, which a script replaces with further lines.
+fn is_variable(line: &str) -> bool {
+    let line = line.trim();
+    line.starts_with("${") && line.ends_with('}')
+        || ["$", "__", "%%", "@@"].iter().any(|start| line.starts_with(start)) && !line.contains([' ', ':'])
 }

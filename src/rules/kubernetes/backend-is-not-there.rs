@@ -8,8 +8,8 @@
 //! operator's custom resource). It skips a name that begins with that of a HelmRelease.
 //! If chart values lie beside the files, it reports only names that look like typos. In a
 //! VirtualService it checks only hosts that must be Services and that no ServiceEntry declares.
-//! A missing Service is an error if another Service has nearly its name. Otherwise it is a warning, because it may be defined
-//! elsewhere.
+//! A missing Service is an error if another Service's name differs in at most two letters. Otherwise it is a warning, because it
+//! may be defined elsewhere. An Ingress that names the `targetPort` is an info with ingress-nginx, and a warning without a class.
 //!
 //! # Why it matters
 //! Requests get 503 (Ingress, Istio) or 500 (Gateway API). The API server accepts the object, and it usually looks healthy.
@@ -34,9 +34,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::{Object, list_at, objects, of_kind, text_at};
-use super::services::{backends, is_later, items, port, ports};
+use super::services::{backends, class, is_later, is_mistyped, is_named_elsewhere, items, port, ports};
 use crate::diagnostics::nearest;
 use crate::document::Node;
+use crate::estate::kustomize::Kustomize;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -74,13 +75,18 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // A chart names its Services after the release. A Kustomization may set the namespace of that.
     let releases: BTreeSet<&str> =
         of_kind(estate, "HelmRelease").map(|release| release.name()).filter(|name| !name.is_empty()).collect();
-    for backend in all(estate, &declared) {
+    let kustomize = Kustomize::of(estate);
+    // Such a backend is an action of an ALB.
+    let is_action = |backend: &Backend<'_>| backend.port.and_then(|port| text_at(port, &[])) == Some("use-annotation");
+    for backend in all(estate, &declared).into_iter().filter(|backend| !is_action(backend)) {
         // A namespace none of whose Services are known may have any.
         let Some(services) = namespaces.get(backend.namespace) else { continue };
         if cluster.is_open(backend.namespace) || is_later(backend.name) || is_later(backend.namespace) {
             continue;
         }
-        match services.get(backend.name) {
+        // Kustomize renames a Service, but not the references in a route of Istio or the Gateway API.
+        match services.get(backend.name).or_else(|| services.get(kustomize.unadorned(backend.name))) {
+            None if is_named_elsewhere(estate, "Service", backend.name) => {}
             None if releases.iter().any(|release| backend.name.starts_with(release)) => {}
             None => {
                 let near = nearest(backend.name, services.keys().copied());
@@ -88,9 +94,10 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 let of_system = |service: &Object<'_>| !estate.places().are_apart(service.node.span.file, file);
                 let known =
                     services.values().flatten().any(of_system) && !cluster.has_charts(backend.route, estate.places());
-                if near.is_some() || known || estate.is_whole() {
+                let is_typo = near.is_some_and(|near| is_mistyped(backend.name, near));
+                if is_typo || known || estate.is_whole() {
                     let mut found = missing(&backend, near);
-                    if near.is_none() && !estate.is_whole() {
+                    if !is_typo && !estate.is_whole() {
                         lower(&mut found, Level::Warning, "the Service may be defined elsewhere");
                     }
                     findings.push(found);
@@ -125,9 +132,13 @@ fn missing(backend: &Backend<'_>, near: Option<&str>) -> Diagnostic {
 fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnostic> {
     let node = backend.port?;
     let wanted = &*node.scalar()?.text;
-    // An ExternalName needs none, an action of an ALB is no port, and what is filled in later is not known.
-    let vague = named.iter().any(|service| ports(*service).next().is_none());
-    if vague || wanted == "use-annotation" || is_later(wanted) || named.iter().any(|s| port(*s, wanted).is_some()) {
+    // An ExternalName needs none, and what is filled in later is not known.
+    let vague = named.iter().any(|service| {
+        text_at(service.node, &["spec", "type"]) == Some("ExternalName")
+            || ports(*service).next().is_none()
+            || ports(*service).any(|port| text_at(port, &["port"]).is_some_and(is_later))
+    });
+    if vague || is_later(wanted) || named.iter().any(|s| port(*s, wanted).is_some()) {
         return None;
     }
     let service = named.first()?;
@@ -147,8 +158,8 @@ fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnosti
         }
         None => format!("write a port that it has: {}", has.join(", ")),
     };
-    Some(
-        RULE.finding(
+    let mut found = RULE
+        .finding(
             Place::Span(node.span),
             format!(
                 "`{}` points to port `{}`, which the Service `{}` does not have",
@@ -160,8 +171,16 @@ fn without_port(backend: &Backend<'_>, named: &[Object<'_>]) -> Option<Diagnosti
         .label("no such port")
         .also(service.place(), format!("it has {}", has.join(", ")))
         .because("requests to a missing port get 503 (R-K8-40)")
-        .fix(fix),
-    )
+        .fix(fix);
+    if target.is_some() && backend.route.kind() == "Ingress" {
+        let reason = "ingress-nginx also accepts the `targetPort`, but other controllers do not";
+        match class(backend.route).and_then(|class| text_at(class, &[])) {
+            None => lower(&mut found, Level::Warning, reason),
+            Some(class) if class.contains("nginx") => lower(&mut found, Level::Info, reason),
+            Some(_) => {}
+        }
+    }
+    Some(found)
 }
 
 /// All backends that can be nothing but Services.

@@ -6,7 +6,8 @@
 //! unknown, the rule checks only the first two cases. It also reports a second budget that matches the same pod template.
 //!
 //! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
-//! change.
+//! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
+//! such pods too, or if two budgets lie in directories that may be applied apart.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -28,7 +29,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::objects::{Object, at, of_kind, text_at};
+use super::objects::{Object, at, of_kind, text_at, texts};
 use super::selector::{BySelector, Selector};
 use super::workloads::{Share, Workload, shown, workloads};
 use crate::document::Node;
@@ -49,13 +50,13 @@ const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must sta
 fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(estate);
     for budget in of_kind(estate, "PodDisruptionBudget") {
-        findings.extend(never(budget).or_else(|| none_left(budget, all)));
+        findings.extend(never(budget).or_else(|| none_left(estate, budget, all)));
     }
     twice(estate, all, findings);
 }
 
 /// Second budgets for the same pods. One of the same name is the same budget, as another overlay writes it.
-fn twice(estate: &Estate, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>) {
+fn twice(estate: &View<'_>, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>) {
     let mut budgets: BTreeMap<&str, Vec<(Object<'_>, &Node)>> = BTreeMap::new();
     for budget in of_kind(estate, "PodDisruptionBudget") {
         // Before policy/v1 an empty selector picked nobody.
@@ -81,16 +82,29 @@ fn twice(estate: &Estate, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>) 
             if !said.insert((second.namespace(), second.name())) {
                 continue;
             }
+            let [one, other] = [first, second].map(|budget| budget.node.span.file);
+            // Kustomize may give two directories different namespaces or labels, or build them for different clusters.
+            let places = estate.places();
+            let may_be_apart = places.own(one) != places.own(other) && places.is_built(one) && places.is_built(other);
+            let level = if !estate.is_whole() && (may_be_apart || places.are_apart(one, other)) {
+                Level::Info
+            } else {
+                RULE.level
+            };
             findings.push(
-                RULE.finding(second.place(), format!("two budgets select the pods of `{}`", shown(workload.object)))
-                    .label("the second one")
-                    .also(first.place(), "the first one")
-                    .also(workload.object.place(), "both select its pods")
-                    .because(
-                        "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of its \
+                RULE.finding_as(
+                    level,
+                    second.place(),
+                    format!("two budgets select the pods of `{}`", shown(workload.object)),
+                )
+                .label("the second one")
+                .also(first.place(), "the first one")
+                .also(workload.object.place(), "both select its pods")
+                .because(
+                    "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of its \
                          node never ends (F-K8-08)",
-                    )
-                    .fix("keep one budget, or change the selectors so that they do not overlap"),
+                )
+                .fix("keep one budget, or change the selectors so that they do not overlap"),
             );
         }
     }
@@ -112,7 +126,7 @@ fn never(budget: Object<'_>) -> Option<Diagnostic> {
 }
 
 /// What leaves nothing of the pods that always run.
-fn none_left(budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
+fn none_left(estate: &Estate, budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
     let node = at(budget.node, &["spec", "minAvailable"])?;
     let share = Share::of(node)?;
     let selector = at(budget.node, &["spec", "selector"]).filter(|selector| !selector.is_null())?;
@@ -130,12 +144,24 @@ fn none_left(budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
     if count == 0 || left < count {
         return None;
     }
-    Some(
-        found
-            .label(if left == count { "all of them must stay".to_owned() } else { format!("{left} must stay") })
-            .because(format!(
-                "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends (X-K8-10)"
-            ))
-            .fix(FIX),
-    )
+    let mut found = found
+        .label(if left == count { "all of them must stay".to_owned() } else { format!("{left} must stay") })
+        .because(format!(
+            "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends (X-K8-10)"
+        ))
+        .fix(FIX);
+    let picked = || all.iter().filter(|own| own.object.namespace() == budget.namespace() && own.picked(selector));
+    let is_fitted = |rollout: Object<'_>| {
+        let labels = texts(at(rollout.node, &["spec", "selector", "matchLabels"]));
+        let name = text_at(rollout.node, &["spec", "workloadRef", "name"]);
+        Selector::Labels(selector).picks(&labels) || picked().any(|own| Some(own.object.name()) == name)
+    };
+    if of_kind(estate, "Rollout").any(is_fitted) {
+        lower(&mut found, Level::Info, "a Rollout runs more of these pods");
+    } else if !estate.is_whole()
+        && picked().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
+    {
+        lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
+    }
+    Some(found)
 }

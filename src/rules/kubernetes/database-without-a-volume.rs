@@ -3,6 +3,7 @@
 //! # What it finds
 //! A PostgreSQL, MySQL, MariaDB or MongoDB container has its data directory on an `emptyDir` or on no volume. If an environment
 //! variable sets the directory, or the volumes come from claim templates, the rule looks for the directory among the mounts.
+//! It skips a container that mounts a claim elsewhere, if its image is not the official one or it also mounts a ConfigMap.
 //!
 //! The finding is a warning if the data on an `emptyDir` may be replicated or a cache: Spilo, Cassandra, ClickHouse, CouchDB,
 //! Elasticsearch, OpenSearch, and Redis with `--appendonly yes`. The rule skips examples, tests and fields that a kustomize patch
@@ -30,7 +31,8 @@
 //! Kubernetes, Volumes, emptyDir: "When a Pod is removed from a node for any reason, the data in the emptyDir is deleted
 //! permanently."
 
-use super::objects::{at, list_at, text_at};
+use super::objects::{at, command_words, list_at, text_at};
+use super::services::is_later;
 use super::volumes::{Store, other_data, volume};
 use super::workloads::{Workload, containers, settled, shown};
 use crate::document::Node;
@@ -63,11 +65,15 @@ fn find_databases_without_volumes(estate: &View<'_>, findings: &mut Vec<Diagnost
 
 fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
     let Some(store) = Store::of(container) else { return risk(workload, container) };
+    // The router and the arbiter of MongoDB keep no data.
+    if command_words(container).any(|(_, word)| word == "mongos") || workload.object.name().contains("arbiter") {
+        return None;
+    }
     let mount = store.mount(container);
     let (place, label, why) = match mount {
         Some(mount) => {
             let name = text_at(mount, &["name"])?;
-            let empty = volume(workload.template, name)?.entry("emptyDir")?;
+            let empty = volume(workload, name)?.entry("emptyDir")?;
             (
                 empty.key_span,
                 "deleted with the pod",
@@ -83,6 +89,9 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
                 return None;
             }
             let image = at(container, &["image"])?;
+            if may_write_elsewhere(workload, container) {
+                return None;
+            }
             (
                 image.span,
                 "no volume for its data",
@@ -105,10 +114,22 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
     )
 }
 
+/// Whether a container mounts a claim, and its image, its configuration or a placeholder may put the data there.
+fn may_write_elsewhere(workload: &Workload<'_>, container: &Node) -> bool {
+    let mounts = || list_at(container, &["volumeMounts"]);
+    let mounts_a = |kind: &str| {
+        mounts().any(|mount| text_at(mount, &["name"]).and_then(|name| volume(workload, name)?.get(kind)).is_some())
+    };
+    let is_official =
+        text_at(container, &["image"]).is_some_and(|image| !image.contains('/') || image.contains("library/"));
+    let has_gap = mounts().any(|mount| text_at(mount, &["mountPath"]).is_some_and(is_later));
+    mounts_a("persistentVolumeClaim") && (!is_official || has_gap || mounts_a("configMap"))
+}
+
 /// The finding for a store whose data may be elsewhere as well.
 fn risk(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
     let (name, mount) = other_data(container)?;
-    let empty = volume(workload.template, text_at(mount, &["name"])?)?.entry("emptyDir")?;
+    let empty = volume(workload, text_at(mount, &["name"])?)?.entry("emptyDir")?;
     let mut finding = RULE
         .finding(
             Place::Span(empty.key_span),

@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! `proxy-connect-timeout` is above 5 s, in an Ingress annotation or in the ConfigMap of the ingress-nginx controller.
-//! The finding is an info unless the path or the metadata mentions production.
+//! The finding is an info unless the path or the metadata mentions production and the timeout is above 10 s.
 //!
 //! # Why it matters
 //! A pod on a lost node does not respond, not even to refuse the connection. Until its endpoint is removed, each request to it
@@ -74,6 +74,8 @@ fn judge(
         .fix("write 2 to 5, or remove it to get the default of 5");
     if !estate.is_whole() && !is_production(estate, object) {
         lower(&mut found, Level::Info, "nothing shows that the minutes after a lost node matter here");
+    } else if !estate.is_whole() && seconds <= 2 * ENOUGH {
+        lower(&mut found, Level::Info, "the timeout is close to the default");
     }
     findings.push(found);
 }

@@ -8,7 +8,8 @@
 //! The rule reports this only if the files contain the namespace's workloads, and nothing there starts other pods. It skips
 //! `kube-system` and similar namespaces, where the cluster runs its own pods. If the files contain charts, which may create more
 //! workloads, it reports only names that look like typos.
-//! The finding is a warning if no workload has a similar name, because the workload may be defined elsewhere.
+//! The finding is a warning if no workload has a similar name, because the workload may be defined elsewhere. A budget without a
+//! selector is a warning too.
 //!
 //! # Why it matters
 //! The API server accepts both objects. The autoscaler never scales, which you notice under load. The budget protects nothing,
@@ -32,8 +33,9 @@
 use std::collections::BTreeSet;
 
 use super::objects::{Object, at, of_kind, text_at};
-use super::services::{Cluster, Picked, Selector, is_later};
+use super::services::{Cluster, Picked, Selector, is_later, is_mistyped, is_named_elsewhere};
 use crate::diagnostics::nearest;
+use crate::estate::kustomize::Kustomize;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -80,6 +82,10 @@ fn autoscaler(
     let title = |what: &str| format!("`{}` scales nothing: {what}", hpa.name().escape_debug());
     let (shown, namespace) = (name.escape_debug(), hpa.namespace());
     let group = version.split('/').next().unwrap_or_default();
+    // OpenKruise has a StatefulSet of its own.
+    if group.contains('.') {
+        return;
+    }
     if group != "apps" {
         let node = reference.get("apiVersion").unwrap_or(reference);
         findings.push(
@@ -91,13 +97,18 @@ fn autoscaler(
         return;
     }
     let same = |pods: &&super::services::Pods<'_>| pods.object.kind() == kind;
-    if !cluster.knows(namespace) || there.contains(&(namespace, kind, name)) {
+    if !cluster.knows(namespace)
+        || there.contains(&(namespace, kind, name))
+        || there.contains(&(namespace, kind, Kustomize::of(estate).unadorned(name)))
+        || is_named_elsewhere(estate, kind, name)
+    {
         return;
     }
     let near = nearest(name, cluster.pods(namespace).iter().filter(same).map(|pods| pods.object.name()));
     // Charts make workloads, and what lies among samples may be for those of another one.
     let open = cluster.has_charts(hpa, estate.places()) || cluster.near(hpa, estate.places()).next().is_none();
-    if near.is_none() && open && !estate.is_whole() {
+    let is_typo = near.is_some_and(|near| is_mistyped(name, near));
+    if !is_typo && open && !estate.is_whole() {
         return;
     }
     let mut found = RULE
@@ -111,7 +122,7 @@ fn autoscaler(
             || format!("name the {kind} to scale"),
             |near| format!("did you mean `{}`?", near.escape_debug()),
         ));
-    if near.is_none() && !estate.is_whole() {
+    if !is_typo && !estate.is_whole() {
         lower(&mut found, Level::Warning, "the workload may be defined elsewhere");
     }
     findings.push(found);
@@ -123,8 +134,10 @@ fn budget(estate: &View<'_>, budget: Object<'_>, cluster: &Cluster<'_>, findings
         // A patch says only what it changes.
         let parts = of_kind(estate, "PodDisruptionBudget").filter(|other| other.name() == budget.name()).count();
         if at(budget.node, &["spec"]).is_some() && parts == 1 {
+            // Like a missing budget, it breaks nothing by itself.
+            let level = if estate.is_whole() { RULE.level } else { Level::Warning };
             findings.push(
-                RULE.finding(budget.place(), format!("`{name}` protects nothing: it has no selector"))
+                RULE.finding_as(level, budget.place(), format!("`{name}` protects nothing: it has no selector"))
                     .label("no spec.selector")
                     .because("a budget without a selector covers no pod (R-K8-38)")
                     .fix("write `spec.selector.matchLabels` with the workload's labels"),

@@ -31,6 +31,7 @@ use std::collections::BTreeMap;
 
 use super::objects::{Object, at, list_at, text_at, texts};
 use super::selector::Selector;
+use super::services::is_later;
 use super::versions::Gone;
 use super::workloads::{running, shown};
 use crate::document::Node;
@@ -89,7 +90,12 @@ fn fault(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
                 .fix("write the labels of the template below `matchLabels`"),
         );
     }
-    if Selector::Labels(selector).picks(&labels) {
+    let asked = texts(selector.get("matchLabels"));
+    if Selector::Labels(selector).picks(&labels)
+        || asked.iter().any(|(key, value)| {
+            is_later(value) != labels.get(key).is_some_and(|own| is_later(own)) && labels.contains_key(key)
+        })
+    {
         return None;
     }
     let found = RULE

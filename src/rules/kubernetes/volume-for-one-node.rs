@@ -6,8 +6,9 @@
 //! new pod before the old one stops.
 //!
 //! Two exceptions apply to workloads other than data stores. Pods that are pinned to one node, or that a required affinity keeps
-//! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is NFS or a node
-//! directory, or if the claim has no class and other claims use such a class or the files mention K3s.
+//! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is a file share or
+//! lies on one node, if the claim has no class and other claims use such a class or the files mention K3s, or if the pods must run
+//! beside those of another workload.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
 //! fields that a kustomize patch in the files may change.
@@ -37,6 +38,7 @@ use super::bound_to_one_node::host;
 use super::objects::{at, list_at, text_at, texts};
 use super::volumes::{Single, is_store, single};
 use super::workloads::{Share, Workload, settled, shown};
+use crate::document::Node;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -61,7 +63,7 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
         if by_node && !store && (host(workload.template).is_some() || stays_together(workload)) {
             continue;
         }
-        let doubt = by_node && !store && single.may_be_shared;
+        let doubt = by_node && !store && (single.may_be_shared || on_one_node(workload).next().is_some());
         if most.count > 1 {
             findings.push(
                 RULE.finding_as(
@@ -90,13 +92,16 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
 /// Whether a required affinity puts each pod on the node of the others.
 fn stays_together(workload: &Workload<'_>) -> bool {
     let own = texts(at(workload.template, &["metadata", "labels"]));
-    let path = ["spec", "affinity", "podAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
-    list_at(workload.template, &path).any(|term| {
+    on_one_node(workload).any(|term| {
         let asked = texts(at(term, &["labelSelector", "matchLabels"]));
-        text_at(term, &["topologyKey"]) == Some("kubernetes.io/hostname")
-            && !asked.is_empty()
-            && asked.iter().all(|(key, value)| own.get(key) == Some(value))
+        !asked.is_empty() && asked.iter().all(|(key, value)| own.get(key) == Some(value))
     })
+}
+
+/// The required affinities that put each pod on the node of some other pod.
+fn on_one_node<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Node> {
+    let path = ["spec", "affinity", "podAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];
+    list_at(workload.template, &path).filter(|term| text_at(term, &["topologyKey"]) == Some("kubernetes.io/hostname"))
 }
 
 /// A rollout whose new pod needs what the old one holds.

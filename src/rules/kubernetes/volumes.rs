@@ -1,6 +1,7 @@
 //! Reads pod volumes: where a data store keeps its data, and which claims only one node can mount.
 
 use super::objects::{Object, at, command_option, list_at, of_kind, text_at};
+use super::services::is_later;
 use super::workloads::{Workload, containers, may_share};
 use crate::document::Node;
 use crate::rules::view::View;
@@ -159,9 +160,17 @@ pub(super) fn is_store(workload: &Workload<'_>) -> bool {
     containers(workload.template).any(runs_alone)
 }
 
-/// A volume of a template by its name.
-pub(super) fn volume<'a>(template: &'a Node, name: &str) -> Option<&'a Node> {
-    list_at(template, &["spec", "volumes"]).find(|volume| text_at(volume, &["name"]) == Some(name))
+/// The volumes of a workload's pods. A claim template replaces the volume of its name.
+fn volumes<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Node> + use<'a> {
+    let templates = list_at(workload.object.node, &["spec", "volumeClaimTemplates"]);
+    let replaced: Vec<_> = templates.map(|claim| text_at(claim, &["metadata", "name"])).collect();
+    list_at(workload.template, &["spec", "volumes"])
+        .filter(move |volume| !replaced.contains(&text_at(volume, &["name"])))
+}
+
+/// A volume of a workload by its name.
+pub(super) fn volume<'a>(workload: &Workload<'a>, name: &str) -> Option<&'a Node> {
+    volumes(workload).find(|volume| text_at(volume, &["name"]) == Some(name))
 }
 
 /// A claim that all pods of a workload share and that only one node may hold at a time.
@@ -188,8 +197,7 @@ const LOCAL: [&str; 8] = [
 
 /// The first claim of a workload that only one node may hold. A claim that is not among the files is not judged.
 pub(super) fn single<'v>(view: &'v View<'_>, workload: &Workload<'v>) -> Option<Single<'v>> {
-    let claims = list_at(workload.template, &["spec", "volumes"]);
-    claims.filter_map(|volume| at(volume, &["persistentVolumeClaim", "claimName"])).find_map(|named| {
+    volumes(workload).filter_map(|volume| at(volume, &["persistentVolumeClaim", "claimName"])).find_map(|named| {
         let name = &*named.scalar()?.text;
         let apart = |claim: &Object<'_>| view.places().are_apart(claim.node.span.file, workload.object.node.span.file);
         let mut claims = of_kind(view, "PersistentVolumeClaim")
@@ -211,7 +219,7 @@ fn of_one_node(claim: Object<'_>) -> Option<&Node> {
     let mut modes = list_at(claim.node, &["spec", "accessModes"]);
     let first = modes.next()?;
     let one = first.scalar().is_some_and(|mode| matches!(&*mode.text, "ReadWriteOnce" | "ReadWriteOncePod"));
-    (one && modes.next().is_none() && !LOCAL.contains(&class)).then_some(first)
+    (one && modes.next().is_none() && !LOCAL.contains(&class) && !class.contains("local-path")).then_some(first)
 }
 
 /// Whether a claim is on NFS, which is attached to no node, or of a default class that seems to make those or directories of a node.
@@ -227,25 +235,33 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
     };
     let unattached =
         |volume: Object<'_>| ["nfs", "hostPath", "local"].iter().any(|key| at(volume.node, &["spec", key]).is_some());
-    if of_kind(view, "PersistentVolume").filter(fits).any(unattached) || is_local_class(view, class) {
+    if of_kind(view, "PersistentVolume").filter(fits).any(unattached) || is_unattached_class(view, class) {
         return true;
     }
     let mut classes = of_kind(view, "PersistentVolumeClaim").filter_map(|other| text_at(other.node, &path));
     text_at(claim.node, &path).map_or_else(
         // The default class of K3s makes directories of a node.
         || classes.any(|class| LOCAL.contains(&class) || class.contains("nfs")) || view.mentions(&["k3s", "K3s"]),
-        |class| class.contains("nfs"),
+        |class| is_unattached(class) || is_later(class),
     )
 }
 
-/// Whether the files define a class whose volumes are directories of a node, directly or with the chart of such a provisioner.
-fn is_local_class(view: &View<'_>, class: &str) -> bool {
-    let is_local = |name: &str| ["local", "hostpath", "no-provisioner"].iter().any(|word| name.contains(word));
+/// Whether the name of a class or a provisioner says that its volumes are file shares, or lie on the disks of one node.
+fn is_unattached(name: &str) -> bool {
+    let is_word = |word: &str| matches!(word, "efs" | "file" | "local");
+    ["azurefile", "cephfs", "hostpath", "lvm", "localpv", "nfs", "no-provisioner", "zfs"]
+        .iter()
+        .any(|part| name.contains(part))
+        || name.split(['-', '.', '/']).any(is_word)
+}
+
+/// Whether the files define a class whose volumes no node holds alone, directly or with the chart of such a provisioner.
+fn is_unattached_class(view: &View<'_>, class: &str) -> bool {
     of_kind(view, "StorageClass")
-        .any(|own| own.name() == class && text_at(own.node, &["provisioner"]).is_some_and(is_local))
+        .any(|own| own.name() == class && text_at(own.node, &["provisioner"]).is_some_and(is_unattached))
         || of_kind(view, "HelmRelease").any(|release| {
             text_at(release.node, &["spec", "values", "storageClass", "name"]) == Some(class)
-                && text_at(release.node, &["spec", "chart", "spec", "chart"]).is_some_and(is_local)
+                && text_at(release.node, &["spec", "chart", "spec", "chart"]).is_some_and(is_unattached)
         })
 }
 

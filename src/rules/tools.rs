@@ -1,0 +1,74 @@
+//! Lowers the findings about objects that Kustomize or another tool changes or completes before Kubernetes gets them.
+
+use std::cell::LazyCell;
+use std::sync::Arc;
+
+use super::stakes::lower;
+use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::document::{Source, Span};
+use crate::estate::Estate;
+use crate::estate::kustomize::Kustomize;
+use crate::estate::patches::Patches;
+use crate::estate::places::Places;
+use crate::estate::purpose::names_patch;
+use crate::estate::twins::Twins;
+
+/// The keys that a rule reads in objects other than workloads. For a workload, the rule itself looks at the patches.
+const KEYS: [(&str, &[&str]); 5] = [
+    ("K8008", &["maxUnavailable", "minAvailable", "minReplicas", "selector"]),
+    ("K8037", &["selector"]),
+    ("K8038", &["scaleTargetRef", "selector"]),
+    ("K8040", &["backend", "backendRefs", "defaultBackend", "destination", "ports"]),
+    ("K8102", &["accessModes", "storageClassName"]),
+];
+
+/// Rules that report a missing field, which a part of an object has no need to repeat.
+const MISSING: [&str; 8] = ["K8001", "K8007", "K8011", "K8020", "K8038", "K8101", "K8103", "K8104"];
+
+/// Rules that match objects by their labels, names and namespaces.
+const MATCHING: [&str; 5] = ["K8001", "K8006", "K8037", "K8038", "K8040"];
+
+/// Makes each finding an info that the applied objects may not have.
+pub(super) fn weigh(estate: &Estate, places: &Arc<Places>, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
+    let kustomize = Kustomize::of(estate);
+    let (listed, rewritten) = (LazyCell::new(|| kustomize.patching()), LazyCell::new(|| kustomize.rewritten()));
+    let patches = LazyCell::new(|| Patches::of(estate, Arc::clone(places), |_| true));
+    let fragments = estate.matching("fragments", is_fragment);
+    for found in findings.iter_mut().filter(|found| found.level != Level::Info && found.id.starts_with("K8")) {
+        let Place::Span(span) = found.primary.place else { continue };
+        let Some(source) = estate.sources.get(span.file as usize) else { continue };
+        let id = &*found.id;
+        let misses = MISSING.contains(&id);
+        let keys = KEYS.iter().find(|(own, _)| *own == id).map_or(&[][..], |(_, keys)| keys);
+        let is_patched = |at: Span| {
+            twins.object_at(at).is_some_and(|object| object.template().is_none() && patches.may_write(object, keys))
+        };
+        let reason = if (misses || matches!(id, "K8109" | "K8110")) && listed.contains(&span.file) {
+            "the file is a patch, so it shows only a part of the object"
+        } else if misses && names_patch(&source.name) && !places.is_built(span.file) {
+            "the path marks the file as a patch, so it shows only a part of the object"
+        } else if (misses || id == "K8008") && fragments.binary_search(&span.file).is_ok() {
+            "ytt, JKube or Quarkus completes the file"
+        } else if !keys.is_empty() && places_of(found).any(is_patched) {
+            "a patch may change one of these objects"
+        } else if MATCHING.contains(&id) && rewritten.contains(&span.file) {
+            "Kustomize adds objects or changes labels or namespaces here"
+        } else {
+            continue;
+        };
+        lower(found, Level::Info, reason);
+    }
+}
+
+/// The places in files that a finding shows.
+pub(super) fn places_of(found: &Diagnostic) -> impl Iterator<Item = Span> {
+    let labels = std::iter::once(&found.primary).chain(&found.related);
+    labels.filter_map(|label| if let Place::Span(span) = label.place { Some(span) } else { None })
+}
+
+/// Whether a file has annotations of ytt, or lies where the build of a Java project looks for parts of objects.
+fn is_fragment(source: &Source) -> bool {
+    const PLACES: [&str; 3] = ["src/main/fabric8/", "src/main/jkube/", "src/main/kubernetes/kubernetes."];
+    PLACES.iter().any(|place| source.name.contains(place))
+        || ["#@ ", "#@overlay/"].iter().any(|mark| source.text.contains(mark))
+}

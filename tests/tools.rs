@@ -1,0 +1,132 @@
+//! A finding in a manifest counts only if the object still has the fault after Kustomize or a template engine.
+
+use std::fs;
+use std::process::Command;
+
+use hagen::diagnostics::Level::{Error, Info, Warning};
+
+use crate::brownfield::{levels, web};
+
+const BUDGET: &str = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, \
+                      spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}}";
+
+fn ingress(class: &str, service: &str, port: u32) -> String {
+    format!(
+        "{{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {{name: a}}, \
+         spec: {{{class} defaultBackend: {{service: {{name: {service}, port: {{number: {port}}}}}}}}}}}"
+    )
+}
+
+#[test]
+fn a_patch_of_a_budget_counts_if_it_writes_what_the_rule_reads() {
+    let patch = |path: &str| {
+        format!("patches: [{{target: {{kind: PodDisruptionBudget}}, patch: '[{{op: add, path: {path}, value: 1}}]'}}]")
+    };
+    let replacement = "replacements: [targets: [{select: {name: web}, fieldPaths: [spec.minAvailable]}]]";
+    for (more, level) in
+        [(patch("/spec/minAvailable"), Info), (replacement.to_owned(), Info), (patch("/metadata/annotations/a"), Error)]
+    {
+        let list = format!("resources: [a.yaml, b.yaml]\n{more}");
+        let files = [("a.yaml", &*web(2, "", "")), ("b.yaml", BUDGET), ("kustomization.yaml", &list)];
+        assert_eq!(levels("K8008", &files), [level], "{more}");
+    }
+}
+
+#[test]
+fn something_else_may_run_the_pods_of_a_budget() {
+    let budget = BUDGET.replace('2', "1");
+    let rollout = "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, spec: {workloadRef: {name: web}}}";
+    let of = |workload: &str, other| levels("K8008", &[("a.yaml", workload), ("b.yaml", &budget), ("c.yaml", other)]);
+    let one = web(1, "", "");
+    assert_eq!(
+        [of(&one, ""), of(&one.replace("  replicas: 1\n", ""), ""), of(&one, rollout)],
+        [[Error], [Warning], [Info]]
+    );
+}
+
+#[test]
+fn a_listed_patch_need_not_repeat_the_volume() {
+    let text = web(1, "", "").replace("shop/web", "postgres");
+    for (list, level) in [("patches: [path: db.yaml]", Info), ("resources: [db.yaml]", Error)] {
+        assert_eq!(levels("K8101", &[("prod/db.yaml", &text), ("prod/kustomization.yaml", list)]), [level]);
+    }
+}
+
+#[test]
+fn only_a_slip_in_a_name_proves_that_a_service_is_missing() {
+    let service = web(2, "", "").replace("name: web", "name: order-service");
+    for (name, list, expected) in [
+        ("ordre-service", "", &[Error][..]),
+        ("user-service", "", &[Warning]),
+        ("order-service2", "", &[Warning]),
+        ("eu-order-service", "namePrefix: eu-\nresources: [a.yaml, b.yaml]", &[]),
+        ("ordre-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Info]),
+    ] {
+        let list = if list.is_empty() { ("notes", list) } else { ("kustomization.yaml", list) };
+        assert_eq!(
+            levels("K8040", &[("a.yaml", &service), ("b.yaml", &ingress("", name, 80)), list]),
+            expected,
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn the_controller_decides_whether_a_target_port_works() {
+    let service = web(2, "", "").replace("port: 80", "port: 80, targetPort: 8080");
+    for (class, port, level) in [
+        ("ingressClassName: nginx,", 8080, Info),
+        ("", 8080, Warning),
+        ("ingressClassName: alb,", 8080, Error),
+        ("", 81, Error),
+    ] {
+        assert_eq!(
+            levels("K8040", &[("a.yaml", &service), ("b.yaml", &ingress(class, "web", port))]),
+            [level],
+            "{class}"
+        );
+    }
+}
+
+#[test]
+fn another_image_may_keep_its_data_on_the_claim_that_it_mounts() {
+    let text =
+        web(1, "volumeMounts: [{name: a, mountPath: /config}]", "volumes: [{name: a, persistentVolumeClaim: {}}]");
+    assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", "linuxserver/mariadb"))]), []);
+    assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", "mariadb"))]), [Error]);
+}
+
+#[test]
+fn pods_on_several_nodes_may_share_a_file_share() {
+    let text = web(2, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]");
+    for (class, level) in [("efs-sc", Info), ("azurefile-csi", Info), ("gp3", Error), ("profiles", Error)] {
+        let claim = format!(
+            "{{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {{name: a}}, \
+             spec: {{accessModes: [ReadWriteOnce], storageClassName: {class}}}}}"
+        );
+        assert_eq!(levels("K8102", &[("a.yaml", &text), ("b.yaml", &claim)]), [level], "{class}");
+    }
+}
+
+#[test]
+fn a_template_is_skipped_whole_and_a_typing_mistake_is_not() {
+    let directory = tempfile::tempdir().unwrap();
+    let above = format!("{}\n---\napiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n", BUDGET.replace('2', "100%"));
+    fs::write(directory.path().join("b.yaml"), web(2, "", "")).unwrap();
+    for (lines, status) in [
+        ("${MORE}\n  c: d", 0),
+        ("__MORE__\n  c: d", 0),
+        ("  c: [d, ${E}]", 0),
+        ("%{ if c }\n  c: d\n%{ endif }", 0),
+        ("   c: ${D}", 1),
+    ] {
+        fs::write(directory.path().join("a.yaml"), format!("{above}{lines}\n")).unwrap();
+        let ran = Command::new(env!("CARGO_BIN_EXE_hagen"))
+            .args(["check", "--files"])
+            .arg(directory.path())
+            .output()
+            .unwrap();
+        let said = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
+        assert_eq!((ran.status.code(), said.contains("K8008")), (Some(status), status == 1), "{lines}: {said}");
+    }
+}
