@@ -1,5 +1,9 @@
 //! Recognises the gaps that a script, a template engine or a person fills before a program reads a file.
 
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
 /// Whether a line has a placeholder: `<%= a %>`, `%TAG%`, `@name@`, `#{name}`, or a value such as `{name}-x` or `[host]:80`.
 pub(crate) fn has_placeholder(line: &str) -> bool {
     let line = line.split(" # ").next().unwrap_or(line);
@@ -30,6 +34,64 @@ pub(crate) fn is_placeholder(value: &str) -> bool {
         || is_variable
         || value.contains("<%")
         || !value.contains(char::is_whitespace) && has_placeholder(value)
+}
+
+/// Whether a text has the marks of a gap anywhere, also without blanks around it: `rate(x[__WINDOW__]) > <LIMIT>`.
+pub(crate) fn has_gap(text: &str) -> bool {
+    static GAP: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let forms = [
+            r"\$|\{\{|\{%|<%|[%#]\{\w",
+            r"<[A-Za-z][\w.-]*>|<< ?[\w.]+ ?>>|\[\[ ?[\w.]+ ?\]\]",
+            r"@[A-Za-z]\w+@|%[A-Za-z]\w+%|%\(\w+\)[sdf]|__[A-Z][A-Z0-9_]*__",
+            r"[<>=*/+-] *\{[A-Za-z_]\w*\}",
+        ];
+        Regex::new(&forms.join("|")).ok()
+    });
+    GAP.as_ref().is_some_and(|gap| gap.is_match(text))
+}
+
+/// Whether a whole value is the name of a variable: `ELB_ZONE_ID`, `((mail.password))`.
+pub(crate) fn is_variable_name(value: &str) -> bool {
+    let is_capitals = value.bytes().all(|b| b.is_ascii_uppercase() || b == b'_');
+    is_capitals && is_name(value) && value.contains('_')
+        || value.strip_prefix("((").and_then(|rest| rest.strip_suffix("))")).is_some_and(is_name)
+}
+
+/// Whether an offset lies inside a tag or a comment of Jinja, ERB or Go, which the program never sees.
+pub(crate) fn is_in_tag(text: &str, offset: usize) -> bool {
+    // No tag is longer, and a file may be asked about each of its lines.
+    const REACH: usize = 4096;
+    let Some((before, behind)) = text.as_bytes().split_at_checked(offset) else { return false };
+    let (before, behind) = (&before[offset.saturating_sub(REACH)..], &behind[..behind.len().min(REACH)]);
+    let last = |part: &[u8], mark: &str| part.windows(2).rposition(|two| two == mark.as_bytes());
+    [("{#", "#}"), ("{{", "}}"), ("{%", "%}"), ("<%", "%>")]
+        .iter()
+        .any(|(open, close)| last(before, open) > last(before, close) && last(behind, close).is_some())
+}
+
+/// Whether an offset lies in a branch of a condition of Jinja, ERB or Go.
+pub(crate) fn is_conditional(text: &str, offset: usize) -> bool {
+    static TAG: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"(?:\{%|\{\{|<%)[-+]?\s*(@?\w+)(?:[^%\n]*\s(do)\b[^%\n]*%>)?").ok());
+    // For each open block, whether it is a condition that begins before the offset.
+    let mut open = Vec::new();
+    for tag in TAG.iter().flat_map(|tag| tag.captures_iter(text)) {
+        let Some(word) = tag.get(1) else { continue };
+        let is_before = word.start() < offset;
+        match word.as_str() {
+            "if" | "unless" | "case" => open.push(is_before),
+            "for" | "range" | "with" | "define" => open.push(false),
+            "end" | "endif" | "endfor" | "endwith" => {
+                let began_before = open.pop() == Some(true);
+                if began_before && !is_before {
+                    return true;
+                }
+            }
+            _ if tag.get(2).is_some() => open.push(false),
+            _ => {}
+        }
+    }
+    false
 }
 
 fn is_name(text: &str) -> bool {

@@ -7,7 +7,7 @@ use super::tools::places_of;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
 use crate::estate::objects::{at, list_at};
-use crate::estate::placeholders::is_placeholder;
+use crate::estate::placeholders::{is_conditional, is_placeholder};
 use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
 use crate::estate::twins::Twins;
@@ -55,6 +55,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");
+        } else if let Some(level) = level_in_template(estate, found, span) {
+            lower(found, level, "a condition of the template decides whether the line is there");
         } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {
             lower(found, Level::Warning, reason);
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
@@ -83,6 +85,21 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Warning, RAW_TEXT);
         }
     }
+}
+
+/// The level of an error that rests on a line in a condition of a template. Two lines of one file may never meet.
+fn level_in_template(estate: &Estate, found: &Diagnostic, span: Span) -> Option<Level> {
+    // A secret has leaked in whichever branch it stands.
+    if found.level != Level::Error || found.id == "PG022" {
+        return None;
+    }
+    let templates =
+        estate.matching("templates", |source| ["{%", "{{", "<%"].iter().any(|tag| source.text.contains(tag)));
+    templates.binary_search(&span.file).ok()?;
+    let text = &estate.sources.get(span.file as usize)?.text;
+    let lines: Vec<Span> = places_of(found).filter(|at| at.file == span.file).collect();
+    let level = if lines.len() > 1 { Level::Info } else { Level::Warning };
+    lines.iter().any(|at| is_conditional(text, at.start as usize)).then_some(level)
 }
 
 /// Whether the Kustomization in a directory would list a file that is in use: the file is in or below it, or beside a `base`.
