@@ -342,7 +342,8 @@ fn a_placeholder_is_no_wrong_value() {
         let rules = format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: up == 0\n    for: {value}\n");
         levels("AL101", &[("a.yml", &rules)])
     };
-    assert_eq!(["<%= p('wait') %>", "'%WAIT%'", "..."].map(of), [[Info]; 3]);
+    assert_eq!(["<%= p('wait') %>", "'%WAIT%'"].map(of), [[]; 2]);
+    assert_eq!(of("..."), [Info]);
     assert_eq!(["5 minutes", "5 {unit}s"].map(of), [[Error]; 2]);
 }
 

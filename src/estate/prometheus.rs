@@ -39,11 +39,17 @@ impl<'a> Alert<'a> {
     }
 }
 
-/// All groups of rules.
+/// All groups of rules, but those that vmalert reads in another language than PromQL.
 pub fn groups(estate: &Estate) -> impl Iterator<Item = &Node> {
     let files = estate.of(Kind::PrometheusRules);
     let objects = of_kind(estate, "PrometheusRule").filter_map(|object| object.node.get("spec"));
-    files.chain(objects).flat_map(|file| list_at(file, &["groups"]))
+    let groups = files.chain(objects).flat_map(|file| list_at(file, &["groups"]));
+    groups.filter(|group| !matches!(text_at(group, &["type"]), Some("graphite" | "vlogs")))
+}
+
+/// Whether SOPS has encrypted a document. No program reads it in this form.
+pub(crate) fn is_encrypted(document: &Node) -> bool {
+    document.get("sops").is_some_and(|sops| sops.map().is_some())
 }
 
 /// All rules, alerting or recording.

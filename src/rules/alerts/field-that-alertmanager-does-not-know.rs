@@ -3,6 +3,8 @@
 //! # What it finds
 //! In Alertmanager's configuration, as a file or in a ConfigMap or Secret: a field that no release since 0.5 has, at the top, in
 //! `global`, in a route, an inhibition, a receiver or one of its notifications. The rule skips template placeholders.
+//! It also skips files that SOPS has encrypted, Grafana's own Alertmanager, the top level of Helm values and Ansible variables, and
+//! a file of another name that is written like the `spec` of an AlertmanagerConfig (`slackConfigs`).
 //!
 //! # Why it matters
 //! Alertmanager rejects the whole file if one field is unknown. On a reload, it keeps the old configuration. On the next restart,
@@ -23,6 +25,8 @@ use std::collections::BTreeMap;
 
 use crate::diagnostics::nearest;
 use crate::document::Node;
+use crate::estate::mounts::holder;
+use crate::estate::prometheus::is_encrypted;
 use crate::rules::kubernetes::objects::list_at;
 use crate::rules::prelude::*;
 
@@ -43,7 +47,8 @@ const FIELDS: &str = include_str!("alertmanager.txt");
 type Fields = BTreeMap<&'static str, Vec<&'static str>>;
 
 fn find_unknown_alertmanager_fields(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let mut files = estate.of(Kind::Alertmanager).filter(|file| is_its_own(file)).peekable();
+    let mut files =
+        estate.of(Kind::Alertmanager).filter(|file| is_its_own(file) && !is_dialect(estate, file)).peekable();
     if files.peek().is_none() {
         return;
     }
@@ -55,7 +60,9 @@ fn find_unknown_alertmanager_fields(estate: &View<'_>, findings: &mut Vec<Diagno
         })
         .collect();
     for file in files {
-        unknown(file, ".", &fields, findings);
+        if !own_path(estate, file).is_some_and(holds_variables) {
+            unknown(file, ".", &fields, findings);
+        }
         file.get("global").into_iter().for_each(|global| unknown(global, "global", &fields, findings));
         list_at(file, &["inhibit_rules"]).for_each(|rule| unknown(rule, "inhibit_rules", &fields, findings));
         let mut routes: Vec<&Node> = file.get("route").into_iter().collect();
@@ -79,6 +86,28 @@ fn is_its_own(file: &Node) -> bool {
         |receiver: &Node| receiver.map().unwrap_or_default().iter().any(|entry| entry.key.ends_with("_configs"));
     file.get("route").is_some_and(|route| route.get("receiver").is_some())
         || list_at(file, &["receivers"]).any(configured)
+}
+
+/// The path of a configuration that is a file of its own, and no entry of a ConfigMap or Secret.
+fn own_path<'a>(estate: &'a Estate, file: &Node) -> Option<&'a str> {
+    let source = estate.sources.get(file.span.file as usize)?;
+    holder(estate, file).is_none().then_some(&source.name)
+}
+
+/// Whether a chart or a role picks its settings from a file, which then has other keys beside them.
+fn holds_variables(path: &str) -> bool {
+    path.rsplit('/').next().is_some_and(|name| name.contains("values"))
+        || path.split('/').any(|part| matches!(part, "group_vars" | "host_vars"))
+}
+
+/// Whether SOPS, Grafana or the Prometheus Operator reads a file, each with fields of its own.
+fn is_dialect(estate: &Estate, file: &Node) -> bool {
+    let has = |end: &str| {
+        let mut entries = list_at(file, &["receivers"]).flat_map(|receiver| receiver.map().unwrap_or_default());
+        entries.any(|entry| entry.key.ends_with(end))
+    };
+    let is_unnamed = || own_path(estate, file).is_some_and(|path| !path.contains("alertmanager"));
+    is_encrypted(file) || has("grafana_managed_receiver_configs") || has("Configs") && !has("_configs") && is_unnamed()
 }
 
 /// Finds the fields that a part does not have; none in a part that is not known itself.

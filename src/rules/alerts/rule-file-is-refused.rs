@@ -5,6 +5,8 @@
 //! `keep_firing_for`, `interval` or `query_offset` that is not a Prometheus duration (`5m`, `1h30m`). Template placeholders
 //! (`{{ … }}`, `$…`) and functions of other releases are skipped. The rule reads hand-written rule files and PrometheusRule
 //! objects.
+//! It skips LogQL, vmalert groups of the type `vlogs` or `graphite`, the `groups` of other programs, and files that SOPS has
+//! encrypted. If the files name vmalert or VictoriaMetrics, a text that may be MetricsQL is an info.
 //!
 //! # Why it matters
 //! Prometheus loads a rule file as a whole or not at all. With one faulty line none of its alerts exists. On a reload, Prometheus
@@ -22,8 +24,13 @@
 //! # Source
 //! Prometheus documentation, recording rules (syntax-checking rules) and configuration (`<duration>`).
 
-use crate::document::Node;
-use crate::estate::prometheus::groups;
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
+use crate::document::{Node, Span};
+use crate::estate::placeholders::{has_gap, is_variable_name};
+use crate::estate::prometheus::{groups, is_encrypted};
 use crate::estate::promql;
 use crate::rules::kubernetes::objects::list_at;
 use crate::rules::prelude::*;
@@ -39,10 +46,14 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_invalid_rule_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for group in groups(estate) {
-        durations(group, &["interval", "query_offset"], findings);
+    let documents = estate.of(Kind::PrometheusRules).chain(estate.objects("PrometheusRule"));
+    let encrypted: Vec<Span> = documents.filter(|node| is_encrypted(node)).map(|node| node.span).collect();
+    let is_clear = |at: Span| !encrypted.iter().any(|it| it.file == at.file && (it.start..it.end).contains(&at.start));
+    for group in groups(estate).filter(|group| is_of_prometheus(group) && is_clear(group.span)) {
+        let lenient = || is_for_vmalert(estate, group);
+        durations(group, &["interval", "query_offset"], &lenient, findings);
         for rule in list_at(group, &["rules"]) {
-            durations(rule, &["for", "keep_firing_for"], findings);
+            durations(rule, &["for", "keep_firing_for"], &lenient, findings);
             let Some((entry, text)) = rule.entry("expr").and_then(|entry| Some((entry, &*entry.value.scalar()?.text)))
             else {
                 continue;
@@ -51,25 +62,92 @@ fn find_invalid_rule_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 continue;
             }
             let place = if text.trim().is_empty() { entry.key_span } else { entry.value.span };
-            findings.push(
-                found(Place::Span(place), "the expression is not valid PromQL")
-                    .fix("correct the expression; `promtool check rules` shows the position of the error"),
-            );
+            let mut finding = found(Place::Span(place), "the expression is not valid PromQL")
+                .fix("correct the expression; `promtool check rules` shows the position of the error");
+            if is_closed(text) && lenient() {
+                lower(&mut finding, Level::Info, METRICSQL);
+            }
+            findings.push(finding);
         }
     }
 }
 
+/// Why a finding is in doubt where vmalert may read the file.
+const METRICSQL: &str = "the files mention VictoriaMetrics, whose MetricsQL may accept this";
+
+/// Whether a group has rules in the form of Prometheus. Many other programs have `groups` with a name and an interval.
+fn is_of_prometheus(group: &Node) -> bool {
+    let is_rule =
+        |rule: &Node| rule.get("expr").is_some() && rule.get("alert").or_else(|| rule.get("record")).is_some();
+    list_at(group, &["rules"]).any(is_rule)
+}
+
+/// Whether a group has a field of vmalert, or any file names that program.
+fn is_for_vmalert(estate: &Estate, group: &Node) -> bool {
+    let names = |text: &str| {
+        let text = text.to_ascii_lowercase();
+        ["vmalert", "victoriametrics", "victoria-metrics"].iter().any(|name| text.contains(name))
+    };
+    !estate.is_whole()
+        && (["concurrency", "params", "tenant"].iter().any(|key| group.get(key).is_some())
+            || !estate.matching("vmalert", |source| names(&source.name) || names(&source.text)).is_empty())
+}
+
+/// Whether an expression closes all that it opens, as every dialect demands.
+fn is_closed(text: &str) -> bool {
+    let code = code(text);
+    let pairs = [('(', ')'), ('[', ']'), ('{', '}')];
+    !code.trim().is_empty()
+        && pairs.iter().all(|(open, close)| code.matches(*open).count() == code.matches(*close).count())
+}
+
+/// An expression without its comments, and with each string replaced. `#{name}` is a placeholder and stays.
+fn with_strings(text: &str, replace: impl Fn(&str) -> String) -> String {
+    static PART: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r#""(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#\{|#.*"#).ok());
+    let Some(part) = &*PART else { return text.to_owned() };
+    let replaced = part.replace_all(text, |found: &regex_lite::Captures<'_>| match &found[0] {
+        "#{" => "#{".to_owned(),
+        comment if comment.starts_with('#') => String::new(),
+        string => replace(string),
+    });
+    replaced.into_owned()
+}
+
+/// An expression with empty strings and no comments.
+fn code(text: &str) -> String {
+    with_strings(text, |_| "\"\"".to_owned())
+}
+
+/// An expression without what Prometheus accepts and the parser does not: raw strings, regular expressions of Go, and `1_000`.
+fn portable(text: &str) -> String {
+    // Quoted text, a bracket in a class, a dash behind a class, and a long run of `\w`, which is all of Unicode in Rust.
+    static OF_GO: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"\\Q|\[[^\]]*(?:\[|\\[wds]-)[^\]]*\]|\\w\{(?:\d+,)?\d\d+,?\}").ok());
+    static GROUPED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\b(\d+)(?:_\d+)+\b").ok());
+    let text = with_strings(text, |string| match string.strip_prefix('`') {
+        _ if OF_GO.as_ref().is_some_and(|of_go| of_go.is_match(string)) => "\"x\"".to_owned(),
+        Some(raw) => format!("\"{}\"", raw.trim_end_matches('`').replace('\\', "\\\\").replace(['"', '\n'], "x")),
+        None => string.to_owned(),
+    });
+    GROUPED.as_ref().map_or_else(|| text.clone(), |grouped| grouped.replace_all(&text, "$1").into_owned())
+}
+
 /// Finds what is no duration at some keys.
-fn durations(node: &Node, keys: &[&str], findings: &mut Vec<Diagnostic>) {
+fn durations(node: &Node, keys: &[&str], lenient: &impl Fn() -> bool, findings: &mut Vec<Diagnostic>) {
     for entry in keys.iter().filter_map(|key| node.entry(key)) {
         let Some(text) = entry.value.scalar().map(|scalar| scalar.text.trim()) else { continue };
         if text.is_empty() || matches!(text, "~" | "null") || is_filled_in_later(text) || is_duration(text) {
             continue;
         }
-        findings.push(
+        let mut finding =
             found(Place::Span(entry.value.span), &format!("`{}` is not a Prometheus duration", text.escape_debug()))
-                .fix(format!("write `{}` as `5m` or `1h30m`", entry.key.escape_debug())),
-        );
+                .fix(format!("write `{}` as `5m` or `1h30m`", entry.key.escape_debug()));
+        // MetricsQL has fractions, and seconds without a unit.
+        if text.trim_end_matches(['s', 'm', 'h', 'd', 'w', 'y']).parse::<f64>().is_ok() && lenient() {
+            lower(&mut finding, Level::Info, METRICSQL);
+        }
+        findings.push(finding);
     }
 }
 
@@ -81,7 +159,7 @@ fn found(place: Place, title: &str) -> Diagnostic {
 
 /// Whether a template makes something of a text before Prometheus sees it.
 fn is_filled_in_later(text: &str) -> bool {
-    text.contains("{{") || text.contains('$')
+    text.contains("{{") || text.contains('$') || is_variable_name(text.trim()) || has_gap(&code(text))
 }
 
 /// Whether a text is a duration: numbers with units, the larger ones first, or 0.
@@ -105,14 +183,16 @@ fn is_refused(text: &str) -> bool {
     !may_be_newer(text)
         && !is_of_logs(text)
         && !promql::is_too_much(text)
-        && promql::accept(text).is_err_and(|why| !unknown(&why))
+        && promql::accept(&portable(text)).is_err_and(|why| !unknown(&why))
 }
 
 /// Whether a text is LogQL, which Loki reads from files of the same form: a selector with a filter or a parser of lines behind it.
 fn is_of_logs(text: &str) -> bool {
-    text.split('}').skip(1).map(str::trim_start).any(|behind| {
-        let filter = ["!=", "!~"].iter().find_map(|sign| behind.strip_prefix(sign)).map(str::trim_start);
-        behind.starts_with('|') || filter.is_some_and(|behind| behind.starts_with(['"', '`']))
+    code(text).split('}').skip(1).map(str::trim_start).any(|behind| {
+        let filter = ["!=", "!~", "!>"].iter().find_map(|sign| behind.strip_prefix(sign)).map(str::trim_start);
+        // `a || b`, and `|` between two values of a label, are slips in PromQL.
+        let outside = behind.split('{').next().unwrap_or_default();
+        outside.replace("||", "").contains('|') || filter.is_some_and(|behind| behind.starts_with('"'))
     })
 }
 
