@@ -105,11 +105,34 @@ pub(super) fn of(source: &Source) -> Form {
     // Saved output and patches may hold objects, but a few lines in them make no configuration file.
     let quotes = [".diff", ".out", ".patch", ".spec"].iter().any(|end| name.ends_with(end));
     let fits = |kind: &Kind| !has_other_syntax(*kind, &source.text);
+    let named = named.filter(|kind| !matches!(kind, Kind::Redis | Kind::Sentinel) || may_be_of_redis(&source.text));
     match named.filter(fits).or_else(|| by_lines(&source.text).filter(|kind| !quotes && fits(kind))) {
         Some(kind) => Form::Lines(kind),
         None if looks_like_tree(&source.text) => Form::Yaml,
         None => Form::Unknown,
     }
+}
+
+/// Whether a text has a directive of Redis or Sentinel, or nothing but comments, and none of the blocks that other programs have.
+fn may_be_of_redis(text: &str) -> bool {
+    const WORDS: &str = "aclfile bind daemonize databases dbfilename dir hz include loadmodule logfile loglevel masterauth \
+                         masteruser maxclients pidfile port primaryauth protected-mode rename-command requirepass save \
+                         sentinel supervised tcp-backlog tcp-keepalive unixsocket user";
+    const STARTS: &str = "active aof- append client- cluster- hash-max- io-threads latency- lazyfree- list-max- lua- maxmemory \
+                          min-replicas- min-slaves- notify- rdb repl slave slowlog- stop-writes- tls-";
+    let lines = || text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let is_directive = |line: &str| {
+        let Some((word, value)) = line.split_once(char::is_whitespace) else { return false };
+        let word = word.to_ascii_lowercase();
+        WORDS.split(' ').any(|known| known == word)
+            || STARTS.split(' ').any(|start| word.starts_with(start)) && !word.ends_with(':')
+            // HAProxy says what times out.
+            || word == "timeout" && !value.trim_start().starts_with(char::is_alphabetic)
+    };
+    let is_block = |line: &str| {
+        line == "}" || ["</", "backend ", "frontend ", "listen "].iter().any(|start| line.starts_with(start))
+    };
+    lines().next().is_none() || lines().any(is_directive) && !lines().any(is_block)
 }
 
 /// Whether most lines are in a syntax that a kind does not have. Clients and supervisors name their files after the server, too.

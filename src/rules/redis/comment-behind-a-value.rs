@@ -3,6 +3,8 @@
 //! # What it finds
 //! A line of redis.conf or sentinel.conf with a `#` after a value, outside of quotes. The hash of a password in a `user` line
 //! (`#` and 64 hexadecimal digits) is not a comment.
+//! Neither is a `#` in a tag of a template (`{# … #}`) or in a placeholder (`#IP#`, `#${HASH}`). A file counts by its name only if
+//! it has a directive of Redis or Sentinel.
 //!
 //! # Why it matters
 //! Redis supports comments only on separate lines. It reads the words after the value as arguments. It then refuses to start with
@@ -20,6 +22,7 @@
 //! F-RD-12 (measured with 7.0.15).
 
 use crate::document::Node;
+use crate::estate::placeholders::is_in_tag;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -34,9 +37,11 @@ pub static RULE: Rule = Rule {
 
 fn find_inline_comments(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for file in [Kind::Redis, Kind::Sentinel].into_iter().flat_map(|kind| estate.of(kind)) {
+        let text = estate.sources.get(file.span.file as usize).map_or("", |source| &source.text);
         for entry in file.map().unwrap_or_default() {
             let user = entry.key.eq_ignore_ascii_case("user");
-            let Some(at) = comment(&entry.value, user) else { continue };
+            let is_read = |at: usize| !is_in_tag(text, entry.value.span.start as usize + at);
+            let Some(at) = comment(&entry.value, user, is_read) else { continue };
             let span = crate::document::Span { start: entry.value.span.start + at as u32, ..entry.value.span };
             findings.push(
                 RULE.finding(Place::Span(span), format!("a comment follows the value of `{}`", entry.key.escape_debug()))
@@ -49,7 +54,7 @@ fn find_inline_comments(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 /// Where a comment begins in what stands behind a directive: that of a user, whose passwords may be hashed, or another.
-fn comment(value: &Node, user: bool) -> Option<usize> {
+fn comment(value: &Node, user: bool, is_read: impl Fn(usize) -> bool) -> Option<usize> {
     let text = &value.scalar()?.text;
     let mut quote = None;
     let mut before = ' ';
@@ -57,7 +62,12 @@ fn comment(value: &Node, user: bool) -> Option<usize> {
         match (quote, c) {
             (Some(open), c) if c == open => quote = None,
             (None, '"' | '\'') => quote = Some(c),
-            (None, '#') if before.is_whitespace() && !(user && is_hash(&text[at + 1..])) => return Some(at),
+            (None, '#') if before.is_whitespace() => {
+                let behind = &text[at + 1..];
+                if !(user && is_hash(behind) || is_gap(behind, user)) && is_read(at) {
+                    return Some(at);
+                }
+            }
             _ => {}
         }
         before = c;
@@ -69,4 +79,12 @@ fn comment(value: &Node, user: bool) -> Option<usize> {
 fn is_hash(text: &str) -> bool {
     let word = text.split_whitespace().next().unwrap_or_default();
     text.starts_with(|c: char| !c.is_whitespace()) && word.len() == 64 && word.bytes().all(|b| b.is_ascii_hexdigit())
+}
+
+/// Whether the text behind a `#` makes it a placeholder: `#IP#`, `#{port}`, or a hash that is filled in for a user.
+fn is_gap(text: &str, user: bool) -> bool {
+    let word = text.split(char::is_whitespace).next().unwrap_or_default();
+    word.ends_with('#') && word.contains(char::is_alphabetic)
+        || word.starts_with('{') && !word.starts_with("{{")
+        || user && word.starts_with(['$', '{', '<', '%', '@'])
 }

@@ -5,7 +5,8 @@
 //! behind a Service that routes to any of its pods, without `replicaof`, `cluster-enabled` or a sentinel: neither in its
 //! arguments nor in a redis.conf that it mounts. The rule cannot check a configuration outside the files, or a script that starts
 //! Redis. Where pods of a StatefulSet are only reached by their names, clients may shard the keys, so the level is info. The same
-//! applies to a Redis beside a program that names `localhost`, which may be a per-pod cache.
+//! applies to a Redis beside a program that names `localhost`, or beside any program if no Service leads to Redis: it may be a
+//! per-pod cache.
 //!
 //! # Why it matters
 //! Each pod has data of its own. A client writes to one and reads from another: sessions are gone, locks are held twice, and with
@@ -61,7 +62,7 @@ fn find_unreplicated_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         };
         let sidecar = list_at(template, &["spec", "containers"])
             .filter(is_client)
-            .any(|other| says(other, &["localhost", "127.0.0.1"]));
+            .any(|other| says(other, &["localhost", "127.0.0.1"]) || !is_served(estate, object, template));
         let level = if by_name || sidecar { Level::Info } else { RULE.level };
         let place =
             at(object.node, &["spec", "replicas"]).map_or_else(|| object.place(), |node| Place::Span(node.span));
@@ -125,5 +126,15 @@ fn is_led_to_any(estate: &Estate, object: Object<'_>, template: &Node) -> bool {
         let own = text_at(service.node, &["spec", "clusterIP"]) != Some("None");
         own && selector(service)
             .is_some_and(|selector| texts(Some(selector)).iter().all(|(key, value)| labels.get(key) == Some(value)))
+    })
+}
+
+/// Whether a Service leads to the Redis of these pods.
+fn is_served(estate: &Estate, object: Object<'_>, template: &Node) -> bool {
+    let labels = texts(at(template, &["metadata", "labels"]));
+    of_kind(estate, "Service").filter(|service| service.namespace() == object.namespace()).any(|service| {
+        at(service.node, &["spec", "ports"]).is_some_and(|ports| says(ports, &["6379", "redis", "valkey"]))
+            && selector(service)
+                .is_some_and(|selector| texts(Some(selector)).iter().all(|(key, value)| labels.get(key) == Some(value)))
     })
 }
