@@ -3,8 +3,10 @@
 //! # What it finds
 //! An alias with `Failover`, `GeoLocation`, `Region` (latency) or `Weight` has `EvaluateTargetHealth: false` and no
 //! `HealthCheckId`. The rule skips records with a weight of 0 and last-resort records: a `SECONDARY` and the default location.
-//! The finding is a warning for latency and weighted records, and for CloudFront, whose health Route 53 cannot evaluate. In the
+//! The finding is a warning for latency records, and for CloudFront, whose health Route 53 cannot evaluate. In the
 //! rendered tree, `verify` rejects such a record.
+//! A weighted or geolocation record promises no failover: it is a warning if another record of its name checks health, and
+//! otherwise an info.
 //!
 //! # Why it matters
 //! Route 53 consults neither the load balancer nor a health check. A region that is down still counts as healthy and keeps its
@@ -24,7 +26,7 @@
 //! F-DN-04, F-DN-07, F-DN-15: Route 53 documentation, values of alias records; API reference, AliasTarget (no
 //! `EvaluateTargetHealth` for CloudFront).
 
-use super::records::{plain, sets};
+use super::records::{checked_names, plain, sets, weigh_split};
 use crate::rules::kubernetes::objects::{at, text_at};
 use crate::rules::prelude::*;
 
@@ -39,6 +41,7 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_aliases_that_ignore_health(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let checked = checked_names(estate);
     for (_, set) in sets(estate) {
         let Some(policy) =
             set.policy().filter(|entry| matches!(&*entry.key, "Failover" | "GeoLocation" | "Region" | "Weight"))
@@ -69,6 +72,9 @@ fn find_aliases_that_ignore_health(estate: &View<'_>, findings: &mut Vec<Diagnos
             .fix(fix);
         if edge || matches!(&*policy.key, "Region" | "Weight") {
             finding.level = Level::Warning;
+        }
+        if !estate.is_whole() {
+            weigh_split(&mut finding, set, &checked);
         }
         findings.push(finding);
     }

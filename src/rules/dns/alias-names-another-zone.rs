@@ -4,6 +4,7 @@
 //! `DNSName` names an AWS load balancer, and `AliasTarget.HostedZoneId` is not the canonical id for the region and type in that
 //! name. If hagen's table has no id for them, the rule reports only an id that is known to belong elsewhere. If the name has no
 //! region (DN004), it reports an id that is not in the table at all. In a blueprint, validation rejects this (BP075).
+//! The rule skips placeholders (`ELB_ZONE_ID`, `<zone>`).
 //!
 //! # Why it matters
 //! Route 53 rejects the record, and the whole batch with it, or the alias points to something else.
@@ -22,6 +23,7 @@
 use super::records::{Balancer, balancer, sets};
 use crate::blueprint::dns::zones::{load_balancer, owner};
 use crate::blueprint::raw::LoadBalancerKind;
+use crate::estate::placeholders::{has_gap, is_variable_name};
 use crate::rules::kubernetes::objects::{at, text_at};
 use crate::rules::prelude::*;
 
@@ -40,7 +42,7 @@ fn find_wrong_alias_zones(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(target) = set.alias() else { continue };
         let Some((node, id)) = at(target, &["HostedZoneId"]).zip(text_at(target, &["HostedZoneId"])) else { continue };
         let Some((written, name)) = at(target, &["DNSName"]).zip(text_at(target, &["DNSName"])) else { continue };
-        let Some(said) = balancer(name) else { continue };
+        let Some(said) = balancer(name).filter(|_| !has_gap(id) && !is_variable_name(id)) else { continue };
         let Some((why, fix)) = fault(&said, id) else { continue };
         findings.push(
             RULE.finding(

@@ -4,6 +4,8 @@
 //! A non-alias record set with `Failover`, `GeoLocation`, `Weight`, `Region` (latency) or `MultiValueAnswer` has no
 //! `HealthCheckId`. The rule skips records with a weight of 0 and last-resort records: a `SECONDARY` and the default location.
 //! The finding is a warning for latency and multivalue records. hagen renders only aliases.
+//! A weighted or geolocation record promises no failover: it is a warning if another record of its name checks health, and
+//! otherwise an info.
 //!
 //! # Why it matters
 //! A record without a health check always counts as healthy. Route 53 returns it even when its endpoint is down, and never fails
@@ -21,7 +23,7 @@
 //! # Source
 //! F-DN-04: Route 53 documentation, DNS failover.
 
-use super::records::sets;
+use super::records::{checked_names, sets, weigh_split};
 use crate::rules::kubernetes::objects::text_at;
 use crate::rules::prelude::*;
 
@@ -36,6 +38,7 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_records_without_health_checks(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let checked = checked_names(estate);
     for (_, set) in sets(estate) {
         let Some(policy) = set.policy() else { continue };
         let level = match &*policy.key {
@@ -58,6 +61,9 @@ fn find_records_without_health_checks(estate: &View<'_>, findings: &mut Vec<Diag
             .because("without a health check, Route 53 cannot detect that the endpoint is down (F-DN-04)")
             .fix("create a health check for the endpoint, and write its id as `HealthCheckId`");
         finding.level = level;
+        if !estate.is_whole() {
+            weigh_split(&mut finding, set, &checked);
+        }
         findings.push(finding);
     }
 }

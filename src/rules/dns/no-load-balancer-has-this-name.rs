@@ -3,7 +3,7 @@
 //! # What it finds
 //! An `AliasTarget.DNSName` under `elb.amazonaws.com` has no region. Application load balancers are named
 //! `NAME-HASH.REGION.elb.amazonaws.com`, and network load balancers `NAME-HASH.elb.REGION.amazonaws.com`. The rule skips names
-//! with placeholders (`${…}`). In a blueprint, validation rejects this (BP055).
+//! with placeholders (`${…}`, `ELB_NAME`). In a blueprint, validation rejects this (BP055).
 //!
 //! # Why it matters
 //! The name does not exist, so Route 53 rejects the record or returns no answer.

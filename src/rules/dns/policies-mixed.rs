@@ -4,6 +4,7 @@
 //! In Route 53 change batches, a record set has a different routing field (`Failover`, `GeoLocation`, `Weight`, `Region`,
 //! `MultiValueAnswer`, …) than the first set of its name and type, or lacks the field. The rule checks all batches for a hosted
 //! zone together and ignores records that a `DELETE` removes. A blueprint has only one `routing` per name.
+//! A conflict between two files is an info: they may be for different zones, or one may undo the other.
 //!
 //! # Why it matters
 //! Route 53 refuses the change, and with it the whole batch.
@@ -36,10 +37,10 @@ pub static RULE: Rule = Rule {
 
 fn find_mixed_routing(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for group in groups(estate) {
-        let Some(first) = group.first() else { continue };
-        let Some(other) = group.iter().find(|set| word(**set) != word(*first)) else { continue };
-        findings.push(
-            RULE.finding(
+        let together = group.chunk_by(|one, next| one.node.span.file == next.node.span.file).find_map(conflict);
+        let Some((first, other)) = together.or_else(|| conflict(&group)) else { continue };
+        let mut finding = RULE
+            .finding(
                 place(*other),
                 format!("`{}` {} has two routing types", first.name().escape_debug(), first.kind().escape_debug()),
             )
@@ -48,9 +49,18 @@ fn find_mixed_routing(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             .because(
                 "all records of a name and type must use the same routing, or Route 53 rejects the batch (F-DN-06)",
             )
-            .fix("give each routing type its own name, and point the parent name to it with alias records"),
-        );
+            .fix("give each routing type its own name, and point the parent name to it with alias records");
+        if together.is_none() && !estate.is_whole() {
+            lower(&mut finding, Level::Info, "the two batches may be for different zones, or one may undo the other");
+        }
+        findings.push(finding);
     }
+}
+
+/// The first set, and one that is chosen in another way.
+fn conflict<'s, 'a>(sets: &'s [Set<'a>]) -> Option<(&'s Set<'a>, &'s Set<'a>)> {
+    let first = sets.first()?;
+    Some((first, sets.iter().find(|set| word(**set) != word(*first))?))
 }
 
 /// How a set is chosen, in a word.

@@ -9,7 +9,7 @@
 //! - an alias to a load balancer, CloudFront or an S3 website whose type is not an address type;
 //! - a CNAME to an IP address, which Route 53 accepts but which does not resolve.
 //!
-//! The rule skips placeholders, including words such as `serverIP`.
+//! The rule skips placeholders, including words such as `serverIP`, `REPLACE_ME` and `x.x.x.x`.
 //!
 //! # Why it matters
 //! A batch is atomic. If one record is invalid, no record changes, possibly in the middle of a failover.
@@ -29,6 +29,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::records::{Set, plain, sets};
 use crate::estate::is_pattern;
+use crate::estate::placeholders::{has_gap, is_variable_name};
 use crate::rules::kubernetes::objects::{list_at, text_at};
 use crate::rules::prelude::*;
 
@@ -68,7 +69,9 @@ fn alias(set: Set<'_>) -> Option<Diagnostic> {
         );
     }
     // CloudFront also has the type that tells browsers of HTTP/3.
-    let of_aws = target.ends_with(".elb.amazonaws.com") || target.contains(".elb.") || target.starts_with("s3-website");
+    let of_aws = target.ends_with(".elb.amazonaws.com")
+        || target.contains(".elb.") && target.contains(".amazonaws.")
+        || target.starts_with("s3-website");
     let wrong = match set.kind() {
         "A" | "AAAA" | "" => false,
         "HTTPS" | "SVCB" => of_aws,
@@ -93,7 +96,8 @@ fn alias(set: Set<'_>) -> Option<Diagnostic> {
 fn values(set: Set<'_>, findings: &mut Vec<Diagnostic>) {
     for value in list_at(set.node, &["ResourceRecords"]).filter_map(|record| record.get("Value")) {
         let Some(text) = value.scalar().map(|scalar| scalar.text.trim()) else { continue };
-        if text.contains(['$', '{', '<', '%', '@']) || matches!(set.kind(), "A" | "AAAA") && is_variable(text) {
+        let is_open = text.contains(['$', '{', '<', '%', '@']) || has_gap(text) || is_variable_name(text);
+        if is_open || matches!(set.kind(), "A" | "AAAA") && is_variable(text) {
             continue;
         }
         let name = text.escape_debug();
@@ -122,7 +126,10 @@ fn values(set: Set<'_>, findings: &mut Vec<Diagnostic>) {
 /// Whether a text is a word for an address, which a script replaces: `serverIP`, `PUBLIC_ADDRESS`.
 fn is_variable(text: &str) -> bool {
     let names = ["IP", "Ip", "_ip", "ip_", "ADDR", "Addr", "addr"].iter().any(|word| text.contains(word));
-    names && !text.contains(['.', ':'])
+    let names = names || text.ends_with("ip") || text.len() > 1 && text.bytes().all(|b| b.is_ascii_uppercase());
+    let is_masked =
+        text.contains('.') && text.starts_with(['x', 'X']) && text.bytes().all(|b| matches!(b, b'x' | b'X' | b'.'));
+    names && !text.contains(['.', ':']) || is_masked
 }
 
 /// What a value is meant to be that is no address of a type.

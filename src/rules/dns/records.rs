@@ -1,12 +1,14 @@
 //! Reads Route 53 files: changes, record sets and load balancer names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::blueprint::raw::LoadBalancerKind;
+use crate::diagnostics::{Diagnostic, Level};
 use crate::document::Node;
 use crate::document::node::Entry;
 use crate::estate::{Estate, Kind};
 use crate::rules::kubernetes::objects::{at, list_at, text_at};
+use crate::rules::stakes::lower;
 
 /// The fields of a record set that say by what Route 53 chooses among those of a name and type (F-DN-10).
 const POLICIES: [&str; 7] =
@@ -100,6 +102,25 @@ pub fn groups(estate: &Estate) -> Vec<Vec<Set<'_>>> {
     groups
 }
 
+/// The names that have a record whose health Route 53 knows.
+pub fn checked_names(estate: &Estate) -> BTreeSet<String> {
+    let asks =
+        |set: &Set<'_>| set.is_judged() || text_at(set.node, &["AliasTarget", "EvaluateTargetHealth"]) == Some("true");
+    sets(estate).map(|(_, set)| set).filter(asks).map(|set| plain(set.name())).collect()
+}
+
+/// Lowers a finding about the health of a weighted or geolocation record. These split traffic and promise no failover.
+pub fn weigh_split(finding: &mut Diagnostic, set: Set<'_>, checked: &BTreeSet<String>) {
+    if !set.policy().is_some_and(|policy| matches!(&*policy.key, "GeoLocation" | "Weight")) {
+        return;
+    }
+    if checked.contains(&plain(set.name())) {
+        lower(finding, Level::Warning, "routing by weight or location promises no failover");
+    } else {
+        lower(finding, Level::Info, "no record of this name checks health, so the records may only split traffic");
+    }
+}
+
 /// What the values of a record set are.
 pub fn values(set: &Node) -> impl Iterator<Item = &str> {
     list_at(set, &["ResourceRecords"]).filter_map(|record| text_at(record, &["Value"]))
@@ -117,7 +138,7 @@ pub enum Balancer {
 /// What a name below `amazonaws.com` says of the load balancer; none for other names and for such as are filled in later.
 pub fn balancer(name: &str) -> Option<Balancer> {
     let name = plain(name);
-    if name.contains(['$', '{', '<', '@', '%']) {
+    if name.contains(['$', '{', '<', '@', '%', '_']) || name.contains(".region.") {
         return None;
     }
     let host = name.strip_suffix(".amazonaws.com")?;
