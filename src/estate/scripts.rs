@@ -1,7 +1,7 @@
 //! The scripts that make or remove backups: those of containers, of ConfigMaps, of files, and the lines of cron.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::diagnostics::Place;
@@ -68,6 +68,8 @@ pub struct Script<'a> {
     offsets: Offsets,
     file: u32,
     variables: BTreeMap<String, String>,
+    /// The variables that get more than one value.
+    changing: BTreeSet<String>,
 }
 
 /// All scripts of these files that have to do with backups.
@@ -196,7 +198,7 @@ fn has_old_dash(name: &str, tag: &str) -> bool {
         ("debian" | "mariadb" | "postgres" | "redis", _) => false,
         _ => return false,
     };
-    is_old && !tag.contains("trixie") || tag.split('-').any(|word| OLD.contains(&word))
+    is_old && !tag.contains("trixie") && !tag.contains("ubi") || tag.split('-').any(|word| OLD.contains(&word))
 }
 
 /// Which container starts a script that lies in a ConfigMap, with which switches, and in which shell where that is said.
@@ -237,17 +239,30 @@ impl<'a> Script<'a> {
 
     /// A script whose commands are parsed already.
     fn of(text: Cow<'a, str>, list: Arc<List>, offsets: Offsets, file: u32) -> Self {
-        let mut variables = BTreeMap::new();
+        let (mut variables, mut changing) = (BTreeMap::new(), BTreeSet::new());
         for run in shell::runs(&text, &list, Options::default()) {
             // `export NAME=value` sets one as well.
             for word in run.assigned.iter().chain(run.words) {
-                if let Some((name, value)) = word.text.split_once('=') {
-                    variables.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+                if let Some((name, value)) = word.text.split_once('=')
+                    && *variables.entry(name.to_owned()).or_insert_with(|| value.to_owned()) != *value
+                {
+                    changing.insert(name.to_owned());
                 }
             }
         }
         let options = Options::default();
-        Self { text, shell: Shell::Unknown, home: None, is_line: false, list, options, offsets, file, variables }
+        Self {
+            text,
+            shell: Shell::Unknown,
+            home: None,
+            is_line: false,
+            list,
+            options,
+            offsets,
+            file,
+            variables,
+            changing,
+        }
     }
 
     /// Takes what the container says of it.
@@ -286,6 +301,25 @@ impl<'a> Script<'a> {
 
     /// A text with the variables of the script put in; those that nobody knows stay.
     pub fn filled(&self, text: &str) -> String {
+        Self::fill(text, |name, default| self.variables.get(name).map(String::as_str).or(default).map(str::to_owned))
+    }
+
+    /// The same, but a variable also stays if it changes, or if the container may get it from a ConfigMap or Secret.
+    pub(crate) fn surely_filled(&self, text: &str) -> String {
+        let is_given = |name: &str| {
+            self.home.is_some_and(|home| {
+                home.container.get("envFrom").is_some()
+                    || list_at(home.container, &["env"]).any(|variable| text_at(variable, &["name"]) == Some(name))
+            })
+        };
+        Self::fill(text, |name, default| match self.variables.get(name) {
+            Some(value) => (!self.changing.contains(name)).then(|| value.clone()),
+            None => default.filter(|_| !is_given(name)).map(str::to_owned),
+        })
+    }
+
+    /// A text with the value that a function gives for the name and the default of each variable.
+    fn fill(text: &str, value: impl Fn(&str, Option<&str>) -> Option<String>) -> String {
         let mut filled = text.to_owned();
         // A value may hold other variables.
         for _ in 0..3 {
@@ -306,8 +340,8 @@ impl<'a> Script<'a> {
                     default = said.strip_prefix(":-");
                     left = end;
                 }
-                match self.variables.get(name).map(String::as_str).or(default) {
-                    Some(value) if !name.is_empty() && next.len() + value.len() < 4096 => next.push_str(value),
+                match value(name, default) {
+                    Some(value) if !name.is_empty() && next.len() + value.len() < 4096 => next.push_str(&value),
                     _ => next.push_str(&rest[at..rest.len() - left.len()]),
                 }
                 rest = left;

@@ -1,5 +1,9 @@
 //! What is a script and what is a table of cron, and the commands of such a table.
 
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
 use crate::estate::Kind;
 
 /// What a file is, if a shell or cron reads it; its name is in small letters.
@@ -37,8 +41,7 @@ pub(crate) fn jobs(text: &str) -> Vec<Job<'_>> {
     for line in lines {
         let Some(command) = timed(line) else { continue };
         let start = command.as_ptr() as usize - text.as_ptr() as usize;
-        let bytes = command.as_bytes();
-        let cut = (0..bytes.len()).find(|at| bytes[*at] == b'%' && (*at == 0 || bytes[at - 1] != b'\\'));
+        let cut = cut(command);
         found.push(Job {
             start,
             command: &command[..cut.unwrap_or(command.len())],
@@ -58,6 +61,16 @@ pub(crate) fn jobs(text: &str) -> Vec<Job<'_>> {
         }
     }
     found
+}
+
+/// Where a `%` cuts off a part of a command. One in a comment cuts off nothing, and a template removes its own.
+fn cut(command: &str) -> Option<usize> {
+    static SIGN: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new(r"\\%|<%.*?%>|\{%.*?%\}|%\{[ ~_][^}]*\}|%\(\w+\)s|%[A-Z]{2}[A-Z0-9_]+%|%").ok());
+    let at = SIGN.as_ref()?.find_iter(command).find(|sign| sign.as_str() == "%")?.start();
+    let is_unquoted = |code: &str| ['"', '\''].iter().all(|quote| code.matches(*quote).count().is_multiple_of(2));
+    let is_comment = command[..at].split_once(" #").is_some_and(|(code, _)| is_unquoted(code));
+    (!is_comment).then_some(at)
 }
 
 /// Whether a word is a user that jobs commonly run as.

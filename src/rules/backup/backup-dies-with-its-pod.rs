@@ -8,7 +8,7 @@
 //! - by a CronJob onto another volume that nothing else mounts, so that there is one copy in one place: info.
 //!
 //! The rule reports nothing if this script or a neighbouring one may copy the dump elsewhere, or if a path depends on values
-//! outside these files.
+//! outside these files or on a variable that changes.
 //!
 //! # Why it matters
 //! The job succeeds every night, but it leaves no backup, or leaves it on the disk that the backup should protect.
@@ -38,10 +38,11 @@
 //! R-BK-04, F-MS-13; Kubernetes documentation, volumes.
 
 use super::besides::{has_physical, has_velero};
-use super::dumps::{Dump, dumps, is_local, program};
+use super::dumps::{Dump, dumps, is_local, program, written};
 use crate::document::Node;
 use crate::estate::objects::{Object, list_at, objects, of_kind, text_at};
 use crate::estate::scripts::{Home, Script, base, mounted};
+use crate::estate::shell::Run;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -64,7 +65,7 @@ fn find_dumps_on_local_storage(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
             continue;
         }
         let Some((dump, path)) = dumps.iter().find_map(|dump| Some((dump, directory(script, dump)?))) else { continue };
-        if is_changed(view, home) {
+        if is_changed(view, home) || is_copied(script, home, &runs, dump, &path) {
             continue;
         }
         let place = script.place(dump.run.start, dump.run.end);
@@ -108,7 +109,35 @@ fn is_changed(view: &View<'_>, home: Home<'_>) -> bool {
 /// The directory of the container that a dump is written to, as far as it is known.
 fn directory(script: &Script<'_>, dump: &Dump<'_>) -> Option<String> {
     let elsewhere = program(dump.run.words, &["docker", "kubectl", "oc", "podman", "ssh"]).is_some();
-    let target = script.filled(dump.target().filter(|_| !elsewhere)?);
+    directory_of(script, dump.target().filter(|_| !elsewhere)?)
+}
+
+/// Whether a later command may write the dump onto a volume: `gzip -c /tmp/a.sql >/backup/a.gz`.
+fn is_copied(script: &Script<'_>, home: Home<'_>, runs: &[Run<'_>], dump: &Dump<'_>, path: &str) -> bool {
+    let is_filter = |run: &&Run<'_>| program(run.words, &["awk", "cat", "grep", "gzip", "sed"]).is_some();
+    let later = runs.iter().filter(|run| run.start > dump.run.start).filter(is_filter);
+    let is_kept = |other: String| other != path && volume(home, &other).is_some_and(|it| it.get("emptyDir").is_none());
+    let mut targets = later.filter_map(|run| written(run.redirects)).filter(|target| Some(*target) != dump.target());
+    targets.any(|target| directory_of(script, target).is_none_or(is_kept))
+}
+
+/// The directory that holds a file, or the volume that a path names itself. None where a variable decides on the volume.
+fn directory_of(script: &Script<'_>, target: &str) -> Option<String> {
+    let mounts = script.home.into_iter().flat_map(|home| list_at(home.container, &["volumeMounts"]));
+    let mounts: Vec<&str> =
+        mounts.filter_map(|mount| Some(text_at(mount, &["mountPath"])?.trim_end_matches('/'))).collect();
+    let sure = script.surely_filled(target);
+    if mounts.contains(&sure.as_str()) {
+        return Some(sure);
+    }
+    if sure.find(['$', '`']).is_some_and(|open| mounts.iter().any(|mount| mount.starts_with(&sure[..open]))) {
+        // The likely value still tells on which volume the dump lies, but not that it misses them all.
+        let likely = script.filled(target);
+        let mount =
+            mounts.iter().filter(|mount| likely.starts_with(&format!("{mount}/"))).max_by_key(|mount| mount.len());
+        return mount.map(|mount| (*mount).to_owned());
+    }
+    let target = script.filled(target);
     let known = target.split(['$', '`']).next().unwrap_or_default();
     let (directory, _) = known.rsplit_once('/')?;
     (directory.starts_with('/')).then(|| directory.to_owned())

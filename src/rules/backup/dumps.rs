@@ -72,7 +72,7 @@ fn is_file(path: &str) -> bool {
 }
 
 /// The file that the output of a command goes to.
-fn written(redirects: &[Redirect]) -> Option<&str> {
+pub fn written(redirects: &[Redirect]) -> Option<&str> {
     let out = redirects.iter().filter(|redirect| {
         matches!(redirect.operator, ">" | ">>" | ">|" | "&>" | "&>>")
             && redirect.stream.is_none_or(|stream| stream == 1)

@@ -3,7 +3,7 @@
 //! # What it finds
 //! In a script, a command that removes backups by their age (`find … -mtime +7 -delete`) or their number
 //! (`ls -t | tail -n +8 | xargs rm`):
-//! - after a dump whose failure does not stop the script;
+//! - after a dump whose failure does not stop the script, which is an error because it loses data;
 //! - by age alone, before the dump of the same script, or in a script that makes no backup.
 //!
 //! The rule also reports `find … -mtime … -exec rm -r` without `-mindepth` or a name, which may delete the whole backup
@@ -70,7 +70,7 @@ fn found(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
         let fails = |dump: &&Dump<'_>| always(dump) && dump.is_unnoticed() && !is_verified(runs, dump.run.end);
         if let Some(dump) = before.clone().find(fails) {
             let finding = RULE
-                .finding(place, format!("old backups are removed even when `{}` fails", dump.tool))
+                .finding_as(Level::Error, place, format!("old backups are removed even when `{}` fails", dump.tool))
                 .also(script.place(dump.run.start, dump.run.end), "its failure is ignored")
                 .because(format!(
                     "{}; when it fails day after day, this deletes the last good backups (R-BK-05)",

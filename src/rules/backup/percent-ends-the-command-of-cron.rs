@@ -3,6 +3,7 @@
 //! # What it finds
 //! A `%` without a backslash in the command of a system crontab (`/etc/cron.d`, `/etc/crontab`: its lines name a user). The
 //! crontabs that busybox or supercronic read have no user, and give `%` no meaning.
+//! The rule skips a `%` in a comment, in a tag of a template and in a placeholder such as `%HOME_DIR%`.
 //!
 //! # Why it matters
 //! cron passes the text before the `%` to the shell, and the rest as standard input. `$(date +%F)` becomes `$(date +`, which is a

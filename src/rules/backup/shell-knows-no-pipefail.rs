@@ -4,6 +4,7 @@
 //! A script that makes or removes backups and uses `set -o pipefail`, run by the `sh` of an image that is known to be built on
 //! Debian 12, Ubuntu 24.04 or an earlier release, such as `postgres:17-bookworm`, `postgres:16.4` or `redis:7`. The rule skips
 //! tags such as `postgres:17`, which have moved to Debian 13.
+//! It also skips a probe in a subshell, `(set -o pipefail)`, and the script of a `bash -c`.
 //!
 //! # Why it matters
 //! In these images `sh` is dash. It prints `Illegal option -o pipefail` and exits. No backup is ever made, and a failing nightly
@@ -33,7 +34,8 @@
 //! # Source
 //! Measured with dash 0.5.12 of Debian 12. Debian added `pipefail` in its package 0.5.12-7 (bug 1071238), so Debian 13 has it.
 
-use crate::estate::scripts::Shell;
+use crate::estate::scripts::{Shell, base};
+use crate::estate::shell::Run;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -49,12 +51,20 @@ pub static RULE: Rule = Rule {
 fn find_unsupported_pipefail(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts().iter().filter(|script| script.shell == Shell::Dash) {
         let runs = script.runs();
-        let sets = |run: &&crate::estate::shell::Run<'_>| {
+        let sets = |run: &&Run<'_>| {
             let mut words = run.words.iter().map(|word| word.text.as_str());
             words.next() == Some("set") && words.any(|word| word == "pipefail")
         };
+        let of_bash = runs.iter().filter(|run| run.words.iter().any(|word| base(&word.text) == "bash"));
+        let of_bash: Vec<_> = of_bash.flat_map(|run| run.words).filter(|word| word.script.is_some()).collect();
+        let is_own = |run: &&Run<'_>| !of_bash.iter().any(|word| (word.start..word.end).contains(&run.start));
+        // Alone in a subshell it ends only that one.
+        let is_probe =
+            |run: &Run<'_>| script.text.get(run.end..).is_some_and(|rest| rest.trim_start().starts_with(')'));
         // Behind `&&` or in an `if` it was tried before.
-        let Some(run) = runs.iter().find(sets).filter(|run| run.branch == 0) else { continue };
+        let Some(run) = runs.iter().filter(is_own).find(sets).filter(|run| run.branch == 0 && !is_probe(run)) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 script.place(run.start, run.end),
