@@ -112,7 +112,14 @@ fn split(kind: Kind, content: &str) -> (&str, &str) {
 /// A value without the comment behind it and without the quotes around it: `'replica' # why` is `replica`.
 fn uncommented(value: &str) -> &str {
     if let Some(quoted) = value.strip_prefix('\'') {
-        return quoted.split_once('\'').map_or(value, |(inside, _)| inside);
+        // Two quotes in a row stand for one.
+        let mut quotes = quoted.match_indices('\'').map(|(at, _)| at).peekable();
+        while let Some(at) = quotes.next() {
+            if quotes.next_if_eq(&(at + 1)).is_none() {
+                return &quoted[..at];
+            }
+        }
+        return value;
     }
     value.split('#').next().unwrap_or(value).trim_end()
 }

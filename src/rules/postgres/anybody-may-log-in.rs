@@ -4,6 +4,8 @@
 //! A line of pg_hba.conf, or of `pg_hba` in a patroni.yml, with the method `trust` for addresses that are not loopback. Lines for
 //! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported. The finding is a warning if the line
 //! trusts a single address, because only that host can use it, or if the file's path does not say production.
+//! A host name counts as a single address. A line that demands a client certificate is a warning, and is not reported if the
+//! certificate must name the user (`clientcert=verify-full`). A placeholder for the address is an info.
 //!
 //! # Why it matters
 //! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete
@@ -22,6 +24,7 @@
 
 use super::configured::{at, list};
 use crate::document::Node;
+use crate::estate::placeholders::{has_gap, is_variable_name};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -50,14 +53,32 @@ fn find_remote_trust_logins(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn found(line: &Node, text: &str) -> Option<Diagnostic> {
-    let is_one_host = |address: &String| address.ends_with(if address.contains(':') { "/128" } else { "/32" });
-    let level = if words(text).get(3).is_some_and(is_one_host) { Level::Warning } else { RULE.level };
-    lets_in(text).then(|| {
-        RULE.finding_as(level, Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
-            .label("`trust` asks for no password")
-            .because("a client can log in as any user, including `postgres`")
-            .fix("write `scram-sha-256` instead of `trust`")
-    })
+    let words = words(text);
+    let has = |option: &str| words.iter().any(|word| word == option);
+    if !lets_in(text) || has("clientcert=verify-full") {
+        return None;
+    }
+    let address = words.get(3)?;
+    let is_one = is_one_host(address) || has("255.255.255.255");
+    let level = if is_one { Level::Warning } else { RULE.level };
+    let mut finding = RULE
+        .finding_as(level, Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
+        .label("`trust` asks for no password")
+        .because("a client can log in as any user, including `postgres`")
+        .fix("write `scram-sha-256` instead of `trust`");
+    if (has_gap(address) || is_variable_name(address)) && !address.contains('/') {
+        lower(&mut finding, Level::Info, "the address is a placeholder, and may be a local one");
+    } else if has("clientcert=verify-ca") || has("clientcert=1") {
+        lower(&mut finding, Level::Warning, "the client needs a certificate, though not one for that user");
+    }
+    Some(finding)
+}
+
+/// Whether an address is that of one host. A name that begins with a dot is a whole domain.
+fn is_one_host(address: &str) -> bool {
+    let is_name = address.starts_with(char::is_alphabetic) && !address.contains(['/', ':']);
+    is_name && !matches!(address, "all" | "samenet")
+        || address.ends_with(if address.contains(':') { "/128" } else { "/32" })
 }
 
 /// Whether a line trusts whoever comes from another host.
@@ -74,7 +95,7 @@ fn lets_in(line: &str) -> bool {
         [] => return false,
     };
     let host = address.split('/').next().unwrap_or_default();
-    let local = matches!(host, "localhost" | "samehost")
+    let local = matches!(host, "localhost" | "localhost.localdomain" | "ip6-localhost" | "samehost")
         || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
     method == "trust" && !local
 }

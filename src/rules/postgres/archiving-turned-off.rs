@@ -11,6 +11,8 @@
 //! whose files are closest to it. A standby cluster need not archive. The finding is a warning in examples and tests, and where a
 //! postgresql.conf names no command, because `ALTER SYSTEM` or an option may set one.
 //! A missing `archive_mode` is a warning too. So is a command that does nothing (`exit 0`) without a pgbackrest.conf.
+//! The rule skips `archive_mode = off` if postgresql.auto.conf or an included file turns it on, and a missing command in a fragment
+//! for Spilo, which adds one. On a standby or a host for restores, `archive_mode = off` is an info.
 //!
 //! # Why it matters
 //! pgBackRest needs every segment of WAL from the start of a backup on. Without an archive its backups fail. With a command that
@@ -98,17 +100,60 @@ fn find_disabled_archiving_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
             findings.extend(discarded(server));
             continue;
         };
-        findings.push(
-            RULE.finding_as(
+        if is_overridden(server, estate) {
+            continue;
+        }
+        let mut finding = RULE
+            .finding_as(
                 level(server.tree.span.file, server.setting("archive_mode").is_none()),
                 place,
                 format!("WAL of `{}` is not archived", server.name().escape_debug()),
             )
             .also(key(backups, &[]), "these backups need it")
             .because(format!("{why} (F-PG-01)"))
-            .fix("write `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`"),
-        );
+            .fix("write `archive_mode: on` and `archive_command: pgbackrest --stanza=… archive-push %p`");
+        if is_off(server) && only_replays(server, estate) {
+            lower(&mut finding, Level::Info, "the server looks like a standby or a host for restores");
+        }
+        findings.push(finding);
     }
+}
+
+/// The name of the file that a tree stands in.
+fn path<'a>(estate: &'a Estate, tree: &Node) -> &'a str {
+    estate.sources.get(tree.span.file as usize).map_or("", |source| &source.name)
+}
+
+/// Whether a postgresql.conf turns archiving off.
+fn is_off(server: Server<'_>) -> bool {
+    !server.patroni && server.setting("archive_mode").is_some_and(|mode| boolean(mode.text) == Some(false))
+}
+
+/// Whether a file that PostgreSQL reads later turns archiving on: postgresql.auto.conf, or one that is included further down.
+fn is_overridden(server: Server<'_>, estate: &Estate) -> bool {
+    let Some(mode) = server.setting("archive_mode").filter(|_| is_off(server)) else { return false };
+    let own = path(estate, server.tree);
+    let directory = own.rfind('/').map_or("", |end| &own[..=end]);
+    let entries = server.tree.map().unwrap_or_default().iter();
+    let later =
+        entries.filter(|entry| entry.key.starts_with("include") && entry.key_span.start > mode.entry.key_span.start);
+    let included = later.filter_map(|entry| entry.value.scalar()?.text.trim_end_matches('/').rsplit('/').next());
+    let read: Vec<&str> = included.chain(["postgresql.auto.conf"]).collect();
+    estate.of(Kind::Postgres).any(|tree| {
+        let other = Server { tree, patroni: false };
+        let below = path(estate, tree).strip_prefix(directory);
+        below.is_some_and(|below| read.contains(&below.split('/').next().unwrap_or(below)))
+            && other.setting("archive_mode").is_some()
+            && !is_off(other)
+    })
+}
+
+/// Whether a server follows another one, or its path says that it restores. A primary may have a `restore_command` too.
+fn only_replays(server: Server<'_>, estate: &Estate) -> bool {
+    let has = |name: &str| server.setting(name).is_some_and(|setting| !is_empty(setting));
+    let is_named =
+        ["recover", "replica", "restore", "standby"].iter().any(|word| path(estate, server.tree).contains(word));
+    has("primary_conninfo") || has("restore_command") && is_named
 }
 
 /// A command that discards the WAL of a server whose backups are not in the files.
@@ -169,7 +214,7 @@ fn is_empty(setting: Setting<'_>) -> bool {
 /// Whether what a file does not say may stand in another: it includes others or is a member's part only, or others of
 /// PostgreSQL below its directory say it.
 fn set_elsewhere(server: Server<'_>, estate: &Estate) -> bool {
-    let file = |tree: &Node| estate.sources.get(tree.span.file as usize).map_or("", |source| &*source.name);
+    let file = |tree: &Node| path(estate, tree);
     let own = file(server.tree);
     let directory = own.rfind('/').map_or("", |end| &own[..=end]);
     let says = |tree: &Node| {
@@ -179,5 +224,9 @@ fn set_elsewhere(server: Server<'_>, estate: &Estate) -> bool {
             .any(|name| other.setting(name).is_some_and(|setting| !is_empty(setting)))
     };
     let mut others = estate.of(Kind::Postgres).filter(|tree| file(tree) != own && file(tree).starts_with(directory));
-    server.is_partial() || option(server.tree, "custom_conf").is_some() || others.any(says)
+    // Spilo merges such a fragment into its own configuration.
+    let is_of_spilo = server.patroni
+        && server.tree.get("scope").is_none()
+        && (own.contains("spilo") || estate.mentions(&["SPILO_CONFIGURATION"]));
+    is_of_spilo || server.is_partial() || option(server.tree, "custom_conf").is_some() || others.any(says)
 }

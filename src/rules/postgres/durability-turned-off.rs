@@ -4,6 +4,7 @@
 //! In `parameters`: `fsync: off` or `full_page_writes: off`; `zero_damaged_pages: on` or `ignore_checksum_failure: on`.
 //!
 //! In files: the same in a patroni.yml or postgresql.conf.
+//! `full_page_writes: off` is an info in a file with signs of ZFS, which never writes half a page.
 //!
 //! # Why it matters
 //! Without `fsync` or full-page writes, a power failure leaves a member with corrupt data that looks intact. Other members may
@@ -24,7 +25,7 @@
 //! # Source
 //! PostgreSQL, runtime-config-wal (`fsync`, `full_page_writes`) and runtime-config-developer.
 
-use super::configured::servers;
+use super::configured::{Server, servers};
 use crate::rules::prelude::*;
 use crate::rules::settings::{boolean, parameter, place};
 
@@ -69,14 +70,29 @@ fn find_disabled_durability_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
             let Some(setting) = server.setting(name).filter(|setting| boolean(setting.text) == Some(value)) else {
                 continue;
             };
-            findings.push(
-                RULE.finding(
+            let mut finding = RULE
+                .finding(
                     setting.place(),
                     format!("`{name}` can corrupt the data of `{}`", server.name().escape_debug()),
                 )
                 .because(why)
-                .fix("remove it"),
-            );
+                .fix("remove it");
+            if name == "full_page_writes" && is_on_zfs(estate, server) {
+                lower(&mut finding, Level::Info, "the file has signs of ZFS, which never writes half a page");
+            }
+            findings.push(finding);
         }
     }
+}
+
+/// Whether a file names ZFS, or has both settings for a file system that copies on write.
+fn is_on_zfs(estate: &Estate, server: Server<'_>) -> bool {
+    let is_off = |name: &&str| server.setting(name).is_some_and(|setting| boolean(setting.text) == Some(false));
+    let names =
+        |text: &str| text.split(|c: char| !c.is_ascii_alphanumeric()).any(|word| word.eq_ignore_ascii_case("zfs"));
+    ["wal_init_zero", "wal_recycle"].iter().all(is_off)
+        || estate
+            .sources
+            .get(server.tree.span.file as usize)
+            .is_some_and(|source| names(&source.name) || names(&source.text))
 }

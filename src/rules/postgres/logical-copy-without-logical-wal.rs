@@ -5,7 +5,7 @@
 //! the value that hagen sets.
 //!
 //! In patroni.yml: a slot of `type: logical` in `bootstrap.dcs.slots`, and in the dynamic configuration a `wal_level`
-//! other than `logical`, or none, which is `replica`.
+//! other than `logical`, or none, which is `replica`. The rule skips a placeholder.
 //!
 //! # Why it matters
 //! A logical slot requires `wal_level = logical`. PostgreSQL creates the publication with only a warning. The subscription then
@@ -28,6 +28,7 @@
 use super::configured::{SHARED, Server, dcs, key, text_at};
 use crate::blueprint::raw::CrossRegionMode;
 use crate::document::Node;
+use crate::estate::placeholders::has_gap;
 use crate::rules::prelude::*;
 use crate::rules::settings::{parameter, place};
 
@@ -69,7 +70,10 @@ fn find_missing_logical_wal_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
         let slots = dcs(tree).and_then(|dcs| dcs.get("slots")).and_then(Node::map).unwrap_or_default();
         let logical = slots.iter().find(|slot| text_at(&slot.value, &["type"]) == Some("logical"));
         let level = Server { tree, patroni: true }.setting("wal_level");
-        let Some(slot) = logical.filter(|_| level.is_none_or(|level| level.text != "logical")) else { continue };
+        let Some(slot) = logical.filter(|_| level.is_none_or(|level| level.text != "logical" && !has_gap(level.text)))
+        else {
+            continue;
+        };
         let (place, text) = level.map_or_else(|| (key(tree, &SHARED), "replica"), |level| (level.place(), level.text));
         findings.push(
             RULE.finding(place, format!("the slot `{}` cannot be created", slot.key.escape_debug()))

@@ -7,6 +7,7 @@
 //! The rule also reports a removed parameter if the version is known, from the blueprint, an
 //! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
 //! `wal_keep_segments` by itself.
+//! In a file, an unknown name is an error only within two edits of a known one. A fork or a later release may have the others.
 //!
 //! # Why it matters
 //! PostgreSQL does not start with an unknown parameter, so the next restart fails. Patroni skips the parameter and only logs it,
@@ -48,6 +49,9 @@ pub static RULE: Rule = Rule {
 /// The parameters of all releases since 9.3, and the words that include other files; sorted.
 const KNOWN: &str = include_str!("parameters.txt");
 
+/// Old names that PostgreSQL still maps to current ones.
+const ALIASES: [&str; 2] = ["sort_mem", "vacuum_mem"];
+
 fn find_unknown_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let known: BTreeSet<&str> = KNOWN.lines().collect();
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_own()) {
@@ -73,7 +77,7 @@ fn find_unknown_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         let version = version(tree);
         findings.extend(all.iter().filter_map(|entry| gone(Place::Span(entry.key_span), &entry.key, patroni, version)));
         let (mut unknown, rest): (Vec<&Entry>, Vec<&Entry>) =
-            all.into_iter().partition(|entry| is_unknown(&entry.key, &known));
+            all.into_iter().partition(|entry| is_unknown(&entry.key, &known) && !ALIASES.contains(&&*entry.key));
         // The list of known names begins with 9.3, and the releases of 9 are not told apart.
         if version == Some(9) {
             continue;
@@ -83,8 +87,26 @@ fn find_unknown_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
             let few = unknown.len() <= 3;
             unknown.retain(|entry| few && nearest(&entry.key, known.iter().copied()).is_some());
         }
-        findings.extend(unknown.iter().map(|entry| found(Place::Span(entry.key_span), &entry.key, patroni, &known)));
+        for entry in unknown {
+            let mut finding = found(Place::Span(entry.key_span), &entry.key, patroni, &known);
+            let name = entry.key.to_ascii_lowercase();
+            if !known.iter().any(|other| is_within(name.as_bytes(), other.as_bytes(), 2)) {
+                lower(&mut finding, Level::Warning, "a fork or a later release may have this parameter");
+            }
+            findings.push(finding);
+        }
     }
+}
+
+/// Whether so many edits make one word of the other. An edit changes, adds or drops a letter, or swaps two.
+fn is_within(one: &[u8], other: &[u8], edits: usize) -> bool {
+    let same = one.iter().zip(other).take_while(|(a, b)| a == b).count();
+    let (one, other) = (&one[same..], &other[same..]);
+    let ([a, left @ ..], [b, right @ ..]) = (one, other) else { return one.len() + other.len() <= edits };
+    let Some(edits) = edits.checked_sub(1) else { return false };
+    let is_swapped = left.first() == Some(b) && right.first() == Some(a);
+    [(left, right), (left, other), (one, right)].iter().any(|(one, other)| is_within(one, other, edits))
+        || is_swapped && is_within(&left[1..], &right[1..], edits)
 }
 
 /// The parameters that a file writes.

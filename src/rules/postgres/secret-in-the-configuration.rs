@@ -14,6 +14,8 @@
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //! An S3 access key ID is an info, and so is a guide's sample key.
 //! So is a provider's token, key or webhook URL without a run of random characters.
+//! The rule skips encrypted values (`ENC[…]`), references to a secret store (`vault:…`, `op://…`), names such as `SMTP_LOGIN`,
+//! URLs without a token (`https://slack.com/api/…`), and the `routing_key` of VictorOps, which names a team.
 //!
 //! # Why it matters
 //! Anyone who can read the file, its repository or a backup of either has the password. You cannot rotate it in one place, so it
@@ -38,6 +40,7 @@
 use crate::document::node::Entry;
 use crate::document::{Node, NodeKind};
 use crate::estate::mounts::holder;
+use crate::estate::placeholders::is_variable_name;
 use crate::estate::{decoded, is_sample};
 use crate::rules::prelude::*;
 
@@ -177,7 +180,8 @@ fn secret(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str> {
         Kind::Redis | Kind::Sentinel => is_password(key, text).then_some("a password"),
         Kind::Alertmanager => {
             let address = key == "api_url" && section == "slack_configs";
-            let fits = !key.ends_with("_url") || text.contains('/');
+            let names_team = key == "routing_key" && section == "victorops_configs";
+            let fits = !names_team && (!key.ends_with("_url") || may_hold_token(text));
             ((ALERTMANAGER.contains(&key) || address) && fits && is_literal(text)).then_some("a receiver's secret")
         }
         _ => {
@@ -187,6 +191,25 @@ fn secret(entry: &Entry, section: &str, kind: Kind) -> Option<&'static str> {
             is_literal(word).then_some("a password")
         }
     }
+}
+
+/// Whether a URL has room for a token. That of Slack's API is public, and a bare host has none.
+fn may_hold_token(url: &str) -> bool {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/');
+    let is_zeros = rest.rsplit('/').next().is_some_and(|last| last.len() > 8 && last.bytes().all(|b| b == b'0'));
+    url.contains('/')
+        && (rest.contains(['?', '@']) || rest.contains('/') && !rest.starts_with("slack.com/api/") && !is_zeros)
+}
+
+/// Whether a text is encrypted or hashed, or says where a secret store keeps the secret.
+fn is_reference(text: &str) -> bool {
+    const STARTS: [&str; 8] =
+        ["ENC[", "SCRAM-SHA-256$", "arn:aws:secretsmanager:", "arn:aws:ssm:", "op://", "ref+", "sm://", "vault:"];
+    STARTS.iter().any(|start| text.starts_with(start))
+        || ["#{", "?{"].iter().any(|start| text.starts_with(start)) && text.trim_end_matches('#').ends_with('}')
+        // Any other words in capitals may be a passphrase.
+        || is_variable_name(text)
+            && (text.starts_with('(') || ["CRED", "LOGIN", "SMTP_", "_CODE", "_PW"].iter().any(|word| text.contains(word)))
 }
 
 /// Whether a directive of Redis or a sentinel holds a password.
@@ -211,7 +234,7 @@ fn is_password(key: &str, text: &str) -> bool {
 fn is_literal(text: &str) -> bool {
     let marks = ["${", "$(", "{{", "{%", "<%", "%(", "@@"];
     let named = text.starts_with(['$', '<', '*', '%', '@']) || marks.iter().any(|mark| text.contains(mark));
-    !text.is_empty() && !named && !is_to_be_written(text)
+    !text.is_empty() && !named && !is_reference(text) && !is_to_be_written(text)
 }
 
 /// Whether a text asks to be replaced: `SLACK_URL_HERE`, `replace-me`, `https://hooks.example.org/<id>`.
