@@ -24,6 +24,7 @@ mod import;
 mod input;
 mod invariants;
 mod language;
+mod lookalikes;
 mod machines;
 mod pages;
 mod past;
