@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use hagen::diagnostics::Level::{Error, Info, Warning};
+use hagen::estate::Estate;
 
 use crate::brownfield::{levels, web};
 
@@ -129,4 +130,11 @@ fn a_template_is_skipped_whole_and_a_typing_mistake_is_not() {
         let said = String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap();
         assert_eq!((ran.status.code(), said.contains("K8008")), (Some(status), status == 1), "{lines}: {said}");
     }
+}
+
+#[test]
+fn a_syntax_error_blocks_only_in_a_kind_that_hagen_checks() {
+    let level = |text: &str| Estate::read([("a.yml".to_owned(), text.to_owned())]).below(&[]).problems[0].level;
+    assert_eq!(level("title: '{{ a }}'\n- b\n"), Warning);
+    assert_eq!(level("route: '{{ a }}'\nreceivers: []\n- b\n"), Error);
 }

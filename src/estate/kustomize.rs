@@ -126,15 +126,14 @@ impl<'a> Kustomize<'a> {
                     .any(|own| own.get("fields").or(own.get("includeTemplates")).is_some())
                 || has("namespace") && is_mixed(*object)
         };
-        let mut files = BTreeSet::new();
+        let (mut files, mut components) = (BTreeSet::new(), BTreeSet::new());
         for object in self.own.values().flatten().filter(|object| rewrites(object)) {
             files.extend(self.reached(*object));
             files.extend(self.patches(*object));
-            // A Component changes the objects of the builds that include it.
-            if object.kind() == "Component" {
-                files.extend(self.built().into_iter().filter(|build| build.contains(&object.node.span.file)).flatten());
-            }
+            components.extend((object.kind() == "Component").then_some(object.node.span.file));
         }
+        // A Component changes the objects of the builds that include it.
+        files.extend(self.built().into_iter().filter(|build| !build.is_disjoint(&components)).flatten());
         files
     }
 

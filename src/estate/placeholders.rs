@@ -1,5 +1,6 @@
 //! Recognises the gaps that a script, a template engine or a person fills before a program reads a file.
 
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
@@ -69,29 +70,27 @@ pub(crate) fn is_in_tag(text: &str, offset: usize) -> bool {
         .any(|(open, close)| last(before, open) > last(before, close) && last(behind, close).is_some())
 }
 
-/// Whether an offset lies in a branch of a condition of Jinja, ERB or Go.
-pub(crate) fn is_conditional(text: &str, offset: usize) -> bool {
+/// The outermost conditions of Jinja, ERB or Go in a text, in their order.
+pub(crate) fn conditions(text: &str) -> Vec<Range<usize>> {
     static TAG: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r"(?:\{%|\{\{|<%)[-+]?\s*(@?\w+)(?:[^%\n]*\s(do)\b[^%\n]*%>)?").ok());
-    // For each open block, whether it is a condition that begins before the offset.
-    let mut open = Vec::new();
+        LazyLock::new(|| Regex::new(r"(?:\{%|\{\{|<%)[-+]?\s*(@?\w+)(?:[^%\n]{0,200}\s(do)\b[^%\n]{0,200}%>)?").ok());
+    // For each open block, its start if it is a condition.
+    let (mut open, mut found) = (Vec::new(), Vec::<Range<usize>>::new());
     for tag in TAG.iter().flat_map(|tag| tag.captures_iter(text)) {
         let Some(word) = tag.get(1) else { continue };
-        let is_before = word.start() < offset;
         match word.as_str() {
-            "if" | "unless" | "case" => open.push(is_before),
-            "for" | "range" | "with" | "define" => open.push(false),
+            "if" | "unless" | "case" => open.push(Some(word.start())),
+            "for" | "range" | "with" | "define" => open.push(None),
             "end" | "endif" | "endfor" | "endwith" => {
-                let began_before = open.pop() == Some(true);
-                if began_before && !is_before {
-                    return true;
-                }
+                let Some(start) = open.pop().flatten() else { continue };
+                found.truncate(found.partition_point(|inner| inner.start < start));
+                found.push(start..word.start());
             }
-            _ if tag.get(2).is_some() => open.push(false),
+            _ if tag.get(2).is_some() => open.push(None),
             _ => {}
         }
     }
-    false
+    found
 }
 
 fn is_name(text: &str) -> bool {

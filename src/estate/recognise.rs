@@ -166,23 +166,27 @@ fn is_program(name: &str, text: &str) -> bool {
 /// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what this reader
 /// does not, such as JSON with comments.
 pub(super) fn may_be_known(source: &Source) -> bool {
-    let text = &*source.text;
+    // Of templates somebody is told that they are left out. In JSON, braces are mostly in the texts of dashboards.
+    let has_marks = ["#cloud-config", "{{", "{%"].iter().any(|mark| source.text.contains(mark));
+    has_marks && !source.name.ends_with(".json") || has_known_keys(&source.text)
+}
+
+/// Whether a text has the keys of a kind that hagen checks.
+pub(super) fn has_known_keys(text: &str) -> bool {
     let has = |key: &str| {
         text.lines().map(|line| line.trim_start_matches([' ', '\t', '-', '"', '{', ','])).any(|line| {
             line.strip_prefix(key).is_some_and(|rest| rest.trim_start_matches('"').trim_start().starts_with(':'))
         })
     };
-    // Of templates somebody is told that they are left out. In JSON, braces are mostly in the texts of dashboards.
-    !source.name.ends_with(".json") && ["#cloud-config", "{{", "{%"].iter().any(|mark| text.contains(mark))
-        || [
-            ("apiVersion", "kind"),
-            ("groups", "rules"),
-            ("route", "receivers"),
-            ("bootstrap", "postgresql"),
-            ("scope", "postgresql"),
-        ]
-        .iter()
-        .any(|(one, other)| has(one) && has(other))
+    [
+        ("apiVersion", "kind"),
+        ("groups", "rules"),
+        ("route", "receivers"),
+        ("bootstrap", "postgresql"),
+        ("scope", "postgresql"),
+    ]
+    .iter()
+    .any(|(one, other)| has(one) && has(other))
         || ["ResourceRecordSet", "HealthCheckConfig", "initial-cluster"].iter().any(|key| has(key))
 }
 

@@ -7,6 +7,7 @@ use serde::de::IgnoredAny;
 
 use super::places::{Places, split};
 use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, names_production};
+use super::recognise::{has_known_keys, meant_for};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
@@ -30,6 +31,15 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let has_branch = |line: &str| line.trim_start().starts_with("#@ if");
     let of_ytt = estate.matching("ytt templates", |source| source.text.lines().any(has_branch));
     let manifests = estate.matching("manifests", |source| source.text.contains("apiVersion"));
+    let broken: BTreeSet<u32> = problems
+        .iter()
+        .filter_map(|problem| if let Place::Span(span) = problem.primary.place { Some(span.file) } else { None })
+        .collect();
+    let is_known = |source: &Source| {
+        has_known_keys(&source.text) || source.name.contains("kustomization.y") || meant_for(source).is_some()
+    };
+    let known: Vec<u32> =
+        broken.into_iter().filter(|file| estate.sources.get(*file as usize).is_some_and(is_known)).collect();
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
@@ -60,6 +70,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "libyaml accepts the file")
         } else if problem.id == "BP002" && patroni.contains(&span.file) && replaces_one_value(&source.text, problem) {
             (Level::Warning, "Patroni starts, and takes the last value")
+        } else if is_lenient && known.binary_search(&span.file).is_err() && !patroni.contains(&span.file) {
+            (Level::Warning, "the file is of no kind that hagen checks, and its reader may differ")
         } else if purposes.is_for_show(span.file) {
             (Level::Warning, "the file is an example or a test")
         } else if purposes.get(span.file) == Some(Purpose::Legacy) {

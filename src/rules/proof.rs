@@ -1,13 +1,15 @@
 //! Lowers the findings that hand-written files do not prove. Such files seldom show a whole system, and they declare no targets.
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::stakes::lower;
 use super::tools::places_of;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
 use crate::estate::objects::{at, list_at};
-use crate::estate::placeholders::{is_conditional, is_placeholder};
+use crate::estate::placeholders::{conditions, is_placeholder};
 use crate::estate::places::Places;
 use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
 use crate::estate::twins::Twins;
@@ -39,7 +41,7 @@ const COMBINED: [&str; 5] = ["K8008", "K8010", "K8011", "K8102", "K8106"];
 
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
-    let derived = derived(estate);
+    let (derived, mut branches) = (derived(estate), BTreeMap::new());
     let unmounted = LazyCell::new(|| compose::unmounted_files(estate));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
     let text = |span: Span| estate.sources.get(span.file as usize)?.text.get(span.start as usize..span.end as usize);
@@ -55,7 +57,12 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");
-        } else if let Some(level) = level_in_template(estate, found, span) {
+        } else if found.level == Level::Error
+            // A secret has leaked in whichever branch it stands.
+            && found.id != "PG022"
+            && let Some(source) = estate.sources.get(span.file as usize)
+            && let Some(level) = level_in_template(found, span, branches.entry(span.file).or_insert_with(|| conditions(&source.text)))
+        {
             lower(found, level, "a condition of the template decides whether the line is there");
         } else if let Some((_, reason)) = UNPROVEN.iter().find(|(id, _)| *id == found.id) {
             lower(found, Level::Warning, reason);
@@ -88,18 +95,14 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
 }
 
 /// The level of an error that rests on a line in a condition of a template. Two lines of one file may never meet.
-fn level_in_template(estate: &Estate, found: &Diagnostic, span: Span) -> Option<Level> {
-    // A secret has leaked in whichever branch it stands.
-    if found.level != Level::Error || found.id == "PG022" {
-        return None;
-    }
-    let templates =
-        estate.matching("templates", |source| ["{%", "{{", "<%"].iter().any(|tag| source.text.contains(tag)));
-    templates.binary_search(&span.file).ok()?;
-    let text = &estate.sources.get(span.file as usize)?.text;
+fn level_in_template(found: &Diagnostic, span: Span, conditions: &[Range<usize>]) -> Option<Level> {
+    let is_conditional = |at: &Span| {
+        let next = conditions.partition_point(|condition| condition.end <= at.start as usize);
+        conditions.get(next).is_some_and(|condition| condition.contains(&(at.start as usize)))
+    };
     let lines: Vec<Span> = places_of(found).filter(|at| at.file == span.file).collect();
     let level = if lines.len() > 1 { Level::Info } else { Level::Warning };
-    lines.iter().any(|at| is_conditional(text, at.start as usize)).then_some(level)
+    lines.iter().any(is_conditional).then_some(level)
 }
 
 /// Whether the Kustomization in a directory would list a file that is in use: the file is in or below it, or beside a `base`.
