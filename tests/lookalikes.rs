@@ -170,7 +170,7 @@ fn settings_of_postgresql_count_in_their_context() {
         ("all trust clientcert=verify-full", None),
         ("all trust clientcert=1", Some(Warning)),
         ("pool.internal trust", Some(Warning)),
-        ("${NET} trust", Some(Info)),
+        ("${HOST} trust", Some(Info)),
         (".internal trust", Some(Error)),
         ("all trust clientcert=0", Some(Error)),
     ];
@@ -191,7 +191,10 @@ fn archiving_may_be_turned_on_later_or_be_another_servers_task() {
     assert_eq!(of("archive_mode = off\n", "postgresql.auto.conf"), []);
     assert_eq!(of("archive_mode = off\ninclude_dir 'conf.d'\n", "conf.d/a.conf"), []);
     assert_eq!(of("include_dir 'conf.d'\narchive_mode = off\n", "conf.d/a.conf"), [Error]);
-    assert_eq!(of("archive_mode = off\nprimary_conninfo = 'host=a'\n", "conf.d/a.conf"), [Info]);
+    let follows = "archive_mode = off\nprimary_conninfo = 'host=a'\n";
+    for (name, level) in [("prod/standby/postgresql.conf", Info), ("prod/postgresql.conf", Error)] {
+        assert_eq!(levels("PG014", &[(name, follows), ("prod/pgbackrest.conf", "[a]\npg1-path=/a\n")]), [level]);
+    }
 }
 
 #[test]

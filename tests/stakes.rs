@@ -34,6 +34,9 @@ fn the_purpose_of_a_file_lowers_advice_risks_and_decay() {
         ("a.yaml", &*chart, "", [Warning, Error, Error]),
         ("a.yaml.bak", "", "", [Info, Info, Info]),
         ("broken/a.yaml", "", "", [Info, Info, Info]),
+        ("backup_20260305/a.yaml", "", "", [Info, Info, Info]),
+        ("backup-s3/a.yaml", "", "", [Warning, Error, Error]),
+        ("rendered/a.yaml", "", "", [Info, Error, Error]),
         ("prod-examples/a.yaml", "", "", [Info, Info, Warning]),
     ] {
         let files = [(name, &*format!("{head}{text}")), ("README.md", title)];

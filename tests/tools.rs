@@ -34,6 +34,38 @@ fn a_patch_of_a_budget_counts_if_it_writes_what_the_rule_reads() {
 }
 
 #[test]
+fn a_patch_in_one_overlay_leaves_the_fault_in_the_other() {
+    let patched =
+        "resources: [../base]\npatches: [{target: {name: web}, patch: '[{op: add, path: /spec/minAvailable}]'}]";
+    for (prod, level) in [(patched, Info), ("resources: [../base]", Warning)] {
+        let base = [
+            ("base/a.yaml", &*web(2, "", "")),
+            ("base/b.yaml", BUDGET),
+            ("base/kustomization.yaml", "resources: [a.yaml, b.yaml]"),
+        ];
+        let overlays = [("dev/kustomization.yaml", patched), ("prod/kustomization.yaml", prod)];
+        assert_eq!(levels("K8008", &[&base[..], &overlays].concat()), [level]);
+    }
+}
+
+#[test]
+fn two_budgets_meet_unless_kustomize_puts_them_apart() {
+    let budget = BUDGET.replace('2', "1");
+    for (more, level) in [("", Error), ("namespace: other", Info)] {
+        let own = [
+            ("a.yaml", &*web(2, "", "")),
+            ("b.yaml", &budget),
+            ("kustomization.yaml", "resources: [a.yaml, b.yaml, c]"),
+        ];
+        let other = [
+            ("c/b.yaml", &*budget.replace("name: web", "name: all")),
+            ("c/kustomization.yaml", &format!("resources: [b.yaml]\n{more}")),
+        ];
+        assert_eq!(levels("K8008", &[&own[..], &other].concat()), [level]);
+    }
+}
+
+#[test]
 fn something_else_may_run_the_pods_of_a_budget() {
     let budget = BUDGET.replace('2', "1");
     let rollout = "{apiVersion: argoproj.io/v1alpha1, kind: Rollout, spec: {workloadRef: {name: web}}}";
@@ -61,7 +93,8 @@ fn only_a_slip_in_a_name_proves_that_a_service_is_missing() {
         ("user-service", "", &[Warning]),
         ("order-service2", "", &[Warning]),
         ("eu-order-service", "namePrefix: eu-\nresources: [a.yaml, b.yaml]", &[]),
-        ("ordre-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Info]),
+        ("user-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Info]),
+        ("ordre-service", "resources: [a.yaml, b.yaml, 'https://example.com/install.yaml']", &[Error]),
     ] {
         let list = if list.is_empty() { ("notes", list) } else { ("kustomization.yaml", list) };
         assert_eq!(
@@ -69,6 +102,15 @@ fn only_a_slip_in_a_name_proves_that_a_service_is_missing() {
             expected,
             "{name}"
         );
+    }
+}
+
+#[test]
+fn a_service_without_a_namespace_may_get_that_of_the_route() {
+    let other = "{apiVersion: v1, kind: Service, metadata: {name: other, namespace: shop}}";
+    for (name, expected) in [("web", &[][..]), ("mail", &[Warning])] {
+        let route = ingress("", name, 80).replace("name: a", "name: a, namespace: shop");
+        assert_eq!(levels("K8040", &[("a.yaml", &web(2, "", "")), ("b.yaml", &route), ("c.yaml", other)]), expected);
     }
 }
 
@@ -94,7 +136,9 @@ fn another_image_may_keep_its_data_on_the_claim_that_it_mounts() {
     let text =
         web(1, "volumeMounts: [{name: a, mountPath: /config}]", "volumes: [{name: a, persistentVolumeClaim: {}}]");
     assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", "linuxserver/mariadb"))]), []);
-    assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", "mariadb"))]), [Error]);
+    for official in ["mariadb", "docker.io/mariadb"] {
+        assert_eq!(levels("K8101", &[("a.yaml", &text.replace("shop/web", official))]), [Error]);
+    }
 }
 
 #[test]
@@ -120,6 +164,7 @@ fn a_template_is_skipped_whole_and_a_typing_mistake_is_not() {
         ("  c: [d, ${E}]", 0),
         ("%{ if c }\n  c: d\n%{ endif }", 0),
         ("   c: ${D}", 1),
+        ("  c: [\"psql \"${D}\"\"]", 1),
     ] {
         fs::write(directory.path().join("a.yaml"), format!("{above}{lines}\n")).unwrap();
         let ran = Command::new(env!("CARGO_BIN_EXE_hagen"))

@@ -101,8 +101,8 @@ impl<'a> Kustomize<'a> {
         self.own.values().flatten().filter(selects).flat_map(|object| self.reached(*object)).collect()
     }
 
-    /// The files of the builds whose objects do not show what belongs together: the build has objects from elsewhere, has labels from
-    /// a transformer, or moves objects of several namespaces into one.
+    /// The files of the builds whose objects do not show what belongs together: the build has labels from a transformer, or
+    /// moves objects of several namespaces into one.
     pub fn rewritten(&self) -> BTreeSet<u32> {
         let mut namespaces: BTreeMap<u32, BTreeSet<&str>> = BTreeMap::new();
         let is_matched = |object: &Object<'_>| {
@@ -111,16 +111,26 @@ impl<'a> Kustomize<'a> {
         for object in objects(self.estate).filter(is_matched) {
             namespaces.entry(object.node.span.file).or_default().insert(object.namespace());
         }
+        let has_several = namespaces.values().flatten().collect::<BTreeSet<_>>().len() > 1;
         let is_mixed = |object: Object<'a>| {
-            let files = self.reached(object);
-            files.iter().filter_map(|file| namespaces.get(file)).flatten().collect::<BTreeSet<_>>().len() > 1
+            has_several
+                && self
+                    .reached(object)
+                    .iter()
+                    .filter_map(|file| namespaces.get(file))
+                    .flatten()
+                    .collect::<BTreeSet<_>>()
+                    .len()
+                    > 1
         };
         let rewrites = |object: &Object<'a>| {
-            let mut paths = ["resources", "bases"].into_iter().flat_map(|key| list_at(object.node, &[key]));
-            let is_remote = |path: &str| path.contains("://") || path.starts_with("github.com/");
             let has = |key| object.node.get(key).is_some();
-            paths.any(|path| text_at(path, &[]).is_some_and(is_remote))
-                || has("transformers")
+            let relabels = |entry: &str| {
+                let file = self.file(*object, entry).and_then(|file| self.estate.sources.get(file as usize));
+                let text = file.map_or(entry, |source| &source.text);
+                ["LabelTransformer", "NamespaceTransformer"].iter().any(|kind| text.contains(kind))
+            };
+            list_at(object.node, &["transformers"]).any(|entry| text_at(entry, &[]).is_some_and(relabels))
                 || has("commonLabels") && object.kind() == "Component"
                 || list_at(object.node, &["labels"])
                     .any(|own| own.get("fields").or(own.get("includeTemplates")).is_some())
@@ -137,12 +147,22 @@ impl<'a> Kustomize<'a> {
         files
     }
 
-    /// A name without the prefixes and suffixes that Kustomizations add.
-    pub fn unadorned<'n>(&self, name: &'n str) -> &'n str {
-        self.own.values().flatten().fold(name, |name, object| {
-            let name = text_at(object.node, &["namePrefix"]).and_then(|own| name.strip_prefix(own)).unwrap_or(name);
-            text_at(object.node, &["nameSuffix"]).and_then(|own| name.strip_suffix(own)).unwrap_or(name)
-        })
+    /// The files of the Kustomizations that also take objects from another repository.
+    pub fn with_remotes(&self) -> BTreeSet<u32> {
+        let is_remote = |path: &str| path.contains("://") || path.starts_with("github.com/");
+        let has_one = |object: &&Object<'a>| {
+            let mut paths = ["resources", "bases"].into_iter().flat_map(|key| list_at(object.node, &[key]));
+            paths.any(|path| text_at(path, &[]).is_some_and(is_remote))
+        };
+        self.own.values().flatten().filter(has_one).flat_map(|object| self.reached(*object)).collect()
+    }
+
+    /// The files of each Kustomization that sets a namespace or labels.
+    pub fn scopes(&self) -> Vec<BTreeSet<u32>> {
+        let sets = |object: &&Object<'a>| {
+            ["commonLabels", "labels", "namespace"].iter().any(|key| object.node.get(key).is_some())
+        };
+        self.own.values().flatten().filter(sets).map(|object| self.reached(*object)).collect()
     }
 
     /// The files of its patches.

@@ -5,6 +5,7 @@
 //! Nothing here judges, and nothing here opens a file: texts in, trees out. What a file is follows from its content, and from
 //! its name where the content leaves it open.
 
+pub(crate) mod aliases;
 mod clusters;
 pub(crate) mod compose;
 mod directives;

@@ -26,6 +26,8 @@ struct Written {
 
 /// Which of the objects of a Kustomization a patch is for.
 struct Target {
+    /// The file of its Kustomization.
+    list: u32,
     kind: Option<String>,
     /// The files that its Kustomization leads to; all, where it does not say.
     files: Option<Arc<BTreeSet<u32>>>,
@@ -66,20 +68,20 @@ impl<'a> Patches<'a> {
 
     /// What a Kustomization writes.
     fn read(&mut self, estate: &Estate, object: Object<'a>, files: &Kustomize<'a>) {
-        let reached = OnceCell::new();
+        let (list, reached) = (object.node.span.file, OnceCell::new());
         let reached = || {
             let files = reached.get_or_init(|| Arc::new(files.reached(object)));
             (object.kind() == "Kustomization" && !files.is_empty()).then(|| Arc::clone(files))
         };
         for name in list_at(object.node, &["replicas"]).filter_map(|replicas| text_at(replicas, &["name"])) {
             let written = Written { keys: BTreeSet::from(["replicas".to_owned()]), all: false };
-            self.add(Some(name.to_owned()), Target { kind: None, files: reached(), written });
+            self.add(Some(name.to_owned()), Target { list, kind: None, files: reached(), written });
         }
         for target in list_at(object.node, &["replacements"]).flat_map(|own| list_at(own, &["targets"])) {
             let paths = list_at(target, &["fieldPaths"]).filter_map(|path| text_at(path, &[]));
             let keys = paths.flat_map(|path| path.split('.')).map(str::to_owned).collect();
             let [kind, name] = ["kind", "name"].map(|key| text_at(target, &["select", key]).map(str::to_owned));
-            self.add(name, Target { kind, files: reached(), written: Written { keys, all: false } });
+            self.add(name, Target { list, kind, files: reached(), written: Written { keys, all: false } });
         }
         // Flux writes them below `spec`.
         let paths = [["patches"].as_slice(), &["spec", "patches"], &["patchesJson6902"]];
@@ -89,27 +91,27 @@ impl<'a> Patches<'a> {
             let text = text_at(patch, &["patch"]).or_else(|| Some(&estate.sources.get(called? as usize)?.text));
             let documents = text.map(read).unwrap_or_default();
             let Some(target) = patch.get("target") else {
-                self.add_own(&documents, reached);
+                self.add_own(list, &documents, reached);
                 continue;
             };
             let name = text_at(target, &["name"]).filter(|name| is_plain(name)).map(str::to_owned);
             let kind = text_at(target, &["kind"]).map(str::to_owned);
-            self.add(name, Target { kind, files: reached(), written: Written::of(&documents) });
+            self.add(name, Target { list, kind, files: reached(), written: Written::of(&documents) });
         }
         for text in list_at(object.node, &["patchesStrategicMerge"]).filter_map(|patch| Some(&*patch.scalar()?.text)) {
             let called = files.file(object, text);
             self.called.extend(called);
             let text = called.and_then(|file| estate.sources.get(file as usize)).map_or(text, |source| &source.text);
-            self.add_own(&read(text), reached);
+            self.add_own(list, &read(text), reached);
         }
     }
 
     /// Adds patches without a `target`. Each document names the object that it changes.
-    fn add_own(&mut self, documents: &[Node], reached: impl Fn() -> Option<Arc<BTreeSet<u32>>>) {
+    fn add_own(&mut self, list: u32, documents: &[Node], reached: impl Fn() -> Option<Arc<BTreeSet<u32>>>) {
         for document in documents {
             let Some(name) = text_at(document, &["metadata", "name"]) else { continue };
             let (kind, written) = (text_at(document, &["kind"]), Written::of(std::slice::from_ref(document)));
-            self.add(Some(name.to_owned()), Target { kind: kind.map(str::to_owned), files: reached(), written });
+            self.add(Some(name.to_owned()), Target { list, kind: kind.map(str::to_owned), files: reached(), written });
         }
     }
 
@@ -132,19 +134,23 @@ impl<'a> Patches<'a> {
     /// Whether a patch of an object may write one of these keys.
     pub fn may_write(&self, object: Object<'_>, keys: &[&str]) -> bool {
         let alike = self.alike.get(&(object.kind(), object.name())).map(Vec::as_slice).unwrap_or_default();
-        let named = self.named.get(object.name()).map(Vec::as_slice).unwrap_or_default();
-        let of_kind =
-            |target: &&Target| target.kind.as_ref().is_none_or(|kind| !is_plain(kind) || kind == object.kind());
-        let reaches =
-            |target: &&Target| target.files.as_ref().is_none_or(|files| files.contains(&object.node.span.file));
         let file = object.node.span.file;
         let free = |patch: &Object<'_>| {
             let own = patch.node.span.file;
             !self.called.contains(&own) && !self.places.are_apart(own, file) && may_share(*patch, object)
         };
         alike.iter().any(|(patch, written)| free(patch) && written.has(keys))
-            || named.iter().filter(of_kind).filter(reaches).any(|target| target.written.has(keys))
-            || self.several.iter().filter(of_kind).filter(reaches).any(|target| target.written.has(keys))
+            || self.writers(object, keys).next().is_some()
+    }
+
+    /// The files of the Kustomizations whose patches of an object may write one of these keys.
+    pub fn writers(&self, object: Object<'_>, keys: &[&str]) -> impl Iterator<Item = u32> {
+        let fits = move |target: &&Target| {
+            target.kind.as_ref().is_none_or(|kind| !is_plain(kind) || kind == object.kind())
+                && target.files.as_ref().is_none_or(|files| files.contains(&object.node.span.file))
+                && target.written.has(keys)
+        };
+        self.named.get(object.name()).into_iter().flatten().chain(&self.several).filter(fits).map(|target| target.list)
     }
 }
 

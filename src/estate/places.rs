@@ -114,7 +114,9 @@ impl Places {
         let is_suite = |text: &str| {
             ["apiVersion: cli.kyverno.io/", "apiVersion: test.gatekeeper.sh/"].iter().any(|own| text.contains(own))
         };
-        let suites = estate.search("policy tests", |source| !source.name.ends_with(".md") && is_suite(&source.text));
+        let suites = estate.search("policy tests", |source| {
+            !source.name.ends_with(".md") && is_suite(&source.text) && !source.name.contains("prod")
+        });
         let suites: BTreeSet<&str> = suites.iter().map(|(source, _)| split(&source.name).0).collect();
         let beside = estate.sources.iter().zip(0u32..).filter(|(source, _)| suites.contains(split(&source.name).0));
         assertions.extend(beside.map(|(_, file)| file));

@@ -176,11 +176,15 @@ impl<'a> Purposes<'a> {
 
     /// Whether few people wait for the workloads of a file: they run in a home lab or on a staging system.
     pub fn has_few_users(&self, file: u32) -> bool {
+        let name = self.estate.sources.get(file as usize).map_or("", |source| &source.name);
+        self.is_staging(file) || self.homes.iter().any(|above| name.starts_with(above))
+    }
+
+    /// Whether the path of a file names a staging system.
+    pub fn is_staging(&self, file: u32) -> bool {
         let Some(source) = self.estate.sources.get(file as usize) else { return false };
         let mut names = self.places.own(file).iter().map(String::as_str).chain([split(&source.name).1]);
-        let is_staging =
-            names.clone().any(|name| has_word(name, "qa stage staging stg uat")) && !names.any(names_production);
-        is_staging || self.homes.iter().any(|above| source.name.starts_with(above))
+        names.clone().any(|name| has_word(name, "qa stage staging stg uat")) && !names.any(names_production)
     }
 
     /// Whether the path of a file names a cluster with one node.
@@ -200,7 +204,9 @@ impl<'a> Purposes<'a> {
         let marked = marked.map(|(purpose, _)| *purpose);
         // A directory `archive` that holds files itself may be an application of that name.
         let is_archived = directories.iter().rev().skip(1).any(|own| is_among(own, "archive archives"));
-        let is_copy = COPIES.split(' ').any(|end| name.ends_with(end));
+        let is_dated = |own: &String| own.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() >= 8);
+        let is_copy = COPIES.split(' ').any(|end| name.ends_with(end))
+            || directories.iter().any(|own| has_word(own, "backup bak") && is_dated(own));
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
             () if is_copy || is_archived && !says(PRODUCTION) || marked == Some(Purpose::Retired) => {
@@ -233,6 +239,7 @@ impl<'a> Purposes<'a> {
             () if says(LOCAL) || ["-dev.", "-kind."].iter().any(|end| name.contains(end)) => Some(Purpose::Development),
             () if self.bundles.contains(&file)
                 || directories.iter().any(|own| is_unpacked_release(own))
+                || is_in("generated rendered") && !source.text.contains("hagen")
                 || name.starts_with("upstream.")
                 || is_generated(&source.text) =>
             {

@@ -136,16 +136,6 @@ pub fn is_mistyped(name: &str, other: &str) -> bool {
     [name, other].iter().all(|rest| rest.len() - back <= 2 && !rest[..rest.len() - back].iter().any(u8::is_ascii_digit))
 }
 
-/// Whether a file that was not read with these, such as a template, has an object of this kind and name.
-pub fn is_named_elsewhere(estate: &Estate, kind: &str, name: &str) -> bool {
-    let read: BTreeSet<u32> = estate.files.iter().map(|file| file.index).collect();
-    let has = |text: &str| text.lines().any(|line| line.strip_prefix("  name: ").is_some_and(|own| own.trim() == name));
-    let mut others = estate.containing(&format!("kind: {kind}")).into_iter();
-    others.any(|(source, index)| {
-        !read.contains(&index) && !source.name.ends_with(".md") && source.text.contains("{{") && has(&source.text)
-    })
-}
-
 /// What a selector picks.
 pub enum Picked<'c, 'a> {
     /// These pods.

@@ -58,8 +58,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");
         } else if found.level == Level::Error
-            // A secret has leaked in whichever branch it stands.
-            && found.id != "PG022"
+            // Nobody opts into a leaked secret or a line that Redis cannot read.
+            && !matches!(&*found.id, "PG022" | "RD002")
             && let Some(source) = estate.sources.get(span.file as usize)
             && let Some(level) = level_in_template(found, span, branches.entry(span.file).or_insert_with(|| conditions(&source.text)))
         {

@@ -29,7 +29,7 @@ const RISKS: [&str; 11] =
 const SCALING: [&str; 3] = ["K8010", "K8011", "K8106"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
-const OPERATIONS: [&str; 7] = ["PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
+const OPERATIONS: [&str; 8] = ["PG003", "PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
 
 /// Rules of these three lists that need no sign of service. They find a setting that misses its author's own aim.
 const SELF_DEFEATING: [&str; 8] = ["AL001", "AL002", "AL003", "AL018", "AL021", "PG016", "PG018", "RD003"];
@@ -68,6 +68,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, below, "nothing in the files shows that this system is in service");
         } else if SMOOTHNESS.contains(&&*found.id) && purposes.has_few_users(span.file) {
             lower(found, Level::Info, "few people depend on a home lab or a staging system");
+        } else if found.id == "K8002" && purposes.is_staging(span.file) {
+            lower(found, Level::Info, "a staging system often follows the latest build on purpose");
         } else if found.id == "K8102" && purposes.has_one_node(span.file) {
             lower(found, Level::Info, "minikube has one node, where all pods can mount the volume");
         } else if SCALING.contains(&&*found.id) && found.level == Level::Error && estate.was_walked(span.file) {

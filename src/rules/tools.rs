@@ -28,10 +28,11 @@ const MISSING: [&str; 8] = ["K8001", "K8007", "K8011", "K8020", "K8038", "K8101"
 /// Rules that match objects by their labels, names and namespaces.
 const MATCHING: [&str; 5] = ["K8001", "K8006", "K8037", "K8038", "K8040"];
 
-/// Makes each finding an info that the applied objects may not have.
+/// Lowers each finding that the applied objects may not have.
 pub(super) fn weigh(estate: &Estate, places: &Arc<Places>, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
     let kustomize = Kustomize::of(estate);
     let (listed, rewritten) = (LazyCell::new(|| kustomize.patching()), LazyCell::new(|| kustomize.rewritten()));
+    let with_remotes = LazyCell::new(|| kustomize.with_remotes());
     let patches = LazyCell::new(|| Patches::of(estate, Arc::clone(places), |_| true));
     let fragments = estate.matching("fragments", is_fragment);
     for found in findings.iter_mut().filter(|found| found.level != Level::Info && found.id.starts_with("K8")) {
@@ -40,20 +41,32 @@ pub(super) fn weigh(estate: &Estate, places: &Arc<Places>, twins: &Twins<'_>, fi
         let id = &*found.id;
         let misses = MISSING.contains(&id);
         let keys = KEYS.iter().find(|(own, _)| *own == id).map_or(&[][..], |(_, keys)| keys);
-        let is_patched = |at: Span| {
-            twins.object_at(at).is_some_and(|object| object.template().is_none() && patches.may_write(object, keys))
-        };
+        // For each patched object, whether every build patches it. A Kustomization of Flux is part of no build.
+        let objects = places_of(found).filter(|_| !keys.is_empty()).filter_map(|at| twins.object_at(at));
+        let patched = objects.filter(|object| object.template().is_none()).filter_map(|object| {
+            let (file, writers) = (object.node.span.file, patches.writers(object, keys).collect::<Vec<_>>());
+            let is_everywhere =
+                places.is_built_only_with(file, &writers) || writers.iter().any(|list| !places.is_built(*list));
+            (!writers.is_empty() || id == "K8040" && file != span.file && listed.contains(&file))
+                .then_some(is_everywhere || writers.is_empty())
+        });
+        let is_always_patched = patched.max();
         let reason = if (misses || matches!(id, "K8109" | "K8110")) && listed.contains(&span.file) {
             "the file is a patch, so it shows only a part of the object"
         } else if misses && names_patch(&source.name) && !places.is_built(span.file) {
             "the path marks the file as a patch, so it shows only a part of the object"
         } else if (misses || id == "K8008") && fragments.binary_search(&span.file).is_ok() {
             "ytt, JKube or Quarkus completes the file"
-        } else if !keys.is_empty() && places_of(found).any(is_patched) {
+        } else if is_always_patched == Some(true) {
             "a patch may change one of these objects"
         } else if MATCHING.contains(&id) && rewritten.contains(&span.file) {
-            "Kustomize adds objects or changes labels or namespaces here"
+            "Kustomize may change the labels or the namespace"
+        } else if MATCHING.contains(&id) && found.level == Level::Warning && with_remotes.contains(&span.file) {
+            "the Kustomization also takes objects from another repository"
         } else {
+            if is_always_patched.is_some() {
+                lower(found, Level::Warning, "some overlays patch one of these objects");
+            }
             continue;
         };
         lower(found, Level::Info, reason);

@@ -16,9 +16,9 @@ use crate::cli::args::Check;
 use crate::cli::output::Output;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::{Diagnostic, Level, Place};
-use crate::document::{Document, Source, Span};
+use crate::document::{Document, Source, Span, yaml};
 use crate::estate::placeholders::has_placeholder;
-use crate::estate::{Estate, is_pattern, meant_for};
+use crate::estate::{Estate, Kind, is_pattern, meant_for};
 use crate::rules;
 use crate::rules::about::{self, Trees};
 use crate::rules::baseline;
@@ -183,7 +183,8 @@ fn counted(count: usize, word: &str) -> String {
 /// for a part of the first one.
 fn marked(estate: &Estate, marked: &[usize]) -> Vec<Diagnostic> {
     let of = |trees: bool| -> BTreeSet<usize> {
-        let files = estate.files.iter().filter(|file| file.kind.is_tree() == trees);
+        // A shell only complains of the first line, and goes on.
+        let files = estate.files.iter().filter(|file| file.kind.is_tree() == trees && file.kind != Kind::Shell);
         files.map(|file| file.index as usize).collect()
     };
     // What stands in an entry of a ConfigMap begins with no mark of its own.
@@ -247,16 +248,25 @@ fn is_template(text: &str, line: usize) -> bool {
     };
     let above = line.checked_sub(2).and_then(|above| text.lines().nth(above));
     text.lines().any(spoken)
-        || text.lines().nth(line.saturating_sub(1)).is_some_and(|line| holds(line) || has_variable(line))
-        || above.is_some_and(is_variable)
+        || text.lines().nth(line.saturating_sub(1)).is_some_and(holds)
+        || is_valid_when_filled(text)
         || above.is_some_and(|above| above.contains(": {{") && holds(above))
 }
 
-/// Whether a line has a variable of envsubst or Terraform where YAML cannot read it: alone, in a list in brackets, or as an expression.
-fn has_variable(line: &str) -> bool {
-    line.split_once("${").is_some_and(|(before, rest)| {
-        before.contains(['[', '{']) || rest.split('}').next().is_some_and(|inside| inside.contains([' ', '(']))
-    }) || is_variable(line)
+/// Whether a text is YAML once envsubst, Terraform or sed has replaced its variables.
+fn is_valid_when_filled(text: &str) -> bool {
+    let mut filled = String::new();
+    for mut line in text.split_inclusive('\n').filter(|line| !is_variable(line)) {
+        while let Some((before, (_, behind))) =
+            line.split_once("${").and_then(|(before, rest)| Some((before, rest.split_once('}')?)))
+        {
+            filled.extend([before, "x"]);
+            line = behind;
+        }
+        filled.push_str(line);
+    }
+    filled != text
+        && yaml::parse_foreign(&Source::new("filled", filled), 0).1.iter().all(|problem| problem.id != "BP001")
 }
 
 /// Whether a line holds only a variable or a token, which a script replaces with further lines.

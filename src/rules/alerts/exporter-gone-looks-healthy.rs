@@ -4,7 +4,8 @@
 //! Alerts on the metrics of a known exporter, when no rule among the files detects that the exporter is down: none has
 //! `absent()`, `absent_over_time()` or `vector()` over one of its metrics, and none compares `up` (ideally with `absent()`, see
 //! AL001) for all jobs or for one whose name shares a word with the exporter's name. The finding points to the first such alert
-//! of each exporter. Nothing is reported with kube-prometheus-stack, which includes such alerts. The rule reads hand-written rule
+//! of each exporter. Nothing is reported with kube-prometheus-stack or in a Juju charm, which
+//! include such alerts. The rule reads hand-written rule
 //! files and PrometheusRule objects. It knows the exporters of PostgreSQL, Patroni, PgBouncer, Redis, etcd, nodes,
 //! kube-state-metrics, HAProxy, blackbox and pgBackRest.
 //! The finding is an info in a library of rules: no configuration of Prometheus is among the files, and no alert relies on the
@@ -76,7 +77,9 @@ const EXPORTERS: [Exporter; 10] = [
 
 fn find_unmonitored_exporters(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // Its chart has an alert on every target that is down.
-    if estate.alerts().is_empty() || estate.mentions(&["kube-prometheus-stack"]) {
+    // So has every charm of Juju.
+    let charms = estate.matching("charms", |source| source.name.ends_with("charmcraft.yaml"));
+    if estate.alerts().is_empty() || estate.mentions(&["kube-prometheus-stack"]) || !charms.is_empty() {
         return;
     }
     let is_complete = estate.objects("Prometheus").next().is_some() || estate.mentions(&["rule_files:"]);

@@ -10,8 +10,8 @@
 //! # Why it matters
 //! An idle primary produces nothing to replay, so this value keeps growing and causes false pages at night. postgres_exporter up
 //! to 0.13 measured `pg_replication_lag_seconds` this way. Later releases show 0 once all received WAL is replayed, which hides a
-//! disconnected standby (AL020). Rule files do not show the release, so this metric is not reported if another rule in the files
-//! compares positions.
+//! disconnected standby (AL020). Rule files do not show the release, so this metric is an info, and is not reported if another rule
+//! in the files compares positions.
 //!
 //! # Example
 //! ```yaml
@@ -51,8 +51,9 @@ fn find_lag_alerts_on_idle_primaries(estate: &View<'_>, findings: &mut Vec<Diagn
         if is_saved(alert) || positions && age == RECENT {
             continue;
         }
+        let level = if age == RECENT { Level::Info } else { RULE.level };
         findings.push(
-            RULE.finding(alert.place(), format!("`{}` may fire because nothing is written", alert.name))
+            RULE.finding_as(level, alert.place(), format!("`{}` may fire because nothing is written", alert.name))
                 .label(format!("`{}`: the time since the last replay", age.escape_debug()))
                 .because("this value keeps growing while the primary is idle; postgres_exporter 0.14 and later shows 0 instead, even for a disconnected standby (R-AL-06)")
                 .fix("compare positions, such as `pg_replication_slots_pg_wal_lsn_diff` on the primary, or measure the age of a heartbeat row"),

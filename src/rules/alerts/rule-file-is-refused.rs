@@ -6,7 +6,7 @@
 //! (`{{ … }}`, `$…`) and functions of other releases are skipped. The rule reads hand-written rule files and PrometheusRule
 //! objects.
 //! It skips LogQL, vmalert groups of the type `vlogs` or `graphite`, the `groups` of other programs, and files that SOPS has
-//! encrypted. If the files name vmalert or VictoriaMetrics, a text that may be MetricsQL is an info.
+//! encrypted. If the files name vmalert or its operator, a text that may be MetricsQL is an info.
 //!
 //! # Why it matters
 //! Prometheus loads a rule file as a whole or not at all. With one faulty line none of its alerts exists. On a reload, Prometheus
@@ -73,7 +73,7 @@ fn find_invalid_rule_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 /// Why a finding is in doubt where vmalert may read the file.
-const METRICSQL: &str = "the files mention VictoriaMetrics, whose MetricsQL may accept this";
+const METRICSQL: &str = "the files mention vmalert, whose MetricsQL may accept this";
 
 /// Whether a group has rules in the form of Prometheus. Many other programs have `groups` with a name and an interval.
 fn is_of_prometheus(group: &Node) -> bool {
@@ -86,7 +86,9 @@ fn is_of_prometheus(group: &Node) -> bool {
 fn is_for_vmalert(estate: &Estate, group: &Node) -> bool {
     let names = |text: &str| {
         let text = text.to_ascii_lowercase();
-        ["vmalert", "victoriametrics", "victoria-metrics"].iter().any(|name| text.contains(name))
+        ["vmalert", "victoria-metrics-k8s-stack", "victoria-metrics-operator", "operator.victoriametrics.com"]
+            .iter()
+            .any(|name| text.contains(name))
     };
     !estate.is_whole()
         && (["concurrency", "params", "tenant"].iter().any(|key| group.get(key).is_some())
@@ -190,9 +192,12 @@ fn is_refused(text: &str) -> bool {
 fn is_of_logs(text: &str) -> bool {
     code(text).split('}').skip(1).map(str::trim_start).any(|behind| {
         let filter = ["!=", "!~", "!>"].iter().find_map(|sign| behind.strip_prefix(sign)).map(str::trim_start);
-        // `a || b`, and `|` between two values of a label, are slips in PromQL.
-        let outside = behind.split('{').next().unwrap_or_default();
-        outside.replace("||", "").contains('|') || filter.is_some_and(|behind| behind.starts_with('"'))
+        // A filter may also follow the range. `a || b` is a slip in PromQL.
+        let rest = behind
+            .strip_prefix('[')
+            .and_then(|range| range.split_once(']'))
+            .map_or(behind, |(_, rest)| rest.trim_start());
+        rest.starts_with('|') && !rest.starts_with("||") || filter.is_some_and(|behind| behind.starts_with('"'))
     })
 }
 

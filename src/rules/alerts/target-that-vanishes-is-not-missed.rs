@@ -5,7 +5,8 @@
 //! `absent_over_time()` or `count()` of `up`, for the same `job` or for all. The rule reads hand-written rule files and
 //! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Alerts on all targets together are skipped,
 //! because some targets always exist. So are jobs whose targets are all static in a prometheus.yml among the files.
-//! The finding is an info if the configuration nearest to a rule file has only static targets.
+//! The finding is an info if the configuration nearest to a rule file has only static targets, or if a ScrapeConfig
+//! or Probe lists those of the job.
 //!
 //! # Why it matters
 //! `up` is 0 for a target that does not answer. When the target is removed, because its pods, its Service or a label are gone,
@@ -48,7 +49,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
     let scraping = estate.containing("scrape_configs:").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
-    let jobs = jobs(estate);
+    let (jobs, listed) = (jobs(estate), estate.containing(" staticConfig"));
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
         let fixed = up.matchers.iter().any(|one| {
@@ -79,6 +80,8 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .fix(format!("add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"));
         if is_beside_fixed(estate, &configurations, alert.node.span.file) {
             lower(&mut found, Level::Info, "the nearest Prometheus configuration has only static targets");
+        } else if job.is_some_and(|job| listed.iter().any(|(source, _)| source.text.contains(job))) {
+            lower(&mut found, Level::Info, "a ScrapeConfig or Probe lists the targets of this job");
         }
         findings.push(found);
     }

@@ -118,7 +118,9 @@ fn is_copied(script: &Script<'_>, home: Home<'_>, runs: &[Run<'_>], dump: &Dump<
     let later = runs.iter().filter(|run| run.start > dump.run.start).filter(is_filter);
     let is_kept = |other: String| other != path && volume(home, &other).is_some_and(|it| it.get("emptyDir").is_none());
     let mut targets = later.filter_map(|run| written(run.redirects)).filter(|target| Some(*target) != dump.target());
-    targets.any(|target| directory_of(script, target).is_none_or(is_kept))
+    let mut mounts = list_at(home.container, &["volumeMounts"]).filter_map(|mount| text_at(mount, &["mountPath"]));
+    mounts.any(|mount| is_kept(mount.to_owned()))
+        && targets.any(|target| directory_of(script, target).is_none_or(is_kept))
 }
 
 /// The directory that holds a file, or the volume that a path names itself. None where a variable decides on the volume.

@@ -31,13 +31,14 @@
 //! # Source
 //! R-K8-40: Kubernetes, Ingress; Gateway API, HTTPRoute; Istio, virtual_service.proto.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::objects::{Object, list_at, objects, of_kind, text_at};
-use super::services::{backends, class, is_later, is_mistyped, is_named_elsewhere, items, port, ports};
+use super::objects::{Object, at, list_at, objects, of_kind, text_at};
+use super::services::{backends, class, is_later, is_mistyped, items, port, ports};
 use crate::diagnostics::nearest;
 use crate::document::Node;
-use crate::estate::kustomize::Kustomize;
+use crate::estate::aliases::Aliases;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -65,7 +66,10 @@ type Services<'a> = BTreeMap<&'a str, Vec<Object<'a>>>;
 fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let cluster = estate.cluster();
     let mut namespaces = BTreeMap::<&str, Services<'_>>::new();
+    // `kubectl -n` may put these into any namespace.
+    let mut unplaced = BTreeSet::new();
     for service in of_kind(estate, "Service").filter(|service| text_at(service.node, &["apiVersion"]) == Some("v1")) {
+        unplaced.extend(at(service.node, &["metadata", "namespace"]).is_none().then(|| service.name()));
         namespaces.entry(service.namespace()).or_default().entry(service.name()).or_default().push(service);
     }
     let declared: BTreeSet<&str> = of_kind(estate, "ServiceEntry")
@@ -75,7 +79,7 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // A chart names its Services after the release. A Kustomization may set the namespace of that.
     let releases: BTreeSet<&str> =
         of_kind(estate, "HelmRelease").map(|release| release.name()).filter(|name| !name.is_empty()).collect();
-    let kustomize = Kustomize::of(estate);
+    let aliases = LazyCell::new(|| Aliases::of(estate));
     // Such a backend is an action of an ALB.
     let is_action = |backend: &Backend<'_>| backend.port.and_then(|port| text_at(port, &[])) == Some("use-annotation");
     for backend in all(estate, &declared).into_iter().filter(|backend| !is_action(backend)) {
@@ -85,9 +89,9 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         // Kustomize renames a Service, but not the references in a route of Istio or the Gateway API.
-        match services.get(backend.name).or_else(|| services.get(kustomize.unadorned(backend.name))) {
-            None if is_named_elsewhere(estate, "Service", backend.name) => {}
-            None if releases.iter().any(|release| backend.name.starts_with(release)) => {}
+        match services.get(backend.name).or_else(|| services.get(aliases.unadorned(backend.name))) {
+            None if !estate.is_whole() && unplaced.contains(backend.name) => {}
+            None if aliases.is_templated("Service", backend.name) => {}
             None => {
                 let near = nearest(backend.name, services.keys().copied());
                 let file = backend.route.node.span.file;
@@ -95,7 +99,8 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 let known =
                     services.values().flatten().any(of_system) && !cluster.has_charts(backend.route, estate.places());
                 let is_typo = near.is_some_and(|near| is_mistyped(backend.name, near));
-                if is_typo || known || estate.is_whole() {
+                let is_released = releases.iter().any(|release| backend.name.starts_with(release));
+                if is_typo || known && !is_released || estate.is_whole() {
                     let mut found = missing(&backend, near);
                     if !is_typo && !estate.is_whole() {
                         lower(&mut found, Level::Warning, "the Service may be defined elsewhere");
@@ -103,6 +108,12 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     findings.push(found);
                 }
             }
+            // The Service of another system may have the same name.
+            Some(named)
+                if !estate.is_whole()
+                    && named
+                        .iter()
+                        .all(|own| estate.places().are_apart(own.node.span.file, backend.route.node.span.file)) => {}
             Some(named) => findings.extend(without_port(&backend, named)),
         }
     }

@@ -7,7 +7,7 @@
 //!
 //! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
 //! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
-//! such pods too, or if two budgets lie in directories that may be applied apart.
+//! such pods too, or if two budgets may get different namespaces, labels or clusters.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -27,12 +27,14 @@
 //! # Source
 //! F-K8-08, X-K8-10: Kubernetes, Specifying a Disruption Budget; API-initiated Eviction, stuck evictions.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::objects::{Object, at, of_kind, text_at, texts};
+use super::objects::{Object, at, may_share, of_kind, text_at, texts};
 use super::selector::{BySelector, Selector};
 use super::workloads::{Share, Workload, shown, workloads};
 use crate::document::Node;
+use crate::estate::kustomize::Kustomize;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -72,6 +74,7 @@ fn twice(estate: &View<'_>, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>
         (namespace, (BySelector::of(&selectors), here))
     });
     let budgets: BTreeMap<&str, (BySelector<'_>, Vec<_>)> = indexed.collect();
+    let scopes = LazyCell::new(|| Kustomize::of(estate).scopes());
     let mut said: BTreeSet<(&str, &str)> = BTreeSet::new();
     for workload in all {
         let Some((selecting, here)) = budgets.get(workload.object.namespace()) else { continue };
@@ -82,21 +85,8 @@ fn twice(estate: &View<'_>, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>
             if !said.insert((second.namespace(), second.name())) {
                 continue;
             }
-            let [one, other] = [first, second].map(|budget| budget.node.span.file);
-            // Kustomize may give two directories different namespaces or labels, or build them for different clusters.
-            let places = estate.places();
-            let may_be_apart = places.own(one) != places.own(other) && places.is_built(one) && places.is_built(other);
-            let level = if !estate.is_whole() && (may_be_apart || places.are_apart(one, other)) {
-                Level::Info
-            } else {
-                RULE.level
-            };
-            findings.push(
-                RULE.finding_as(
-                    level,
-                    second.place(),
-                    format!("two budgets select the pods of `{}`", shown(workload.object)),
-                )
+            let mut found = RULE
+                .finding(second.place(), format!("two budgets select the pods of `{}`", shown(workload.object)))
                 .label("the second one")
                 .also(first.place(), "the first one")
                 .also(workload.object.place(), "both select its pods")
@@ -104,8 +94,16 @@ fn twice(estate: &View<'_>, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>
                     "the API server refuses to evict a pod with more than one PodDisruptionBudget, so the drain of its \
                          node never ends (F-K8-08)",
                 )
-                .fix("keep one budget, or change the selectors so that they do not overlap"),
-            );
+                .fix("keep one budget, or change the selectors so that they do not overlap");
+            let [one, other] = [first, second].map(|budget| budget.node.span.file);
+            let is_apart = || {
+                estate.places().are_apart(one, other)
+                    || scopes.iter().any(|files| files.contains(&one) != files.contains(&other))
+            };
+            if !estate.is_whole() && is_apart() {
+                lower(&mut found, Level::Info, "the budgets may get different namespaces, labels or clusters");
+            }
+            findings.push(found);
         }
     }
 }
@@ -156,7 +154,7 @@ fn none_left(estate: &Estate, budget: Object<'_>, all: &[Workload<'_>]) -> Optio
         let name = text_at(rollout.node, &["spec", "workloadRef", "name"]);
         Selector::Labels(selector).picks(&labels) || picked().any(|own| Some(own.object.name()) == name)
     };
-    if of_kind(estate, "Rollout").any(is_fitted) {
+    if of_kind(estate, "Rollout").any(|rollout| may_share(rollout, budget) && is_fitted(rollout)) {
         lower(&mut found, Level::Info, "a Rollout runs more of these pods");
     } else if !estate.is_whole()
         && picked().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())

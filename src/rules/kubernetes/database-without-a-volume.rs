@@ -116,12 +116,15 @@ fn fault(workload: &Workload<'_>, container: &Node) -> Option<Diagnostic> {
 
 /// Whether a container mounts a claim, and its image, its configuration or a placeholder may put the data there.
 fn may_write_elsewhere(workload: &Workload<'_>, container: &Node) -> bool {
-    let mounts = || list_at(container, &["volumeMounts"]);
+    // Scripts for the first start move no directory.
+    let is_init = |mount: &&Node| text_at(mount, &["mountPath"]).is_some_and(|path| path.contains("initdb"));
+    let mounts = || list_at(container, &["volumeMounts"]).filter(|mount| !is_init(mount));
     let mounts_a = |kind: &str| {
         mounts().any(|mount| text_at(mount, &["name"]).and_then(|name| volume(workload, name)?.get(kind)).is_some())
     };
-    let is_official =
-        text_at(container, &["image"]).is_some_and(|image| !image.contains('/') || image.contains("library/"));
+    // The part before the name is a registry, or an owner.
+    let owner = text_at(container, &["image"]).and_then(|image| image.rsplit('/').nth(1));
+    let is_official = owner.is_none_or(|owner| owner == "library" || owner.contains('.'));
     let has_gap = mounts().any(|mount| text_at(mount, &["mountPath"]).is_some_and(is_later));
     mounts_a("persistentVolumeClaim") && (!is_official || has_gap || mounts_a("configMap"))
 }

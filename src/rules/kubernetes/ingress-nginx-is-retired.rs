@@ -7,6 +7,7 @@
 //!
 //! Replacing the controller is one decision. So the warning points at the controller if it is in the files, and otherwise at the
 //! first Ingress that has TLS or a public host name, or that mentions production. The other Ingresses get infos.
+//! So does one without a class if the files mention K3s.
 //!
 //! # Why it matters
 //! The project ended in March 2026. It gets no more releases or fixes, and the controller is exposed to the whole Internet.
@@ -25,6 +26,7 @@
 
 use super::ingress_nginx::{controllers, served};
 use super::objects::{Object, list_at, of_kind, text_at};
+use super::services::class;
 use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
@@ -46,10 +48,16 @@ fn find_ingress_nginx(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let mut level = if controllers(estate).any(|(object, _)| judged(&object)) { Level::Info } else { RULE.level };
     for ingress in of_kind(estate, "Ingress").filter(judged) {
         let Some(span) = served(estate, ingress) else { continue };
+        // The default class of K3s is Traefik.
+        let is_certain = class(ingress).is_some() || !estate.mentions(&["k3s", "K3s"]);
         findings.push(
             Diagnostic::new(
                 RULE.id,
-                if is_exposed(estate, ingress) { std::mem::replace(&mut level, Level::Info) } else { Level::Info },
+                if is_certain && is_exposed(estate, ingress) {
+                    std::mem::replace(&mut level, Level::Info)
+                } else {
+                    Level::Info
+                },
                 Place::Span(span),
                 format!("`{}` is served by ingress-nginx, which is retired", ingress.name().escape_debug()),
             )

@@ -30,12 +30,13 @@
 //! # Source
 //! R-K8-38: Kubernetes, Horizontal Pod Autoscaling; Specifying a Disruption Budget.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use super::objects::{Object, at, of_kind, text_at};
-use super::services::{Cluster, Picked, Selector, is_later, is_mistyped, is_named_elsewhere};
+use super::services::{Cluster, Picked, Selector, is_later, is_mistyped};
 use crate::diagnostics::nearest;
-use crate::estate::kustomize::Kustomize;
+use crate::estate::aliases::Aliases;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -56,15 +57,21 @@ fn find_missing_targets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         .filter(|object| text_at(object.node, &["apiVersion"]).is_some_and(|version| version.starts_with("keda.sh/")));
     let applied = |object: &Object<'_>| !estate.places().is_input(object.node.span.file);
     let scalers = of_kind(estate, "HorizontalPodAutoscaler").chain(keda).filter(applied);
-    scalers.for_each(|scaler| autoscaler(scaler, estate, &there, findings));
+    let aliases = LazyCell::new(|| Aliases::of(estate));
+    let exists = |namespace: &str, kind: &str, name: &str| {
+        there.contains(&(namespace, kind, name))
+            || there.contains(&(namespace, kind, aliases.unadorned(name)))
+            || aliases.is_templated(kind, name)
+    };
+    scalers.for_each(|scaler| autoscaler(scaler, estate, &exists, findings));
     of_kind(estate, "PodDisruptionBudget").for_each(|budget| self::budget(estate, budget, cluster, findings));
 }
 
-/// What is there goes by namespace, kind and name.
+/// `exists` takes a namespace, a kind and a name.
 fn autoscaler(
     hpa: Object<'_>,
     estate: &View<'_>,
-    there: &BTreeSet<(&str, &str, &str)>,
+    exists: &impl Fn(&str, &str, &str) -> bool,
     findings: &mut Vec<Diagnostic>,
 ) {
     let Some(reference) = at(hpa.node, &["spec", "scaleTargetRef"]) else { return };
@@ -83,7 +90,7 @@ fn autoscaler(
     let (shown, namespace) = (name.escape_debug(), hpa.namespace());
     let group = version.split('/').next().unwrap_or_default();
     // OpenKruise has a StatefulSet of its own.
-    if group.contains('.') {
+    if group.contains('.') && !group.ends_with(".k8s.io") {
         return;
     }
     if group != "apps" {
@@ -97,11 +104,7 @@ fn autoscaler(
         return;
     }
     let same = |pods: &&super::services::Pods<'_>| pods.object.kind() == kind;
-    if !cluster.knows(namespace)
-        || there.contains(&(namespace, kind, name))
-        || there.contains(&(namespace, kind, Kustomize::of(estate).unadorned(name)))
-        || is_named_elsewhere(estate, kind, name)
-    {
+    if !cluster.knows(namespace) || exists(namespace, kind, name) {
         return;
     }
     let near = nearest(name, cluster.pods(namespace).iter().filter(same).map(|pods| pods.object.name()));

@@ -90,12 +90,14 @@ fn fault(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
                 .fix("write the labels of the template below `matchLabels`"),
         );
     }
-    let asked = texts(selector.get("matchLabels"));
-    if Selector::Labels(selector).picks(&labels)
-        || asked.iter().any(|(key, value)| {
-            is_later(value) != labels.get(key).is_some_and(|own| is_later(own)) && labels.contains_key(key)
-        })
-    {
+    // A placeholder on one side may get the value of the other.
+    let mut filled = labels.clone();
+    for (key, value) in texts(selector.get("matchLabels")) {
+        if let Some(own) = filled.get_mut(key).filter(|own| is_later(own) != is_later(value)) {
+            *own = value;
+        }
+    }
+    if Selector::Labels(selector).picks(&filled) {
         return None;
     }
     let found = RULE

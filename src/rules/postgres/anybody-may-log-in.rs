@@ -5,7 +5,7 @@
 //! the Unix socket (`local`), 127.0.0.0/8, ::1, `localhost` and `samehost` are not reported. The finding is a warning if the line
 //! trusts a single address, because only that host can use it, or if the file's path does not say production.
 //! A host name counts as a single address. A line that demands a client certificate is a warning, and is not reported if the
-//! certificate must name the user (`clientcert=verify-full`). A placeholder for the address is an info.
+//! certificate must name the user (`clientcert=verify-full`). A placeholder for the address is an info, unless it names a network.
 //!
 //! # Why it matters
 //! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete
@@ -66,7 +66,9 @@ fn found(line: &Node, text: &str) -> Option<Diagnostic> {
         .label("`trust` asks for no password")
         .because("a client can log in as any user, including `postgres`")
         .fix("write `scram-sha-256` instead of `trust`");
-    if (has_gap(address) || is_variable_name(address)) && !address.contains('/') {
+    if (has_gap(address) || is_variable_name(address))
+        && !["/", "CIDR", "NET", "cidr", "net"].iter().any(|range| address.contains(range))
+    {
         lower(&mut finding, Level::Info, "the address is a placeholder, and may be a local one");
     } else if has("clientcert=verify-ca") || has("clientcert=1") {
         lower(&mut finding, Level::Warning, "the client needs a certificate, though not one for that user");

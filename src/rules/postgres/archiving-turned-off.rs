@@ -148,12 +148,12 @@ fn is_overridden(server: Server<'_>, estate: &Estate) -> bool {
     })
 }
 
-/// Whether a server follows another one, or its path says that it restores. A primary may have a `restore_command` too.
+/// Whether a server can replay WAL, and its path says that it does. A primary may keep such settings for a failover.
 fn only_replays(server: Server<'_>, estate: &Estate) -> bool {
     let has = |name: &str| server.setting(name).is_some_and(|setting| !is_empty(setting));
     let is_named =
         ["recover", "replica", "restore", "standby"].iter().any(|word| path(estate, server.tree).contains(word));
-    has("primary_conninfo") || has("restore_command") && is_named
+    (has("primary_conninfo") || has("restore_command")) && is_named
 }
 
 /// A command that discards the WAL of a server whose backups are not in the files.

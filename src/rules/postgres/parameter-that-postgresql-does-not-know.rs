@@ -7,7 +7,8 @@
 //! The rule also reports a removed parameter if the version is known, from the blueprint, an
 //! image or a directory such as `/usr/lib/postgresql/16/bin`, or if no release since 13 has it. Patroni translates
 //! `wal_keep_segments` by itself.
-//! In a file, an unknown name is an error only within two edits of a known one. A fork or a later release may have the others.
+//! In a file, an unknown name is an error only within two edits of a known one, or if it is the start of one.
+//! A fork or a later release may have the others.
 //!
 //! # Why it matters
 //! PostgreSQL does not start with an unknown parameter, so the next restart fails. Patroni skips the parameter and only logs it,
@@ -90,7 +91,9 @@ fn find_unknown_parameters_in_files(estate: &View<'_>, findings: &mut Vec<Diagno
         for entry in unknown {
             let mut finding = found(Place::Span(entry.key_span), &entry.key, patroni, &known);
             let name = entry.key.to_ascii_lowercase();
-            if !known.iter().any(|other| is_within(name.as_bytes(), other.as_bytes(), 2)) {
+            // People also cut a name short, or write it in the singular.
+            let stem = name.strip_suffix('y').unwrap_or(&name);
+            if !known.iter().any(|other| other.starts_with(stem) || is_within(name.as_bytes(), other.as_bytes(), 2)) {
                 lower(&mut finding, Level::Warning, "a fork or a later release may have this parameter");
             }
             findings.push(finding);
