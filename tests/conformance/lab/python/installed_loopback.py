@@ -104,8 +104,10 @@ def main(work):
     as_locked(tree)
     redis_fails_over(tree)
     cluster = Installed(tree / "home/patroni/main")
-    few = ("leader lost (kill -9 of Patroni and PostgreSQL)",) if os.environ.get("HAGEN_SHORT") else None
-    faults.run(cluster, lambda: is_complete(cluster), patroni_bin(), 1, few, [])
+    wait("PostgreSQL has a leader, and the others stream", 120, lambda: is_complete(cluster))
+    # The consumer `patroni` runs the same faults on the same files.
+    if not os.environ.get("HAGEN_SHORT"):
+        faults.run(cluster, lambda: is_complete(cluster), patroni_bin(), 1, None, [])
 
 
 if __name__ == "__main__":
