@@ -439,3 +439,29 @@ fn an_alert_that_names_its_pods_may_meet_no_job() {
         assert_eq!(levels("AL007", &[("a.yml", &rules.replace("PODS", pods))]), [level]);
     }
 }
+
+#[test]
+fn advice_that_rests_on_a_release_or_a_default_is_an_info() {
+    let rules = |expr: &str| format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: {expr}\n");
+    for (metric, level) in [("pg_replication_lag", Warning), ("pg_replication_lag_seconds", Info)] {
+        assert_eq!(levels("AL006", &[("a.yml", &rules(&format!("{metric} > 30")))]), [level]);
+    }
+    let listed = "kind: ScrapeConfig\nspec:\n  staticConfigs: [labels: {job: JOB}]\n";
+    for (job, level) in [("cache", Info), ("mail", Warning)] {
+        let files = [("a.yml", &*rules("up{job=\"cache\"} == 0")), ("b.yaml", &listed.replace("JOB", job))];
+        assert_eq!(levels("AL001", &files), [level]);
+    }
+    let ingress = "{apiVersion: networking.k8s.io/v1, kind: Ingress, \
+        metadata: {name: a, annotations: {nginx.ingress.kubernetes.io/ssl-redirect: 'true'}}, spec: {tls: [{}]}}";
+    for (notes, level) in [("It runs on K3s.", Info), ("", Warning)] {
+        assert_eq!(levels("K8031", &[("a.yaml", ingress), ("README.md", notes)]), [level]);
+    }
+}
+
+#[test]
+fn staging_may_follow_the_latest_image() {
+    let text = web(2, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    for (name, level) in [("staging/a.yaml", Info), ("live/a.yaml", Warning)] {
+        assert_eq!(levels("K8002", &[(name, &text), ("notes", "")]), [level]);
+    }
+}

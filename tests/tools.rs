@@ -183,3 +183,29 @@ fn a_syntax_error_blocks_only_in_a_kind_that_hagen_checks() {
     assert_eq!(level("title: '{{ a }}'\n- b\n"), Warning);
     assert_eq!(level("route: '{{ a }}'\nreceivers: []\n- b\n"), Error);
 }
+
+#[test]
+fn a_file_that_a_tool_completes_or_tests_does_not_block() {
+    let text = web(2, "", "").replace("  selector: {matchLabels: {app: web}}\n", "");
+    let suite = "apiVersion: cli.kyverno.io/v1alpha1\nkind: Test\n";
+    for (name, head, other, blocks) in [
+        ("a.yaml", "", "", true),
+        ("src/main/jkube/a.yaml", "", "", false),
+        ("a.yaml", "#@ load(\"@ytt:data\", \"data\")\n", "", false),
+        ("a.yaml", "", suite, false),
+    ] {
+        let found = levels("K8001", &[(name, &format!("{head}{text}")), ("b.yaml", other)]);
+        assert_eq!(found.contains(&Error), blocks, "{name} {head} {other}");
+    }
+}
+
+#[test]
+fn an_empty_dir_loses_nothing_under_a_claim_template_or_a_router() {
+    let text = web(1, "volumeMounts: [{name: a, mountPath: /data/db}], MORE", "volumes: [{name: a, emptyDir: {}}]")
+        .replace("shop/web", "mongo")
+        .replace("Deployment", "StatefulSet");
+    let claimed = text.replace("  replicas:", "  volumeClaimTemplates: [metadata: {name: a}]\n  replicas:");
+    for (text, more, expected) in [(&text, "", &[Error][..]), (&text, "command: [mongos]", &[]), (&claimed, "", &[])] {
+        assert_eq!(levels("K8101", &[("a.yaml", &text.replace("MORE", more))]), expected, "{more}");
+    }
+}
