@@ -153,12 +153,12 @@ spawn() {
 }
 stop() { end "$LAB_SCRATCH/pids/$1" "${2:-TERM}"; }
 
-# wait_for SECONDS COMMAND...: until the command succeeds, twice a second.
+# wait_for SECONDS COMMAND...: until the command succeeds. A long wait asks less often, which leaves the CPU to the servers.
 wait_for() {
-    local deadline=$((SECONDS + $1)); shift
+    local began=$SECONDS deadline=$((SECONDS + $1)); shift
     until "$@" >/dev/null 2>&1; do
         [ $SECONDS -lt $deadline ] || return 1
-        sleep 0.5
+        if ((SECONDS - began < 5)); then sleep 0.5; else sleep 1.5; fi
     done
 }
 

@@ -48,7 +48,7 @@ def ok(text):
 def wait(what, seconds, probe):
     """Until `probe` returns something true; errors on the way are not yet failures."""
     started, last = time.monotonic(), None
-    while time.monotonic() - started < seconds:
+    while (asked := time.monotonic()) - started < seconds:
         try:
             found = probe()
             if found:
@@ -58,7 +58,8 @@ def wait(what, seconds, probe):
             raise
         except (OSError, Failure, ValueError, KeyError) as error:
             last = error
-        time.sleep(0.25)
+        # A probe that starts a program would otherwise take the CPU from the servers that it waits for.
+        time.sleep(min(max(0.25, 3 * (time.monotonic() - asked)), 2))
     raise Failure(f"{what}: not within {seconds} s; last: {last}")
 
 
