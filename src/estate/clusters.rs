@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::kustomize::Kustomize;
 use super::{Estate, File, Kind};
 use crate::document::{Node, NodeKind};
 
@@ -47,24 +48,36 @@ impl Estate {
         let Some(first) = groups.values().min_by_key(|group| group.first().map_or(0, Vec::len)) else {
             return Vec::new();
         };
-        if first.len() > room {
+        // One service may have an environment that the others lack.
+        let is_alike =
+            |group: &&BTreeSet<Vec<&str>>| group.iter().any(|one| first.iter().any(|own| own.last() == one.last()));
+        let names: BTreeSet<_> = groups.values().filter(is_alike).flatten().map(|one| one.last()).collect();
+        if names.len() > room {
             return Vec::new();
         }
         let directories: Vec<Vec<&str>> = self.files.iter().map(|file| self.directory(file)).collect();
-        let clusters = first.iter().map(|one| {
-            let name = one.last();
+        let builds = Kustomize::of(self).built();
+        let clusters = names.into_iter().map(|name| {
             let alike = groups.values().filter(|group| group.iter().any(|other| other.last() == name));
-            let others: BTreeSet<&[&str]> =
-                alike.flatten().filter(|other| other.last() != name).map(Vec::as_slice).collect();
+            let (own, others): (BTreeSet<&[&str]>, _) =
+                alike.flatten().map(Vec::as_slice).partition(|one| one.last() == name);
+            let below = |roots: &BTreeSet<&[&str]>| -> BTreeSet<u32> {
+                let is_below = |path: &[&str]| (1..=path.len()).any(|depth| roots.contains(&path[..depth]));
+                self.files
+                    .iter()
+                    .zip(&directories)
+                    .filter(|(_, path)| is_below(path))
+                    .map(|(file, _)| file.index)
+                    .collect()
+            };
+            let foreign = foreign(&builds, &below(&own), below(&others));
             // A base is applied through its overlays, whose patches may change it.
             let may_patch = |file: &File| {
                 name == Some(&"base") && file.documents.iter().any(|own| text(own, &["kind"]) == "Kustomization")
             };
-            let own = self.files.iter().zip(&directories).filter(|(file, path)| {
-                may_patch(file) || !(1..=path.len()).any(|depth| others.contains(&path[..depth]))
-            });
-            let files = own.map(|(file, _)| Arc::clone(file)).collect();
-            self.with(files)
+            self.with(
+                self.files.iter().filter(|file| may_patch(file) || !foreign.contains(&file.index)).cloned().collect(),
+            )
         });
         clusters.collect()
     }
@@ -101,6 +114,15 @@ impl Estate {
         }
         found
     }
+}
+
+/// The files of other clusters, and the shared files that only their Kustomizations build.
+fn foreign(builds: &[BTreeSet<u32>], own: &BTreeSet<u32>, mut others: BTreeSet<u32>) -> BTreeSet<u32> {
+    let (theirs, rest): (Vec<_>, Vec<_>) =
+        builds.iter().partition(|build| build.is_disjoint(own) && !build.is_disjoint(&others));
+    let kept: BTreeSet<&u32> = rest.into_iter().flatten().collect();
+    others.extend(theirs.into_iter().flatten().filter(|file| !kept.contains(file)));
+    others
 }
 
 fn text<'a>(node: &'a Node, path: &[&str]) -> &'a str {
