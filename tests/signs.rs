@@ -26,6 +26,7 @@ fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
     let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
     let of = |root, other| ["K8103", "K8101", "K8109"].map(|id| below(root, id, &[("a.yaml", &text), other])[0]);
     let (nothing, served) = ([Info, Warning, Error], [Warning, Error, Error]);
+    let with_budget = |text: String| text + "\n---\n{apiVersion: policy/v1, kind: PodDisruptionBudget}";
     let namespace = |more: &str| format!("{{apiVersion: v1, kind: Namespace, metadata: {{name: a, {more}}}}}");
     let pod = |image: &str| format!("{{apiVersion: v1, kind: Pod, spec: {{containers: [{{image: '{image}'}}]}}}}");
     let cases = [
@@ -33,16 +34,16 @@ fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
         ("b.yaml", namespace("labels: {stage: production}"), served),
         ("b.yaml", namespace("uid: a1"), nothing),
         ("b.yaml", pod("a:1").replace("spec:", "metadata: {uid: a1}, spec:"), served),
-        ("b.yaml", namespace("annotations: {eks.amazonaws.com/role-arn: a}"), served),
+        ("b.yaml", with_budget(namespace("annotations: {eks.amazonaws.com/role-arn: a}")), served),
         ("examples/production/b.yaml", namespace(""), nothing),
-        ("b.yaml", ingress("shop.org"), served),
-        ("b.yaml", ingress("shop.local"), nothing),
-        ("dev/b.yaml", ingress("shop.org"), nothing),
-        ("b.yaml", pod("shop.azurecr.io/a:1"), served),
-        ("b.yaml", pod("cr.vendor.io/a:1"), nothing),
+        ("b.yaml", with_budget(ingress("shop.org")), served),
+        ("b.yaml", with_budget(ingress("shop.local")), nothing),
+        ("dev/b.yaml", with_budget(ingress("shop.org")), nothing),
+        ("b.yaml", with_budget(pod("shop.azurecr.io/a:1")), served),
+        ("b.yaml", with_budget(pod("cr.vendor.io/a:1")), nothing),
         ("b.yaml", "{apiVersion: argoproj.io/v1alpha1, kind: Application}".to_owned(), served),
         ("b.yaml", "{apiVersion: external-secrets.io/v1, kind: ExternalSecret}".to_owned(), served),
-        ("b.yaml", "{apiVersion: cert-manager.io/v1, kind: Issuer, spec: {acme: {}}}".to_owned(), served),
+        ("b.yaml", with_budget("{apiVersion: cert-manager.io/v1, kind: Issuer, spec: {acme: {}}}".to_owned()), served),
         ("b.yaml", "route: {receiver: a}\nreceivers: [{name: a, pagerduty_configs: []}]\n".to_owned(), served),
         ("README.md", "# The shop in production".to_owned(), served),
         ("compose.prod.yml", "services: {}\n".to_owned(), nothing),
@@ -51,6 +52,21 @@ fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
         assert_eq!(of(".", (*name, other.as_str())), *expected, "{name} {other}");
     }
     assert_eq!(of("./a.yaml", ("notes", "")), served);
+}
+
+#[test]
+fn one_weak_sign_keeps_the_warnings_about_data_and_blocks_nothing() {
+    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + &ingress("shop.org");
+    let cloud = "{apiVersion: v1, kind: Pod, spec: {containers: [{image: 'shop.azurecr.io/a:1'}]}}";
+    let of = |other| ["K8103", "K8101"].map(|id| below(".", id, &[("a.yaml", &text), ("b.yaml", other)])[0]);
+    assert_eq!([of(""), of(cloud)], [[Info, Warning], [Warning, Error]]);
+}
+
+#[test]
+fn a_removed_version_does_not_block_where_the_cluster_is_as_old() {
+    let of = |script| below(".", "K8109", &[("a.yaml", OLD), ("README.md", script)]);
+    assert_eq!(of("minikube start --kubernetes-version v1.15.4"), [Warning]);
+    assert_eq!(of("kubernetesVersion: 1.15.4\nimage: kindest/node:v1.31.0"), [Error]);
 }
 
 #[test]
@@ -117,6 +133,8 @@ fn a_hidden_pipeline_may_set_the_tag() {
     for (name, command, level) in [
         (".github/workflows/a.yml", "kubectl set image deployment/web \\\n  web=shop/web:${{ github.sha }}", "info"),
         (".gitlab-ci.yml", "sed -i s,shop/web:latest,shop/web:$CI_COMMIT_SHA, k8s/prod.yaml", "info"),
+        (".gitlab-ci.yml", "kubectl set image deployment/$APP $APP=$IMAGE", "info"),
+        (".github/workflows/a.yml", "uses: Azure/k8s-deploy@v5\nimages: |\n  shop/web:${{ github.sha }}", "info"),
         (".gitlab-ci.yml", "kubectl rollout restart deployment/web", "warning"),
     ] {
         let directory = tempfile::tempdir().unwrap();
@@ -257,8 +275,8 @@ fn a_syntax_problem_blocks_only_if_a_program_meets_it_and_loses_something() {
 
 #[test]
 fn a_few_lost_requests_matter_only_where_many_people_wait() {
-    let (text, public) = (web(2, "", ""), ingress("shop.org"));
-    let of = |name, title| below(".", "K8103", &[(name, &text), ("b.yaml", &public), ("README.md", title)]);
+    let (text, public) = (web(2, "", ""), "{apiVersion: argoproj.io/v1alpha1, kind: Application}");
+    let of = |name, title| below(".", "K8103", &[(name, &text), ("b.yaml", public), ("README.md", title)]);
     assert_eq!([of("a.yaml", "# Home deliveries"), of("prod/stage/a.yaml", "")], [[Warning]; 2]);
     assert_eq!([of("a.yaml", "# My home-ops"), of("staging/a.yaml", "")], [[Info]; 2]);
 }
@@ -267,4 +285,33 @@ fn a_few_lost_requests_matter_only_where_many_people_wait() {
 fn a_gap_in_a_published_manifest_is_an_info() {
     let text = "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {externalName: <host-name>}\n";
     assert_eq!([".", "./prod/a.yaml"].map(|root| below(root, "RD003", &[("prod/a.yaml", text)])), [[Info], [Warning]]);
+}
+
+#[test]
+fn a_base_is_judged_only_in_the_environments_that_build_it() {
+    let service = "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: []}}";
+    let text = web(2, "resources: {requests: {cpu: 1}}", "").replace("web:1", "web:latest");
+    let of = |staging| {
+        let files = [
+            ("base/web/a.yaml", &*text),
+            ("base/web/kustomization.yaml", "resources: [a.yaml]\n"),
+            ("prod/a.yaml", service),
+            ("prod/kustomization.yaml", "resources: [a.yaml, ../base/web]\nimages: [{name: shop/web, newTag: '2'}]\n"),
+            ("live/a.yaml", service),
+            ("live/kustomization.yaml", staging),
+        ];
+        below(".", "K8002", &files)
+    };
+    assert_eq!(of("resources: [a.yaml]\n"), []);
+    assert_eq!(of("resources: [a.yaml, ../base/web]\n"), [Warning]);
+}
+
+#[test]
+fn an_environment_that_only_one_service_has_is_checked() {
+    let service =
+        |name: &str| format!("{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {{ports: []}}}}");
+    let (a, b, broken) = (service("a"), service("b"), web(2, "", "").replacen("app: web", "app: other", 1));
+    let files =
+        [("a/eu/a.yaml", &*a), ("a/us/a.yaml", &a), ("b/eu/b.yaml", &b), ("b/us/b.yaml", &b), ("b/za/b.yaml", &b)];
+    assert_eq!(below(".", "K8001", &[&files[..], &[("b/za/web.yaml", &broken)]].concat()), [Error]);
 }

@@ -235,7 +235,9 @@ impl<'a> Purposes<'a> {
             () if self.welcome.contains(&file) => Some(Purpose::Welcome),
             () if self.unpublished.contains(&file) => Some(Purpose::Unpublished),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
-            () if self.places.is_sample(file) => Some(Purpose::Trial),
+            () if self.places.is_sample(file) || name.starts_with("test.") || name.contains("-test.") => {
+                Some(Purpose::Trial)
+            }
             () if says(LOCAL) || ["-dev.", "-kind."].iter().any(|end| name.contains(end)) => Some(Purpose::Development),
             () if self.bundles.contains(&file)
                 || directories.iter().any(|own| is_unpacked_release(own))

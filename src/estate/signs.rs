@@ -12,11 +12,22 @@ use crate::document::Source;
 /// Programs that back PostgreSQL up.
 const BACKUPS: [&str; 6] = ["barman", "pg_dump", "pg_probackup", "pgbackrest", "wal-e ", "wal-g"];
 
+/// How well the files show that a system is in service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Service {
+    /// They have no sign.
+    Unknown,
+    /// They have only a certificate or only a cloud account, as many courses and talks do.
+    Likely,
+    /// They have a clear sign, or two kinds of weak ones.
+    Shown,
+}
+
 /// The signs in the files of an estate.
 pub struct Signs<'a> {
     estate: &'a Estate,
-    /// Whether a sign speaks for all files.
-    for_all: bool,
+    /// What the signs say of all files.
+    for_all: Service,
     /// Whether a sign speaks for the files that Kubernetes does not read.
     for_hosts: bool,
     /// The files with objects of Kubernetes.
@@ -31,17 +42,29 @@ impl<'a> Signs<'a> {
         let any = |is_sign: &dyn Fn(&Source, u32) -> bool| {
             estate.sources.iter().zip(0u32..).any(|(source, file)| is_sign(source, file) && counts(file))
         };
-        let for_all = objects(estate).any(|object| is_sign(estate, object) && counts(object.node.span.file))
+        let has = |is_sign: &dyn Fn(Object<'_>) -> bool| {
+            objects(estate).any(|object| is_sign(object) && counts(object.node.span.file))
+        };
+        let is_clear = has(&|object| is_clear_sign(estate, object))
             || estate.of(Kind::Alertmanager).any(|tree| has_pager(tree) && counts(tree.span.file))
             || any(&|source, file| places.own(file).is_empty() && title(source).is_some_and(names_production));
-        let for_hosts = for_all || any(&|source, _| names_production(&source.name) || backs_up(source));
+        let for_all = match (has(&has_certificate), has(&needs_a_cloud)) {
+            _ if is_clear => Service::Shown,
+            (false, false) => Service::Unknown,
+            (true, true) => Service::Shown,
+            _ if has(&is_precaution) => Service::Shown,
+            _ => Service::Likely,
+        };
+        let for_hosts =
+            for_all == Service::Shown || any(&|source, _| names_production(&source.name) || backs_up(source));
         let manifests = objects(estate).map(|object| object.node.span.file).collect();
         Self { estate, for_all, for_hosts, manifests }
     }
 
-    /// Whether anything suggests that a file is in service. A file that somebody names comes without the files that would show it.
-    pub fn speak_for(&self, file: u32) -> bool {
-        self.for_all || self.for_hosts && !self.manifests.contains(&file) || !self.estate.was_walked(file)
+    /// How well they show that a file is in service. A file that somebody names comes without the files that would show it.
+    pub fn service(&self, file: u32) -> Service {
+        let is_shown = self.for_hosts && !self.manifests.contains(&file) || !self.estate.was_walked(file);
+        if is_shown { Service::Shown } else { self.for_all }
     }
 }
 
@@ -53,22 +76,34 @@ fn is_gitops(object: Object<'_>) -> bool {
     })
 }
 
-/// Whether an object says production, runs in a cluster, or needs something that a laptop does not have.
-fn is_sign(estate: &Estate, object: Object<'_>) -> bool {
-    const CLOUD: [&str; 3] = ["alb.ingress.kubernetes.io/", "eks.amazonaws.com/", "service.beta.kubernetes.io/"];
+/// Whether an object says production, runs in a cluster, or takes its secrets from a vault.
+fn is_clear_sign(estate: &Estate, object: Object<'_>) -> bool {
     let node = object.node;
-    let mut containers = object.template().into_iter().flat_map(|pod| list_at(pod, &["spec", "containers"]));
-    let mut annotations = texts(at(node, &["metadata", "annotations"])).into_keys();
     // People also save other objects from a cluster, as samples to write their own from.
     let is_exported = at(node, &["status", "observedGeneration"]).or_else(|| at(node, &["metadata", "uid"])).is_some();
     is_production(estate, object)
         || is_gitops(object)
         || is_exported && object.template().is_some()
         || object.kind() == "ExternalSecret"
-        || at(node, &["spec", "acme"]).is_some()
-        || has_public_name(object)
-        || containers.any(|container| text_at(container, &["image"]).is_some_and(is_in_a_cloud))
+}
+
+/// Whether an object needs or issues a certificate for a public name.
+fn has_certificate(object: Object<'_>) -> bool {
+    at(object.node, &["spec", "acme"]).is_some() || has_public_name(object)
+}
+
+/// Whether an object needs the registry, a load balancer or the identities of a cloud account.
+fn needs_a_cloud(object: Object<'_>) -> bool {
+    const CLOUD: [&str; 3] = ["alb.ingress.kubernetes.io/", "eks.amazonaws.com/", "service.beta.kubernetes.io/"];
+    let mut containers = object.template().into_iter().flat_map(|pod| list_at(pod, &["spec", "containers"]));
+    let mut annotations = texts(at(object.node, &["metadata", "annotations"])).into_keys();
+    containers.any(|container| text_at(container, &["image"]).is_some_and(is_in_a_cloud))
         || annotations.any(|key| CLOUD.iter().any(|start| key.starts_with(start)))
+}
+
+/// Whether an object protects or watches a workload. It supports another sign, and is none by itself.
+fn is_precaution(object: Object<'_>) -> bool {
+    matches!(object.kind(), "PodDisruptionBudget" | "PodMonitor" | "PrometheusRule" | "ServiceMonitor")
 }
 
 /// Whether an Ingress serves TLS for a name that is not local, or a route of the Gateway API has such a name.

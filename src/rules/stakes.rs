@@ -9,7 +9,7 @@ use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::Estate;
 use crate::estate::places::Places;
 use crate::estate::purpose::{LEGACY_FILE, Purpose, Purposes};
-use crate::estate::signs::Signs;
+use crate::estate::signs::{Service, Signs};
 
 /// Rules that ask for a precaution. The file works without it.
 const ADVICE: [&str; 36] = [
@@ -29,10 +29,10 @@ const RISKS: [&str; 11] =
 const SCALING: [&str; 3] = ["K8010", "K8011", "K8106"];
 
 /// Rules about operating PostgreSQL over time, which a demonstration does not do.
-const OPERATIONS: [&str; 8] = ["PG003", "PG004", "PG005", "PG015", "PG016", "PG018", "PG021", "PG026"];
+const OPERATIONS: [&str; 9] = ["PG003", "PG004", "PG005", "PG014", "PG015", "PG016", "PG018", "PG021", "PG026"];
 
 /// Rules of these three lists that need no sign of service. They find a setting that misses its author's own aim.
-const SELF_DEFEATING: [&str; 8] = ["AL001", "AL002", "AL003", "AL018", "AL021", "PG016", "PG018", "RD003"];
+const SELF_DEFEATING: [&str; 9] = ["AL001", "AL002", "AL003", "AL018", "AL021", "PG014", "PG016", "PG018", "RD003"];
 
 /// Lowers the findings in these files by the purpose of each file, and where nothing shows that the file is in service.
 pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic]) {
@@ -64,8 +64,11 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
                 lower(found, if is_defect { Level::Warning } else { Level::Info }, reason(purpose));
             }
         }
-        if needs_sign && found.level < below && !signs.speak_for(span.file) {
+        let service = if needs_sign && found.level < below { signs.service(span.file) } else { Service::Shown };
+        if service == Service::Unknown {
             lower(found, below, "nothing in the files shows that this system is in service");
+        } else if service == Service::Likely && (found.level == Level::Error || is_refinement(&found.id)) {
+            lower(found, below, "only one weak sign suggests that this system is in service");
         } else if SMOOTHNESS.contains(&&*found.id) && purposes.has_few_users(span.file) {
             lower(found, Level::Info, "few people depend on a home lab or a staging system");
         } else if found.id == "K8002" && purposes.is_staging(span.file) {
@@ -76,6 +79,11 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Warning, "the pods still serve; only their number is wrong");
         }
     }
+}
+
+/// Whether a rule gives advice that only a system with many users needs.
+fn is_refinement(id: &str) -> bool {
+    SMOOTHNESS.contains(&id) || matches!(id, "K8002" | "K8104" | "K8105" | "K8108")
 }
 
 /// Whether a finding counts in full only for a system in service. A warning of PG022 is about a guessable password.
@@ -108,6 +116,8 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         Purpose::Input | Purpose::Retired | Purpose::Note => Level::Info,
         // Nobody edits the text of another project's alert.
         Purpose::Vendored | Purpose::Copied if id == "AL017" => Level::Info,
+        // Many projects ship a budget for their single pod. An overlay mends that, and an update must not wait for it.
+        Purpose::Vendored if id == "K8008" => Level::Warning,
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
