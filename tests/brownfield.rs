@@ -162,7 +162,7 @@ fn a_missing_archive_is_an_error_where_it_is_certain() {
     let (off, backups) = ("archive_mode = off\n", "[main]\npg1-path=/data\n");
     let files = [("a/postgresql.conf", off), ("a/pgbackrest.conf", backups), ("b/postgresql.conf", off)];
     assert_eq!(levels("PG014", &files), [Level::Error]);
-    assert_eq!(levels("PG014", &[("demo/postgresql.conf", off), files[1]]), [Level::Warning]);
+    assert_eq!(levels("PG014", &[("demo/postgresql.conf", off), files[1]]), [Level::Info]);
     assert_eq!(levels("PG014", &[("postgresql.conf", "archive_mode = on\n")]), [Level::Warning]);
 }
 
@@ -207,7 +207,7 @@ fn pods_may_share_a_volume_on_nfs() {
         "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: a}\nspec: {accessModes: [ReadWriteOnce]}\n";
     let volume = "apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: a}\nspec: {nfs: {server: a, path: /a}}\n";
     let files = [("a.yaml", &*pods), ("b.yaml", claim), ("c.yaml", volume)];
-    assert_eq!(levels("K8102", &files[..2]), [Level::Error]);
+    assert_eq!(levels("K8102", &files[..2]), [Level::Warning]);
     assert_eq!(levels("K8102", &files), [Level::Info]);
 }
 

@@ -2,7 +2,7 @@
 
 use hagen::diagnostics::Level::{self, Error, Info, Warning};
 
-use crate::brownfield::levels;
+use crate::brownfield::{levels, web};
 
 /// The highest level of a rule in one file for production.
 fn level(id: &str, name: &str, text: &str) -> Option<Level> {
@@ -203,4 +203,54 @@ fn a_redis_that_no_service_leads_to_may_be_a_cache_of_its_pod() {
         metadata: {labels: {app: a}}\n    spec: {containers: [{image: 'redis:7'}, {image: 'shop/a:1'}]}\n---\n\
         apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {selector: {app: a}, ports: [{port: VALUE}]}\n";
     table("RD101", "a.yaml", form, &[("80", Some(Info)), ("6379", Some(Error))]);
+}
+
+#[test]
+fn a_job_with_an_empty_directory_has_no_old_backups_to_lose() {
+    let job = include_str!("rules/BK005/fail-hidden.yaml");
+    let fresh = job.replace("persistentVolumeClaim: {claimName: backups}", "emptyDir: {}");
+    assert_eq!([job, &fresh].map(|text| levels("BK005", &[("a.yaml", text)]).len()), [1, 0]);
+}
+
+#[test]
+fn a_section_that_is_switched_off_needs_no_real_values() {
+    let of = |enabled| {
+        let text = format!("{{apiVersion: a.io/v1, kind: A, spec: {{etcd: {{enabled: {enabled}, url: CHANGE-ME}}}}}}");
+        levels("RD003", &[("a.yaml", &text)]).len()
+    };
+    assert_eq!([of(true), of(false)], [1, 0]);
+}
+
+#[test]
+fn another_monitor_may_watch_what_no_alert_rule_does() {
+    let public = "{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {tls: [{hosts: [shop.org]}]}}";
+    let alerts = "groups: [{name: a, rules: [{alert: A, expr: 'pg_up == 0'}]}]";
+    let of = |id, other| levels(id, &[("a.yaml", public), ("b.yaml", alerts), other]).len();
+    let (gatus, charm) =
+        (("c.yaml", "conditions: ['[CERTIFICATE_EXPIRATION] > 48h']"), ("charmcraft.yaml", "type: charm"));
+    assert_eq!([of("AL011", charm), of("AL011", gatus)], [1, 0]);
+    assert_eq!([of("AL021", gatus), of("AL021", charm)], [1, 0]);
+}
+
+#[test]
+fn an_action_of_a_load_balancer_is_no_service() {
+    let of = |port| {
+        let backend = format!("defaultBackend: {{service: {{name: redirect, port: {{name: {port}}}}}}}");
+        let text =
+            format!("{{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {{name: a}}, spec: {{{backend}}}}}");
+        levels("K8040", &[("a.yaml", &web(2, "", "")), ("b.yaml", &text)]).len()
+    };
+    assert_eq!([of("http"), of("use-annotation")], [1, 0]);
+}
+
+#[test]
+fn an_autoscaler_may_scale_the_kind_of_an_operator() {
+    let of = |version| {
+        let target = format!("scaleTargetRef: {{apiVersion: {version}, kind: StatefulSet, name: web}}");
+        let text = format!(
+            "{{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {{name: a}}, spec: {{{target}}}}}"
+        );
+        levels("K8038", &[("a.yaml", &web(2, "", "")), ("b.yaml", &text)]).len()
+    };
+    assert_eq!([of("apps/v1"), of("apps.kruise.io/v1beta1")], [1, 0]);
 }

@@ -465,3 +465,42 @@ fn staging_may_follow_the_latest_image() {
         assert_eq!(levels("K8002", &[(name, &text), ("notes", "")]), [level]);
     }
 }
+
+#[test]
+fn pods_share_a_volume_of_an_unknown_class_without_blocking() {
+    let pods = web(2, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]");
+    let of = |name, class: &str| {
+        let spec = format!("spec: {{accessModes: [ReadWriteOnce], {class}}}");
+        let claim = format!("{{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {{name: a}}, {spec}}}");
+        levels("K8102", &[(name, &pods), ("b.yaml", &claim)])[0]
+    };
+    assert_eq!([of("a.yaml", ""), of("a.yaml", "storageClassName: gp3"), of("prod.yaml", "")], [Warning, Error, Error]);
+}
+
+#[test]
+fn a_preference_that_selects_nothing_does_not_block() {
+    assert_eq!(levels("K8006", &[("a.yaml", include_str!("rules/K8006/fail.yaml"))]), [Error, Warning, Error, Info]);
+}
+
+#[test]
+fn an_unknown_annotation_is_an_info_if_nothing_is_lost() {
+    let text = include_str!("rules/K8030/fail.yaml").replace("health-check-path", "websocket-services");
+    assert_eq!(levels("K8030", &[("a.yaml", &text)]), [Warning, Info]);
+}
+
+#[test]
+fn sentinels_on_one_machine_need_no_third_one() {
+    let of = |address| {
+        let text = format!("sentinel monitor shop {address} 6379 2\n");
+        levels("RD025", &[("sentinel-1.conf", &text), ("sentinel-2.conf", &text)])
+    };
+    assert_eq!([of("10.0.0.1"), of("127.0.0.1")], [[Warning; 2], [Info; 2]]);
+}
+
+#[test]
+fn a_repeated_key_may_have_slipped_out_of_its_parent() {
+    let text =
+        "apiVersion: v1\nkind: Pod\nspec:\n  livenessProbe:\n  exec: {}\n  readinessProbe:\n  exec: {command: [a]}\n";
+    let problems = Estate::read([("a.yaml".to_owned(), text.to_owned())]).problems;
+    assert!(problems[0].fix.as_deref().unwrap().starts_with("if it belongs to `readinessProbe`, indent it"));
+}

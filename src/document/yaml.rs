@@ -415,10 +415,16 @@ impl Builder {
 /// A key that appears twice.
 fn twice(name: &str, key_span: Span, entries: &[Entry]) -> Diagnostic {
     let first = entries.iter().find(|entry| &*entry.key == name).map(|entry| entry.key_span);
+    // A key without a value between the two may be the parent that the second one has slipped out of.
+    let parent =
+        entries.iter().skip_while(|entry| &*entry.key != name).skip(1).filter(|entry| entry.value.is_null()).last();
     let title = format!("`{}` appears twice", name.escape_debug());
     let problem = Diagnostic::error("BP002", Place::Span(key_span), title)
         .because("YAML readers disagree on which of the two counts")
-        .fix("keep one of them");
+        .fix(parent.map_or_else(
+            || "keep one of them".to_owned(),
+            |parent| format!("if it belongs to `{}`, indent it; otherwise keep one of them", parent.key.escape_debug()),
+        ));
     match first {
         Some(first) => problem.also(Place::Span(first), "first defined here"),
         None => problem,

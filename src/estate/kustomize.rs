@@ -106,7 +106,8 @@ impl<'a> Kustomize<'a> {
     pub fn rewritten(&self) -> BTreeSet<u32> {
         let mut namespaces: BTreeMap<u32, BTreeSet<&str>> = BTreeMap::new();
         let is_matched = |object: &Object<'_>| {
-            object.template().is_some() || matches!(object.kind(), "Ingress" | "PodDisruptionBudget" | "Service")
+            object.template().is_some()
+                || matches!(object.kind(), "Ingress" | "NetworkPolicy" | "PodDisruptionBudget" | "Service")
         };
         for object in objects(self.estate).filter(is_matched) {
             namespaces.entry(object.node.span.file).or_default().insert(object.namespace());

@@ -26,7 +26,7 @@ const KEYS: [(&str, &[&str]); 5] = [
 const MISSING: [&str; 8] = ["K8001", "K8007", "K8011", "K8020", "K8038", "K8101", "K8103", "K8104"];
 
 /// Rules that match objects by their labels, names and namespaces.
-const MATCHING: [&str; 5] = ["K8001", "K8006", "K8037", "K8038", "K8040"];
+const MATCHING: [&str; 6] = ["K8001", "K8006", "K8037", "K8038", "K8039", "K8040"];
 
 /// Lowers each finding that the applied objects may not have.
 pub(super) fn weigh(estate: &Estate, places: &Arc<Places>, twins: &Twins<'_>, findings: &mut [Diagnostic]) {

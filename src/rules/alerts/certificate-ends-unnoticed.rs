@@ -6,7 +6,7 @@
 //! on Kubernetes behind a Gateway or nginx, and data stores with `tls`. Hosts need blackbox_exporter, because cert-manager does
 //! not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an override that disables one of
 //! the alerts. In files: there is a cert-manager Certificate or an Ingress with `tls` for a name that is not local, and there are
-//! alerting rules, but none monitors certificate expiry. Alerts in the values of a Helm chart count.
+//! alerting rules, but none monitors certificate expiry. Alerts in the values of a Helm chart count, and so do checks of Gatus.
 //!
 //! # Why it matters
 //! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a data store, an expired
@@ -104,7 +104,7 @@ fn missing(at: Path, title: String) -> Diagnostic {
 fn find_unmonitored_certificates_in_files(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let words =
         ["cert_expiry", "certificate_expiration", "cert_not_after", "x509_cert", "ssl_cert", "certificate_not_after"];
-    if !says_nothing_of(estate, &words) {
+    if !says_nothing_of(estate, &words) || estate.mentions(&["[CERTIFICATE_EXPIRATION]"]) {
         return;
     }
     let ingress = of_kind(estate, "Ingress")

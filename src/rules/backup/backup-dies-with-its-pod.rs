@@ -146,7 +146,7 @@ fn directory_of(script: &Script<'_>, target: &str) -> Option<String> {
 }
 
 /// The volume that a container sees at a path: that of the longest mount above it.
-fn volume<'a>(home: Home<'a>, path: &str) -> Option<&'a Node> {
+pub(super) fn volume<'a>(home: Home<'a>, path: &str) -> Option<&'a Node> {
     let above = |mount: &str| {
         let mount = mount.trim_end_matches('/');
         path.strip_prefix(mount).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))

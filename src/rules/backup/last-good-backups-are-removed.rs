@@ -8,7 +8,8 @@
 //!
 //! The rule also reports `find … -mtime … -exec rm -r` without `-mindepth` or a name, which may delete the whole backup
 //! directory. Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
-//! stay. The rule skips conditional removals (`if`, `&&`) and scripts that copy their backups elsewhere.
+//! stay. The rule skips conditional removals (`if`, `&&`), removals from a job's `emptyDir`, and scripts that copy their backups
+//! elsewhere.
 //!
 //! # Why it matters
 //! Failing dumps and stopped jobs are noticed late. Until then, the script deletes one good backup every day. After the retention
@@ -34,6 +35,7 @@
 //! R-BK-05, F-PG-16.
 
 use super::advice::{stop, unnoticed};
+use super::backup_dies_with_its_pod::volume;
 use super::dumps::{Dump, Removal, carries, dumps, is_local, is_verified, removals};
 use crate::estate::scripts::Script;
 use crate::estate::shell::Run;
@@ -63,7 +65,7 @@ fn find_unsafe_backup_removal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn found(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
     let dumps = dumps(runs);
     let cleans = runs.iter().all(|run| is_local(run) || Dump::of(*run).is_some());
-    removals(runs, script, &dumps).iter().find_map(|removal| {
+    removals(runs, script, &dumps).iter().filter(|removal| !starts_empty(script, removal)).find_map(|removal| {
         let always = |dump: &Dump<'_>| removal.run.branch == 0 || removal.run.branch == dump.run.branch;
         let mut before = dumps.iter().filter(|dump| dump.run.start < removal.run.start);
         let place = script.place(removal.run.start, removal.run.end);
@@ -83,6 +85,12 @@ fn found(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
         let alone = before.next().is_none() && removal.by_age && removal.run.branch == 0 && !removal.run.called;
         (alone && (cleans || !dumps.is_empty())).then(|| aged(script, removal, place, !dumps.is_empty()))
     })
+}
+
+/// Whether a removal looks into an `emptyDir` of a job, where no older backup can be.
+fn starts_empty(script: &Script<'_>, removal: &Removal<'_>) -> bool {
+    let job = script.home.filter(|home| matches!(home.object.kind(), "CronJob" | "Job"));
+    job.and_then(|home| volume(home, &script.filled(removal.path))).is_some_and(|own| own.get("emptyDir").is_some())
 }
 
 /// What is removed by its age, whether there is a newer one or not.
@@ -106,7 +114,8 @@ fn aged(script: &Script<'_>, removal: &Removal<'_>, place: Place, dumped: bool) 
 fn uncounted(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
     let dumps = dumps(runs);
     let follows = |run: Run<'_>| dumps.iter().any(|dump| dump.run.start < run.start) && run.branch == 0;
-    let removal = removals(runs, script, &dumps).into_iter().find(|removal| removal.by_age && follows(removal.run))?;
+    let is_blind = |removal: &Removal<'_>| removal.by_age && follows(removal.run) && !starts_empty(script, removal);
+    let removal = removals(runs, script, &dumps).into_iter().find(is_blind)?;
     let has = |wanted: &[&str]| removal.run.words.iter().any(|word| wanted.contains(&word.text.as_str()));
     let place = script.place(removal.run.start, removal.run.end);
     let narrowed = has(&["-mindepth", "-name", "-iname", "-path", "-regex", "f"]) || removal.path.contains('*');

@@ -9,6 +9,7 @@
 //!
 //! Labels that only a running cluster sets are assumed to match. If a Kustomization in the files adds labels, the rule checks
 //! only selectors that name the workload. The rule skips fields that a kustomize patch in the files may change.
+//! In hand-written files, a preferred term gives a warning.
 //!
 //! # Why it matters
 //! The API server accepts the selector, but the scheduler finds no pods to avoid. All pods may run in one zone or on one node.
@@ -66,7 +67,15 @@ fn find_unmatched_placement_selectors(estate: &View<'_>, findings: &mut Vec<Diag
                 estate.is_whole() && matches!(picked, Picked::Nobody)
             };
             if names_itself(selector, workload, &all) || nobody() {
-                findings.push(misses(workload, selector, "anti-affinity"));
+                let mut found = misses(workload, selector, "anti-affinity");
+                if !estate.is_whole() && !workload.required().any(|required| std::ptr::eq(required, term)) {
+                    lower(
+                        &mut found,
+                        Level::Warning,
+                        "the term is only a preference, and the scheduler spreads pods by default",
+                    );
+                }
+                findings.push(found);
             }
         }
         for constraint in workload.spread() {

@@ -3,7 +3,7 @@
 //! # What it finds
 //! An Ingress annotation with the prefix `nginx.ingress.kubernetes.io/` that no ingress-nginx release since 1.0 reads.
 //! `annotations.txt` lists the known names, including those that a later release dropped (OpenTracing, InfluxDB, the global rate
-//! limit).
+//! limit). The finding is an info if nothing is lost: WebSockets need no annotation, or the right one stands beside the wrong one.
 //!
 //! # Why it matters
 //! The controller silently ignores the annotation. The usual case is a health check: ingress-nginx has none, and sends requests
@@ -23,7 +23,7 @@
 //! R-K8-30, F-LB-06: ingress-nginx, annotations.md and annotations-risk.md.
 
 use super::ingress_nginx::own;
-use super::objects::of_kind;
+use super::objects::{Object, of_kind};
 use crate::diagnostics::nearest;
 use crate::rules::prelude::*;
 
@@ -54,7 +54,8 @@ fn find_unknown_annotations(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 "the controller silently ignores unknown annotations (R-K8-30)"
             };
             findings.push(
-                RULE.finding(
+                RULE.finding_as(
+                    if is_harmless(name, ingress) { Level::Info } else { RULE.level },
                     Place::Span(entry.key_span),
                     format!("ingress-nginx has no annotation `{}`", name.escape_debug()),
                 )
@@ -65,4 +66,12 @@ fn find_unknown_annotations(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             );
         }
     }
+}
+
+/// Whether the controller does what the annotation asks for anyway, by default or because of another annotation.
+fn is_harmless(name: &str, ingress: Object<'_>) -> bool {
+    let has = |wanted: &str| own(ingress).into_iter().any(|(other, _)| other == wanted);
+    name.contains("websocket")
+        || name.starts_with("rate-limit") && (has("limit-rps") || has("limit-rpm"))
+        || name.ends_with("body-size") && has("proxy-body-size")
 }

@@ -5,7 +5,8 @@
 //! names the release that removed it and the replacement. The rule skips test data (`testdata`, `fixtures`).
 //! The finding is an info if the path names a Kubernetes release that still has the version (`k8s-1.15/`) or says `deprecated`.
 //! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
-//! therefore served it. It is also a warning in examples and development setups, because no system waits for them, and an
+//! therefore served it. The same holds if the newest release that the files ask an installer for (`kubernetesVersion: 1.15.4`)
+//! serves the version. It is also a warning in examples and development setups, because no system waits for them, and an
 //! info in the lessons of a course.
 //!
 //! # Why it matters
@@ -26,6 +27,8 @@
 //! # Source
 //! Kubernetes, Deprecated API Migration Guide.
 
+use std::cell::LazyCell;
+
 use super::objects::{objects, text_at};
 use super::versions::Gone;
 use super::workloads::shown;
@@ -42,6 +45,7 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let release = LazyCell::new(|| newest_release(estate));
     for object in objects(estate).filter(|object| !estate.places().is_input(object.node.span.file)) {
         // What has nothing but a name and annotations is a patch, and what it is for may be gone as well.
         let says = |entry: &crate::document::node::Entry| !matches!(&*entry.key, "apiVersion" | "kind" | "metadata");
@@ -66,11 +70,35 @@ fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
             lower(&mut found, Level::Info, "the path marks the file as one for old clusters");
         } else if estate.workloads().has_patched_version(object) {
             lower(&mut found, Level::Warning, "a patch may replace the version");
+        } else if let Some(minor) = release.filter(|minor| *minor < gone.since) {
+            lower(
+                &mut found,
+                Level::Warning,
+                &format!("the files ask for Kubernetes 1.{minor}, which serves this version"),
+            );
         } else if text_at(object.node, &["metadata", "uid"]).is_some() {
             lower(&mut found, Level::Warning, "the object was exported from a cluster that served this version");
         }
         findings.push(found);
     }
+}
+
+/// The minor number of the newest release that the files ask an installer for: kOps, kubeadm, minikube, kind or Kubespray.
+fn newest_release(estate: &Estate) -> Option<u32> {
+    const KEYS: [&str; 6] = [
+        "--kubernetes-version",
+        "k8s_version",
+        "kindest/node",
+        "kube_version",
+        "kubernetesVersion",
+        "kubernetes_version",
+    ];
+    let minor = |rest: &str| {
+        let number = rest.trim_start_matches([' ', ':', '=', '"', '\'', 'v']).strip_prefix("1.")?;
+        number.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+    };
+    let after = |key| estate.containing(key).into_iter().flat_map(move |(source, _)| source.text.split(key).skip(1));
+    KEYS.into_iter().flat_map(after).filter_map(minor).max()
 }
 
 /// Whether the name of a directory says that it is for releases before 1.`removed`. `shop-1.2` is the version of something else.

@@ -13,8 +13,8 @@
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
 //! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
 //! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
-//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image` or `sed`,
-//! or if a kustomize patch may replace the image.
+//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image`, `sed`
+//! or `azure/k8s-deploy`, or if a kustomize patch may replace the image.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -97,17 +97,30 @@ fn image_commands(estate: &Estate) -> Vec<String> {
             .skip(1)
             .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
     };
-    let pins = |line: &&str| has_variable_tag(line) && !line.trim_start().starts_with('#');
+    let pins = |line: &&str| (has_variable_tag(line) || names_by_variable(line)) && !line.trim_start().starts_with('#');
     let commands = |text: &str| -> Vec<String> {
-        text.replace("\\\n", " ").lines().filter(pins).filter(sets).map(str::to_owned).collect()
+        // The action takes its images as an input, on a line of their own.
+        let deploys = text.to_ascii_lowercase().contains("azure/k8s-deploy");
+        let joined = text.replace("\\\n", " ");
+        joined.lines().filter(pins).filter(|line| deploys || sets(line)).map(str::to_owned).collect()
     };
     estate.deploying_texts().into_iter().filter(|text| text.contains('$')).flat_map(commands).collect()
 }
 
-/// Whether one of these commands names the workload or its image.
+/// Whether a command sets the image of a Deployment whose name is a variable.
+fn names_by_variable(line: &str) -> bool {
+    line.contains("set image ") && line.contains("deployment/$")
+}
+
+/// Whether one of these commands may name the workload or its image.
 fn is_set_by(commands: &[String], object: Object<'_>, image: &Node) -> bool {
     let name = text_at(image, &[]).and_then(|text| text.rsplit('/').next()?.split(':').next()).unwrap_or_default();
-    commands.iter().any(|line| line.contains(&format!("/{name}:")) || line.contains(&format!("/{} ", object.name())))
+    // A pipeline deploys the images that it builds, and not the official ones.
+    let may_be_built = object.kind() == "Deployment" && !OFFICIAL.contains(&name);
+    let (image, workload) = (format!("/{name}:"), format!("/{} ", object.name()));
+    commands
+        .iter()
+        .any(|line| line.contains(&image) || line.contains(&workload) || may_be_built && names_by_variable(line))
 }
 
 /// Whether an object starts no pods. KEDA can scale a workload up from zero.

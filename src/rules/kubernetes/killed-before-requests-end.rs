@@ -13,7 +13,7 @@
 //! clients reopen. The finding is a warning, because few requests use the full timeout. The rule skips fields that a kustomize
 //! patch in the files may change.
 //! The finding is an info if an Ingress has one timeout for several Services, because only one of them may need it.
-//! In hand-written files it is also an info for a workload with one pod.
+//! In hand-written files it is also an info for a workload with one pod. In a directory, so is one that rests on an Ingress.
 //!
 //! # Why it matters
 //! Kubernetes sends SIGKILL when the grace period ends. Every rollout and node drain then aborts the requests in flight.
@@ -149,6 +149,12 @@ fn find_short_grace_periods_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
             lower(&mut found, Level::Info, "the Ingress has one timeout for several Services");
         } else if !estate.is_whole() && workload.most().is_some_and(|most| most.count == 1) {
             lower(&mut found, Level::Info, "a workload with one pod loses requests in each drain anyway");
+        } else if route.object.kind() == "Ingress" && estate.was_walked(workload.object.node.span.file) {
+            lower(
+                &mut found,
+                Level::Info,
+                "nginx's timeout is often a copied ceiling, and not the length of a request",
+            );
         }
         findings.push(found);
     }

@@ -8,7 +8,7 @@
 //! Two exceptions apply to workloads other than data stores. Pods that are pinned to one node, or that a required affinity keeps
 //! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is a file share or
 //! lies on one node, if the claim has no class and other claims use such a class or the files mention K3s, or if the pods must run
-//! beside those of another workload.
+//! beside those of another workload. Any other claim without a class gives them at most a warning, unless the workload says production.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
 //! fields that a kustomize patch in the files may change.
@@ -39,6 +39,7 @@ use super::objects::{at, list_at, text_at, texts};
 use super::volumes::{Single, is_store, single};
 use super::workloads::{Share, Workload, settled, shown};
 use crate::document::Node;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -65,8 +66,8 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
         }
         let doubt = by_node && !store && (single.may_be_shared || on_one_node(workload).next().is_some());
         if most.count > 1 {
-            findings.push(
-                RULE.finding_as(
+            let mut found = RULE
+                .finding_as(
                     if doubt { Level::Info } else { RULE.level },
                     Place::Span(single.named.span),
                     format!("{} pods of `{}` share a single-node volume", most.count, shown(workload.object)),
@@ -79,8 +80,11 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
                     "run one pod: several instances of a data store corrupt shared files"
                 } else {
                     "make it a StatefulSet with `volumeClaimTemplates`, or claim the volume as ReadWriteMany"
-                }),
-            );
+                });
+            if by_node && !store && !single.has_class && !estate.is_whole() && !is_production(estate, workload.object) {
+                lower(&mut found, Level::Warning, "the default storage class may keep all pods on one node");
+            }
+            findings.push(found);
         } else if surges(workload) == Some(true) {
             let mut found = waits(workload, &single, store);
             found.level = if doubt { Level::Info } else { Level::Warning };

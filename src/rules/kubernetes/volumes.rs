@@ -179,6 +179,8 @@ pub(super) struct Single<'a> {
     pub named: &'a Node,
     /// What says that one node holds it.
     pub mode: &'a Node,
+    /// Whether the claim names a storage class.
+    pub has_class: bool,
     /// Whether its class may let a second pod in all the same.
     pub may_be_shared: bool,
 }
@@ -207,7 +209,9 @@ pub(super) fn single<'v>(view: &'v View<'_>, workload: &Workload<'v>) -> Option<
         let mut found = None;
         for claim in claims {
             // Several claims of one name are for several clusters: all must say so.
-            found = Some(Single { named, mode: of_one_node(claim)?, may_be_shared: may_be_shared(view, claim) });
+            let has_class = text_at(claim.node, &["spec", "storageClassName"]).is_some();
+            found =
+                Some(Single { named, mode: of_one_node(claim)?, has_class, may_be_shared: may_be_shared(view, claim) });
         }
         found
     })

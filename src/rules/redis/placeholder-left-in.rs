@@ -4,7 +4,8 @@
 //! In any file that hagen reads: a value with `<name of something>`, with `xxx` as a word of its own, with CHANGE_ME, REPLACE_ME
 //! or the like, a hosted zone such as Z123456 or an account such as 123456789012, whose digits only count up or down. Angle
 //! brackets in expressions and messages of Prometheus, in named groups, in markup and in multi-line texts are not placeholders.
-//! Descriptions are skipped. In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
+//! Descriptions and sections with `enabled: false` are skipped.
+//! In objects of Kubernetes angle brackets count only where they are the whole value and hold two words
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
@@ -142,6 +143,7 @@ enum Brackets {
 
 fn walk<'a>(node: &'a Node, key: &'a str, brackets: Brackets, findings: &mut Vec<(&'a str, &'a Node, Diagnostic)>) {
     match &node.kind {
+        NodeKind::Map(_) if text_at(node, &["enabled"]) == Some("false") => {}
         NodeKind::Map(entries) => {
             // Prose may show what a value looks like.
             for entry in entries.iter().filter(|entry| !PROSE.iter().any(|prose| entry.key.eq_ignore_ascii_case(prose)))

@@ -1,8 +1,8 @@
 //! A circuit breaker uses the deprecated field `consecutiveErrors`.
 //!
 //! # What it finds
-//! `consecutiveErrors` in a DestinationRule, or in a VirtualService, where it is also misplaced (RT001). The rule checks
-//! hand-written files.
+//! `consecutiveErrors` under `outlierDetection`, in a DestinationRule or in a VirtualService, where it is also misplaced (RT001).
+//! The rule checks hand-written files.
 //!
 //! # Why it matters
 //! Newer Istio releases ignore the field and use their default of 5, or reject the object.
@@ -37,7 +37,8 @@ pub static RULE: Rule = Rule {
 fn find_deprecated_breaker_fields(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let objects = of_istio(estate, "DestinationRule").chain(of_istio(estate, "VirtualService"));
     for object in objects {
-        for entry in entries(object.node, "consecutiveErrors") {
+        let breakers = entries(object.node, "outlierDetection");
+        for entry in breakers.into_iter().filter_map(|breaker| breaker.value.entry("consecutiveErrors")) {
             findings.push(
                 RULE.finding(
                     Place::Span(entry.key_span),
