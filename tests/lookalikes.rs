@@ -254,3 +254,18 @@ fn an_autoscaler_may_scale_the_kind_of_an_operator() {
     };
     assert_eq!([of("apps/v1"), of("apps.kruise.io/v1beta1")], [1, 0]);
 }
+
+#[test]
+fn a_server_for_restores_needs_no_archive() {
+    let of = |name| levels("PG014", &[(name, "archive_mode = off\n"), ("pgbackrest.conf", "[main]\npg1-path=/data\n")]);
+    assert_eq!([of("postgresql.conf"), of("postgresql.restore.conf")], [[Error], [Info]]);
+}
+
+#[test]
+fn only_the_last_pool_of_a_name_opens_connections() {
+    let of = |second| {
+        let pools = format!("[databases]\na = host=db\n{second} = host=db\n[pgbouncer]\ndefault_pool_size = 60\n");
+        levels("PG032", &[("pgbouncer.ini", &pools), ("postgresql.conf", "max_connections = 100\n")]).len()
+    };
+    assert_eq!([of("b"), of("a")], [1, 0]);
+}

@@ -444,7 +444,9 @@ fn an_alert_that_names_its_pods_may_meet_no_job() {
 fn advice_that_rests_on_a_release_or_a_default_is_an_info() {
     let rules = |expr: &str| format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: {expr}\n");
     for (metric, level) in [("pg_replication_lag", Warning), ("pg_replication_lag_seconds", Info)] {
-        assert_eq!(levels("AL006", &[("a.yml", &rules(&format!("{metric} > 30")))]), [level]);
+        let (alert, query) = (rules(&format!("{metric} > 30")), "query: now() - pg_last_xact_replay_timestamp()");
+        assert_eq!(levels("AL006", &[("a.yml", &alert), ("queries.yml", query)]), [level]);
+        assert_eq!(levels("AL006", &[("a.yml", &alert)]), [Info]);
     }
     let listed = "kind: ScrapeConfig\nspec:\n  staticConfigs: [labels: {job: JOB}]\n";
     for (job, level) in [("cache", Info), ("mail", Warning)] {
@@ -503,4 +505,30 @@ fn a_repeated_key_may_have_slipped_out_of_its_parent() {
         "apiVersion: v1\nkind: Pod\nspec:\n  livenessProbe:\n  exec: {}\n  readinessProbe:\n  exec: {command: [a]}\n";
     let problems = Estate::read([("a.yaml".to_owned(), text.to_owned())]).problems;
     assert!(problems[0].fix.as_deref().unwrap().starts_with("if it belongs to `readinessProbe`, indent it"));
+}
+
+#[test]
+fn a_budget_without_pods_blocks_no_drain() {
+    let budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a}, \
+                  spec: {maxUnavailable: 0, selector: {matchLabels: {app: web}}}}";
+    let of = |pods| levels("K8008", &[("a.yaml", &web(pods, "", "")), ("b.yaml", budget)]);
+    assert_eq!([of(1), of(0)], [[Error], [Info]]);
+}
+
+#[test]
+fn advice_on_a_file_that_is_commented_out_is_an_info() {
+    let of = |list| levels("K8103", &[("a.yaml", &web(2, "", "")), ("kustomization.yaml", list)]);
+    assert_eq!([of("resources:\n  - b.yaml\n"), of("resources:\n  - b.yaml\n  # - ./a.yaml\n")], [[Warning], [Info]]);
+}
+
+#[test]
+fn an_object_that_a_syntax_error_may_hide_is_not_missed() {
+    let pods = web(2, "", "").replace("type: LoadBalancer, selector: {app: web}", "selector: {app: web, tier: a}");
+    let of = |other: &str| {
+        let estate = Estate::read(
+            [("a.yaml", &*pods), ("b.yaml", other)].map(|(name, text)| (format!("./{name}"), text.to_owned())),
+        );
+        hagen::rules::check_files(&estate).iter().find(|found| found.id == "K8037").map(|found| found.level)
+    };
+    assert_eq!([of(""), of("apiVersion: apps/v1\nkind: Deployment\nspec: [\n")], [Some(Error), Some(Info)]);
 }

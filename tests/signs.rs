@@ -21,10 +21,17 @@ fn ingress(host: &str) -> String {
     format!("{{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {{tls: [{{hosts: [{host}]}}]}}}}")
 }
 
+/// Pods without a probe that share a disk: advice (K8103) and a risk (K8102).
+fn risky() -> String {
+    web(2, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]")
+        + "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, \
+           spec: {accessModes: [ReadWriteOnce], storageClassName: gp3}}\n---\n"
+}
+
 #[test]
 fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
-    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + OLD;
-    let of = |root, other| ["K8103", "K8101", "K8109"].map(|id| below(root, id, &[("a.yaml", &text), other])[0]);
+    let text = risky() + OLD;
+    let of = |root, other| ["K8103", "K8102", "K8109"].map(|id| below(root, id, &[("a.yaml", &text), other])[0]);
     let (nothing, served) = ([Info, Warning, Error], [Warning, Error, Error]);
     let with_budget = |text: String| text + "\n---\n{apiVersion: policy/v1, kind: PodDisruptionBudget}";
     let namespace = |more: &str| format!("{{apiVersion: v1, kind: Namespace, metadata: {{name: a, {more}}}}}");
@@ -56,9 +63,9 @@ fn without_a_sign_advice_and_risks_drop_one_level_and_defects_stay() {
 
 #[test]
 fn one_weak_sign_keeps_the_warnings_about_data_and_blocks_nothing() {
-    let text = web(2, "", "").replace("shop/web", "postgres") + "---\n" + &ingress("shop.org");
+    let text = risky() + &ingress("shop.org");
     let cloud = "{apiVersion: v1, kind: Pod, spec: {containers: [{image: 'shop.azurecr.io/a:1'}]}}";
-    let of = |other| ["K8103", "K8101"].map(|id| below(".", id, &[("a.yaml", &text), ("b.yaml", other)])[0]);
+    let of = |other| ["K8103", "K8102"].map(|id| below(".", id, &[("a.yaml", &text), ("b.yaml", other)])[0]);
     assert_eq!([of(""), of(cloud)], [[Info, Warning], [Warning, Error]]);
 }
 
@@ -314,4 +321,19 @@ fn an_environment_that_only_one_service_has_is_checked() {
     let files =
         [("a/eu/a.yaml", &*a), ("a/us/a.yaml", &a), ("b/eu/b.yaml", &b), ("b/us/b.yaml", &b), ("b/za/b.yaml", &b)];
     assert_eq!(below(".", "K8001", &[&files[..], &[("b/za/web.yaml", &broken)]].concat()), [Error]);
+}
+
+#[test]
+fn a_database_without_a_volume_blocks_where_it_says_production() {
+    let (text, sign) =
+        (web(1, "", "").replace("shop/web", "postgres"), "{apiVersion: argoproj.io/v1, kind: Application}");
+    let of = |root, name| below(root, "K8101", &[(name, &text), ("b.yaml", sign)])[0];
+    assert_eq!([of(".", "a.yaml"), of(".", "prod/a.yaml"), of("./a.yaml", "a.yaml")], [Warning, Error, Error]);
+}
+
+#[test]
+fn the_certificate_of_a_reserved_name_is_the_business_of_who_adopts_it() {
+    let alerts = "groups: [{name: a, rules: [{alert: A, expr: 'a > 1'}]}]";
+    let of = |host| below(".", "AL011", &[("a.yml", alerts), ("prod/b.yaml", &ingress(host))]);
+    assert_eq!([of("shop.org"), of("shop.example.com")], [[Warning], [Info]]);
 }

@@ -114,10 +114,11 @@ fn a_yaml_problem_blocks_only_if_it_stops_a_deployment() {
         ("a.yaml", "  a: 'one\n  b: two\n", Some(Error)),
         ("a.yaml", "  a: x\n  a: x\n", Some(Info)),
         ("a.template.yaml", "  a: <ONE>\n  a: <OTHER>\n", Some(Info)),
-        ("a.template.yaml", "  a: x\n  a: z\n", Some(Error)),
+        ("a.template.yaml", "  a: x\n  a: z\n", Some(Level::Warning)),
         ("a.yaml", "kind: ConfigMap\n", Some(Error)),
         ("built.yaml", "  a: x\n  a: x\n", Some(Error)),
-        ("a.yaml", "  a: x\n  a: z\n", Some(Error)),
+        ("a.yaml", "  a: x\n  a: z\n", Some(Level::Warning)),
+        ("prod/a.yaml", "  a: x\n  a: z\n", Some(Error)),
         ("deprecated/a.yaml", "  a: x\n  a: z\n", Some(Info)),
         ("deprecated/a.yaml", "  a: [\n", Some(Info)),
     ] {
@@ -311,7 +312,7 @@ fn a_duplicate_key_blocks_only_if_something_is_lost() {
     for (first, level) in [("", Level::Info), ("    a: b\n", Level::Info), ("    e: f\n", Level::Error)] {
         let text =
             format!("apiVersion: v1\nkind: Namespace\nmetadata:\n  labels:\n{first}  labels:\n    a: b\n    c: d\n");
-        let problems = Estate::read([("./a.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems;
+        let problems = Estate::read([("./prod.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems;
         assert_eq!(problems.iter().map(|problem| problem.level).collect::<Vec<_>>(), [level], "{first}");
     }
 }

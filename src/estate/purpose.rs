@@ -184,7 +184,8 @@ impl<'a> Purposes<'a> {
     pub fn is_staging(&self, file: u32) -> bool {
         let Some(source) = self.estate.sources.get(file as usize) else { return false };
         let mut names = self.places.own(file).iter().map(String::as_str).chain([split(&source.name).1]);
-        names.clone().any(|name| has_word(name, "qa stage staging stg uat")) && !names.any(names_production)
+        names.clone().any(|name| has_word(name, "preview qa sandbox stage staging stg uat"))
+            && !names.any(names_production)
     }
 
     /// Whether the path of a file names a cluster with one node.

@@ -43,7 +43,9 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
-        let is_lenient = !strict.contains(&span.file) && !places.is_built(span.file);
+        // Kustomize does not read the values of a chart, even if it lists them.
+        let is_lenient =
+            split(&source.name).1.starts_with("values") || !strict.contains(&span.file) && !places.is_built(span.file);
         let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
@@ -72,6 +74,14 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Warning, "Patroni starts, and takes the last value")
         } else if is_lenient && known.binary_search(&span.file).is_err() && !patroni.contains(&span.file) {
             (Level::Warning, "the file is of no kind that hagen checks, and its reader may differ")
+        } else if is_lenient
+            && problem.id == "BP002"
+            && source.position(span.start).column > 1
+            && problem.title.ends_with("twice")
+            && !patroni.contains(&span.file)
+            && !names_production(&source.name)
+        {
+            (Level::Warning, "kubectl and Helm accept the file, and take the last value")
         } else if purposes.is_for_show(span.file) {
             (Level::Warning, "the file is an example or a test")
         } else if purposes.get(span.file) == Some(Purpose::Legacy) {

@@ -1,10 +1,10 @@
 //! Lowers the findings that hand-written files do not prove. Such files seldom show a whole system, and they declare no targets.
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use super::stakes::lower;
+use super::stakes::{is_advice, lower};
 use super::tools::places_of;
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
@@ -39,6 +39,9 @@ const UNPROVEN: [(&str, &str); 17] = [
 /// Rules whose fault arises only if all the objects of a finding are applied together.
 const COMBINED: [&str; 5] = ["K8008", "K8010", "K8011", "K8102", "K8106"];
 
+/// Rules that miss an object.
+const ABSENT: [&str; 4] = ["K8037", "K8038", "K8039", "K8040"];
+
 /// Lowers each finding to the level that its evidence supports.
 pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
     let (derived, mut branches) = (derived(estate), BTreeMap::new());
@@ -48,6 +51,9 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
     let is_gap = |span: Span| text(span).is_some_and(is_placeholder);
     let lists = estate.sources.iter().filter_map(|source| Some(source.name.rsplit_once("kustomization.y")?.0));
     let lists: Vec<&str> = lists.collect();
+    let directory = |span: Span| name(span).rsplit_once('/').map_or("", |(directory, _)| directory);
+    let torn = estate.problems.iter().filter(|problem| hides_objects(problem)).flat_map(places_of);
+    let torn: BTreeSet<&str> = torn.map(directory).collect();
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
         let Place::Span(span) = found.primary.place else { continue };
         // A file for production is in use, whatever other files define.
@@ -55,6 +61,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
         let is_apart = |place: &Place| matches!(place, Place::Span(other) if places.is_built(other.file) != places.is_built(span.file));
         if derived.iter().any(|object| object.file == span.file && (object.start..object.end).contains(&span.start)) {
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
+        } else if ABSENT.contains(&&*found.id) && torn.contains(directory(span)) {
+            lower(found, Level::Info, "a syntax error in this directory may hide the missing object");
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");
         } else if found.level == Level::Error
@@ -85,13 +93,20 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             && !places.is_built(span.file)
             && lists.iter().any(|list| covers(list, name(span)))
         {
-            lower(found, Level::Warning, "no Kustomization beside or above the file lists it");
+            let level =
+                if is_advice(&found.id) && is_commented_out(estate, span) { Level::Info } else { Level::Warning };
+            lower(found, level, "no Kustomization beside or above the file lists it");
         } else if may_be_spare && found.id != "PG022" && found.level == Level::Error && unmounted.contains(&span.file) {
             lower(found, Level::Warning, "Compose mounts the files beside this one, but not this one");
         } else if found.id != "PG022" && is_raw_text(name(span)) {
             lower(found, Level::Warning, RAW_TEXT);
         }
     }
+}
+
+/// Whether a problem keeps whole documents from being read. A key that appears twice does not.
+fn hides_objects(problem: &Diagnostic) -> bool {
+    !problem.title.ends_with("twice")
 }
 
 /// The level of an error that rests on a line in a condition of a template. Two lines of one file may never meet.
@@ -109,6 +124,19 @@ fn level_in_template(found: &Diagnostic, span: Span, conditions: &[Range<usize>]
 fn covers(list: &str, path: &str) -> bool {
     let beside = list.strip_suffix("/base/").and_then(|parent| path.strip_prefix(parent)?.strip_prefix('/'));
     path.starts_with(list) || beside.is_some_and(|name| !name.contains('/')) && !names_production(path)
+}
+
+/// Whether the Kustomization beside a file has a comment in place of the file's entry.
+fn is_commented_out(estate: &Estate, span: Span) -> bool {
+    let path = estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
+    let (directory, file) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+    let is_entry = |line: &str| {
+        line.trim().strip_prefix('#').is_some_and(|rest| rest.trim_start_matches([' ', '-', '.', '/']) == file)
+    };
+    let lists = estate.search("kustomizations", |source| source.name.contains("kustomization.y"));
+    let mut beside =
+        lists.into_iter().filter(|(list, _)| list.name.strip_prefix(directory).is_some_and(|name| !name.contains('/')));
+    beside.any(|(list, _)| list.text.lines().any(is_entry))
 }
 
 /// Whether several directories beside that of a file have a Kustomization. `lists` has those directories, each with its final `/`.

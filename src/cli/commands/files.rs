@@ -117,6 +117,8 @@ fn judge(
         Estate::read(collected.texts).below(roots).deployed_by(collected.pipelines.into_values().collect());
     let marked = marked(&estate, &collected.marked);
     let (templates, mut found) = templates(&estate.sources, std::mem::take(&mut estate.problems));
+    // The rules need to know which files are read only in part.
+    estate.problems.clone_from(&found);
     if let Some(first) = templates.first() {
         let (files, name) = (counted(templates.len(), "file"), &estate.sources[*first as usize].name);
         let such = if templates.len() == 1 { name.clone() } else { format!("{name} and others") };

@@ -11,7 +11,7 @@
 //! An idle primary produces nothing to replay, so this value keeps growing and causes false pages at night. postgres_exporter up
 //! to 0.13 measured `pg_replication_lag_seconds` this way. Later releases show 0 once all received WAL is replayed, which hides a
 //! disconnected standby (AL020). Rule files do not show the release, so this metric is an info, and is not reported if another rule
-//! in the files compares positions.
+//! in the files compares positions. `pg_replication_lag` is an info unless the files have the query that defines it.
 //!
 //! # Example
 //! ```yaml
@@ -51,7 +51,9 @@ fn find_lag_alerts_on_idle_primaries(estate: &View<'_>, findings: &mut Vec<Diagn
         if is_saved(alert) || positions && age == RECENT {
             continue;
         }
-        let level = if age == RECENT { Level::Info } else { RULE.level };
+        // Only a custom query of the exporter yields the metric without a unit.
+        let is_undefined = age == "pg_replication_lag" && !estate.mentions(&["pg_last_xact_replay_timestamp"]);
+        let level = if age == RECENT || is_undefined { Level::Info } else { RULE.level };
         findings.push(
             RULE.finding_as(level, alert.place(), format!("`{}` may fire because nothing is written", alert.name))
                 .label(format!("`{}`: the time since the last replay", age.escape_debug()))

@@ -7,7 +7,7 @@
 //!
 //! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
 //! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
-//! such pods too, or if two budgets may get different namespaces, labels or clusters.
+//! such pods too, if its workloads are scaled to zero, or if two budgets may get different namespaces, labels or clusters.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -52,9 +52,20 @@ const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must sta
 fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(estate);
     for budget in of_kind(estate, "PodDisruptionBudget") {
-        findings.extend(never(budget).or_else(|| none_left(estate, budget, all)));
+        let Some(mut found) = never(budget).or_else(|| none_left(estate, budget, all)) else { continue };
+        if is_idle(budget, all) {
+            lower(&mut found, Level::Info, "its workloads run no pods");
+        }
+        findings.push(found);
     }
     twice(estate, all, findings);
+}
+
+/// Whether all workloads of a budget are scaled to zero.
+fn is_idle(budget: Object<'_>, all: &[Workload<'_>]) -> bool {
+    let Some(selector) = at(budget.node, &["spec", "selector"]) else { return false };
+    let picked = all.iter().filter(|own| own.object.namespace() == budget.namespace() && own.picked(selector));
+    picked.map(|own| own.most().filter(|_| own.scaler.is_none()).map_or(1, |most| most.count)).max() == Some(0)
 }
 
 /// Second budgets for the same pods. One of the same name is the same budget, as another overlay writes it.

@@ -245,7 +245,10 @@ fn may_be_shared(view: &View<'_>, claim: Object<'_>) -> bool {
     let mut classes = of_kind(view, "PersistentVolumeClaim").filter_map(|other| text_at(other.node, &path));
     text_at(claim.node, &path).map_or_else(
         // The default class of K3s makes directories of a node.
-        || classes.any(|class| LOCAL.contains(&class) || class.contains("nfs")) || view.mentions(&["k3s", "K3s"]),
+        || {
+            classes.any(|class| LOCAL.contains(&class) || class.contains("nfs"))
+                || view.mentions(&["k3s", "K3s", "local-path-provisioner"])
+        },
         |class| is_unattached(class) || is_later(class),
     )
 }

@@ -153,7 +153,9 @@ fn only_replays(server: Server<'_>, estate: &Estate) -> bool {
     let has = |name: &str| server.setting(name).is_some_and(|setting| !is_empty(setting));
     let is_named =
         ["recover", "replica", "restore", "standby"].iter().any(|word| path(estate, server.tree).contains(word));
-    (has("primary_conninfo") || has("restore_command")) && is_named
+    // pgBackRest writes the command of a restore into another file.
+    let is_for_restores = path(estate, server.tree).rsplit('/').next().is_some_and(|name| name.contains("restore"));
+    (has("primary_conninfo") || has("restore_command")) && is_named || is_for_restores
 }
 
 /// A command that discards the WAL of a server whose backups are not in the files.

@@ -54,7 +54,11 @@ fn find_oversized_pools(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(databases) = tree.get("databases").and_then(Node::map) else { continue };
         // Behind one address a port each may lead to other servers.
         let mut hosts: BTreeMap<(&str, &str), Vec<&Entry>> = BTreeMap::new();
-        for entry in databases {
+        // Of several entries with one name, the last one counts.
+        let last: BTreeMap<&str, &Entry> = databases.iter().map(|entry| (&*entry.key, entry)).collect();
+        for entry in
+            databases.iter().filter(|entry| last.get(&*entry.key).is_some_and(|own| std::ptr::eq(*own, *entry)))
+        {
             if let Some(host) = option(entry, "host").filter(|host| !host.contains(',')) {
                 hosts.entry((host, option(entry, "port").unwrap_or("5432"))).or_default().push(entry);
             }

@@ -224,5 +224,6 @@ fn addresses_the_reader(estate: &Estate, node: &Node) -> bool {
     let comment = behind.and_then(|text| text.trim_start_matches(' ').strip_prefix('#')?.lines().next());
     let comment = comment.unwrap_or_default().to_ascii_lowercase();
     ["change", "patch", "replace", "update", "your"].iter().any(|word| comment.contains(word))
-        || text_at(node, &[]).is_some_and(|text| text.to_ascii_lowercase().contains("<your"))
+        || text_at(node, &[])
+            .is_some_and(|text| text.to_ascii_lowercase().contains("<your") || text.ends_with("@example.com"))
 }
