@@ -209,3 +209,39 @@ fn an_empty_dir_loses_nothing_under_a_claim_template_or_a_router() {
         assert_eq!(levels("K8101", &[("a.yaml", &text.replace("MORE", more))]), expected, "{more}");
     }
 }
+
+#[test]
+fn a_base_that_no_overlay_uses_blocks_nothing() {
+    let (pods, list) = (web(2, "", ""), "resources: [a.yaml, b.yaml]");
+    let of = |overlay, other| {
+        let base = [("base/a/a.yaml", &*pods), ("base/a/b.yaml", BUDGET), ("base/a/kustomization.yaml", list)];
+        let rest = [
+            ("base/b/kustomization.yaml", "resources: []"),
+            ("live/kustomization.yaml", overlay),
+            ("flux.yaml", other),
+        ];
+        levels("K8008", &[base, rest].concat())[0]
+    };
+    let flux = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, spec: {path: ./base/a}}";
+    assert_eq!(of("resources: [../base/b]", ""), Warning);
+    assert_eq!(
+        [of("resources: [../base/a]", ""), of("resources: []", ""), of("resources: [../base/b]", flux)],
+        [Error; 3]
+    );
+}
+
+#[test]
+fn a_budget_may_block_drains_on_purpose() {
+    let of = |text: String| levels("K8008", &[("a.yaml", &web(2, "", "")), ("b.yaml", &text)]);
+    assert_eq!(of(format!("# Intentional: people move these pods.\n{BUDGET}")), [Warning]);
+    assert_eq!(of(format!("# Intentional: an empty document.\n---\n{BUDGET}")), [Error]);
+}
+
+#[test]
+fn a_kustomization_may_repeat_a_line() {
+    let of = |second| {
+        let text = format!("namespace: a\nresources: []\nnamespace: {second}\n");
+        Estate::read([("./kustomization.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems[0].level
+    };
+    assert_eq!([of("a"), of("b")], [Warning, Error]);
+}

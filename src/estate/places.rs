@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Estate;
 use super::kustomize::Kustomize;
-use super::objects::{list_at, objects, text_at};
+use super::objects::{Object, list_at, objects, text_at};
 
 /// Where files lie, and what kustomize puts together.
 #[derive(Debug, Default)]
@@ -22,6 +22,8 @@ pub struct Places {
     shows: BTreeSet<Vec<String>>,
     /// The files in which a test says what it expects to find in a cluster, or gives a policy its input.
     assertions: BTreeSet<u32>,
+    /// The files of the bases that no overlay uses.
+    spare: BTreeSet<u32>,
 }
 
 /// Names of directories that hold what is shown, tried out or put aside, and run by nobody. `training` is none: models are trained there.
@@ -100,7 +102,9 @@ impl Places {
             }
         }
         let mut built: BTreeMap<u32, BTreeSet<usize>> = BTreeMap::new();
-        for (number, files) in Kustomize::of(estate).built().into_iter().enumerate() {
+        let builds = Kustomize::of(estate).built();
+        let spare = spare_bases(estate, &builds, &directories);
+        for (number, files) in builds.into_iter().enumerate() {
             files.into_iter().for_each(|file| {
                 built.entry(file).or_default().insert(number);
             });
@@ -120,7 +124,7 @@ impl Places {
         let suites: BTreeSet<&str> = suites.iter().map(|(source, _)| split(&source.name).0).collect();
         let beside = estate.sources.iter().zip(0u32..).filter(|(source, _)| suites.contains(split(&source.name).0));
         assertions.extend(beside.map(|(_, file)| file));
-        Self { directories, built, below, front, shows, assertions }
+        Self { directories, built, below, front, shows, assertions, spare }
     }
 
     /// The names of the directories of a file below what was named.
@@ -132,6 +136,11 @@ impl Places {
     /// Whether a Kustomization leads to a file.
     pub fn is_built(&self, file: u32) -> bool {
         self.built.contains_key(&file)
+    }
+
+    /// Whether a file is in a base that no overlay uses, although overlays use other bases.
+    pub fn is_spare(&self, file: u32) -> bool {
+        self.spare.contains(&file)
     }
 
     /// Whether a file is built, and only ever together with one of these.
@@ -188,6 +197,28 @@ impl Places {
             _ => false,
         }
     }
+}
+
+/// Why a finding in a file of [`Places::is_spare`] is lowered.
+pub const SPARE_BASE: &str = "overlays use the bases beside this one, but not this one";
+
+/// The files that are built only by Kustomizations in a directory below `base`. Flux and Argo CD can apply those directly.
+fn spare_bases(estate: &Estate, builds: &[BTreeSet<u32>], directories: &[Vec<String>]) -> BTreeSet<u32> {
+    let is_base = |name: &str| matches!(name, "base" | "bases");
+    let is_below = |file: &u32| {
+        directories.get(*file as usize).is_some_and(|own| own.iter().rev().skip(1).any(|name| is_base(name)))
+    };
+    let (alone, overlays): (Vec<_>, Vec<_>) = builds.iter().partition(|build| build.iter().all(is_below));
+    let used: BTreeSet<u32> = overlays.into_iter().flatten().copied().filter(is_below).collect();
+    let paths: [&[&str]; 3] =
+        [&["spec", "path"], &["spec", "source", "path"], &["spec", "template", "spec", "source", "path"]];
+    let applies_a_base = |object: Object<'_>| {
+        paths.iter().filter_map(|path| text_at(object.node, path)).any(|path| path.split('/').any(is_base))
+    };
+    if used.is_empty() || objects(estate).any(applies_a_base) {
+        return BTreeSet::new();
+    }
+    alone.into_iter().flatten().copied().filter(|file| !used.contains(file)).collect()
 }
 
 /// The directory of a file with its final `/`, and its name.

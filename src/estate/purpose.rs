@@ -271,6 +271,16 @@ pub(crate) fn is_excused(estate: &Estate, span: Span) -> bool {
     near.filter_map(|line| line.split_once("# ")).any(|(_, comment)| has_word(comment, WORDS))
 }
 
+/// Whether a comment in the document of a place says that its author wants it so.
+pub(crate) fn is_deliberate(estate: &Estate, span: Span) -> bool {
+    const WORDS: &str = "deliberate deliberately intended intentional intentionally purposely";
+    let text = estate.sources.get(span.file as usize).map_or("", |source| &source.text);
+    let Some((before, after)) = text.split_at_checked(span.start as usize) else { return false };
+    let lines = before.lines().rev().take_while(|line| !line.starts_with("---"));
+    let mut lines = lines.chain(after.lines().take_while(|line| !line.starts_with("---")));
+    lines.any(|line| line.split_once("# ").is_some_and(|(_, comment)| has_word(comment, WORDS)))
+}
+
 /// The title of a file, if it is a README.
 pub(super) fn title(source: &Source) -> Option<&str> {
     let mut head = split(&source.name).1.eq_ignore_ascii_case("README.md").then(|| source.text.lines().take(10))?;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::places::{Places, split};
+use super::places::{Places, SPARE_BASE, split};
 use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, names_production};
 use super::recognise::{has_known_keys, meant_for};
 use super::{Estate, Kind, is_pattern};
@@ -62,6 +62,11 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "the file is a form that a person fills in, and it may offer alternatives")
         } else if is_lenient && problem.primary.text == SAME_VALUE {
             (Level::Info, "both values are equal; a strict reader still rejects the file")
+        } else if problem.id == "BP002"
+            && (is_lenient || source.name.contains("kustomization.y"))
+            && repeats_a_line(&source.text, problem)
+        {
+            (Level::Warning, "both lines are equal, so nothing is lost")
         } else if is_lenient && problem.id == "BP002" && loses_nothing(&source.text, problem) {
             (Level::Info, "the second value repeats all of the first; a strict reader still rejects the file")
         } else if let Some(fault) = problem.title.strip_prefix(NOT_YAML)
@@ -82,6 +87,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && !names_production(&source.name)
         {
             (Level::Warning, "kubectl and Helm accept the file, and take the last value")
+        } else if places.is_spare(span.file) {
+            (Level::Warning, SPARE_BASE)
         } else if purposes.is_for_show(span.file) {
             (Level::Warning, "the file is an example or a test")
         } else if purposes.get(span.file) == Some(Purpose::Legacy) {
@@ -122,6 +129,18 @@ fn loses_nothing(text: &str, problem: &Diagnostic) -> bool {
         Some(text.get(first.end as usize..second.start as usize)?.trim() == ":")
     };
     first.zip(second).is_some_and(|(first, second)| second.starts_with(&first)) || is_empty() == Some(true)
+}
+
+/// Whether two equal keys stand on equal lines with a value. A second `kind` begins another object.
+fn repeats_a_line(text: &str, problem: &Diagnostic) -> bool {
+    let [first, second] = [problem.related.first(), Some(&problem.primary)].map(|label| match label?.place {
+        Place::Span(span) => text.get(span.start as usize..)?.lines().next(),
+        _ => None,
+    });
+    let has_value = |line: &str| {
+        line.split_once(": ").is_some_and(|(key, value)| key != "kind" && value.starts_with(char::is_alphanumeric))
+    };
+    first == second && first.is_some_and(has_value)
 }
 
 /// Whether the first of two equal keys has no block below it that would be lost.

@@ -10,8 +10,8 @@ use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Span;
 use crate::estate::objects::{at, list_at};
 use crate::estate::placeholders::{conditions, is_placeholder};
-use crate::estate::places::Places;
-use crate::estate::purpose::{RAW_TEXT, is_raw_text, names_production};
+use crate::estate::places::{Places, SPARE_BASE};
+use crate::estate::purpose::{RAW_TEXT, is_deliberate, is_raw_text, names_production};
 use crate::estate::twins::Twins;
 use crate::estate::{Estate, compose};
 
@@ -83,6 +83,10 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Warning, "another file defines one of these objects too, and may be the one in use");
         } else if may_be_spare && found.id == "K8109" && found.level == Level::Error && twins.has_successor(span) {
             lower(found, Level::Warning, "another file has this object with another API version");
+        } else if found.id != "PG022" && found.level == Level::Error && places.is_spare(span.file) {
+            lower(found, Level::Warning, SPARE_BASE);
+        } else if found.id == "K8008" && is_deliberate(estate, span) {
+            lower(found, Level::Warning, "a comment in the file says that this is deliberate");
         } else if found.id == "PG105" && !names_production(name(span)) {
             lower(found, Level::Warning, "the files do not show who can reach the server");
         } else if found.id == "K8101" && places.is_built(span.file) && !names_production(name(span)) {
