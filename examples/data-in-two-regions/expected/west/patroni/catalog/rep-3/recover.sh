@@ -419,6 +419,12 @@ preview() {
         "restore that backup up to $target, on a new timeline; all later writes are lost"
 }
 
+# given_up: names the timeline of the data that was moved away.
+given_up() {
+    [ -n "$place" ] || return 0
+    say "given up: $place, timeline $("$bin/pg_controldata" -D "$place" | sed -n "s/^Latest checkpoint's TimeLineID: *//p"). To restore another time on it, or all of its archive with --latest, pass this number to --timeline"
+}
+
 replace() {
     local saved patroni waited=0
     nobody_runs everywhere
@@ -440,6 +446,8 @@ replace() {
     esac
     # Keep this order: an empty member with the old keys only waits, but old data without keys would become the leader.
     aside
+    # Name the timeline now, too. If the restore fails, a second run no longer finds this data.
+    given_up
     forget_cluster
     unset PGBACKREST_TARGET_TIMELINE PGBACKREST_TYPE PGBACKREST_TARGET PGBACKREST_TARGET_ACTION PGBACKREST_REPO PGBACKREST_SET
     [ "$target" = latest ] || export "${restore[@]}" PGBACKREST_TARGET_ACTION=promote
@@ -465,9 +473,7 @@ replace() {
     wait "$patroni" || true
     trap - EXIT
     rm -f -- "$temporary"
-    if [ -n "$place" ]; then
-        say "given up: $place, timeline $("$bin/pg_controldata" -D "$place" | sed -n "s/^Latest checkpoint's TimeLineID: *//p"). To restore another time on it, or all of its archive with --latest, pass this number to --timeline"
-    fi
+    given_up
     say 'the subscription would miss the rows between the target time and its last read position. After step 1, run ALTER SUBSCRIPTION hagen DISABLE in orders. Then copy the data again: DROP SUBSCRIPTION, DROP OWNED BY orders CASCADE (this also drops local rows), subscribe.sh'
     say "now: 1. here: systemctl start hagen-catalog-patroni"
     say "     2. check the data, and that patronictl list shows a Leader"
