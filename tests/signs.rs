@@ -140,7 +140,8 @@ fn a_hidden_pipeline_may_set_the_tag() {
     for (name, command, level) in [
         (".github/workflows/a.yml", "kubectl set image deployment/web \\\n  web=shop/web:${{ github.sha }}", "info"),
         (".gitlab-ci.yml", "sed -i s,shop/web:latest,shop/web:$CI_COMMIT_SHA, k8s/prod.yaml", "info"),
-        (".gitlab-ci.yml", "kubectl set image deployment/$APP $APP=$IMAGE", "info"),
+        (".gitlab-ci.yml", "APP=web\nkubectl set image deployment/$APP $APP=$IMAGE", "info"),
+        (".gitlab-ci.yml", "APP=api\nkubectl set image deployment/$APP $APP=$IMAGE", "warning"),
         (".github/workflows/a.yml", "uses: Azure/k8s-deploy@v5\nimages: |\n  shop/web:${{ github.sha }}", "info"),
         (".gitlab-ci.yml", "kubectl rollout restart deployment/web", "warning"),
     ] {

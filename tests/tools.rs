@@ -245,3 +245,39 @@ fn a_kustomization_may_repeat_a_line() {
     };
     assert_eq!([of("a"), of("b")], [Warning, Error]);
 }
+
+#[test]
+fn a_second_object_without_its_kind_is_not_to_be_deleted() {
+    let text = "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec: {}\nmetadata: {name: b}\nspec: {}\n";
+    let problems = Estate::read([("a.yaml".to_owned(), text.to_owned())]).problems;
+    assert_eq!(
+        problems.iter().map(|problem| &*problem.title).collect::<Vec<_>>(),
+        ["two documents are glued together"]
+    );
+}
+
+#[test]
+fn an_environment_keeps_the_shared_files_that_flux_gives_it() {
+    let (pods, own) = (web(2, "", ""), "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: []}}");
+    let flux = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, spec: {path: ./shared}}";
+    let files = [
+        ("shared/a.yaml", &*pods),
+        ("shared/kustomization.yaml", "resources: [a.yaml]"),
+        ("test-eu/a.yaml", own),
+        ("test-eu/kustomization.yaml", "resources: [a.yaml, ../shared]"),
+        ("prod/a.yaml", own),
+        ("prod/b.yaml", &ingress("", "web", 80)),
+        ("prod/kustomization.yaml", "resources: [a.yaml, b.yaml]"),
+        ("flux.yaml", flux),
+    ];
+    assert_eq!([levels("K8040", &files[..7]).len(), levels("K8040", &files).len()], [1, 0]);
+}
+
+#[test]
+fn a_second_list_of_variables_blocks() {
+    let of = |key| {
+        let text = format!("apiVersion: v1\nkind: Pod\nspec:\n  {key}: [a]\n  {key}: [b]\n");
+        Estate::read([("./a.yaml".to_owned(), text)]).below(&[".".to_owned()]).problems[0].level
+    };
+    assert_eq!([of("imagePullSecrets"), of("env")], [Warning, Error]);
+}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::kustomize::Kustomize;
+use super::kustomize::{Kustomize, applied_paths};
 use super::{Estate, File, Kind};
 use crate::document::{Node, NodeKind};
 
@@ -51,12 +51,21 @@ impl Estate {
         // One service may have an environment that the others lack.
         let is_alike =
             |group: &&BTreeSet<Vec<&str>>| group.iter().any(|one| first.iter().any(|own| own.last() == one.last()));
-        let names: BTreeSet<_> = groups.values().filter(is_alike).flatten().map(|one| one.last()).collect();
+        let mut names: BTreeSet<_> = groups.values().filter(is_alike).flatten().map(|one| one.last()).collect();
+        if names.len() > room {
+            names = first.iter().map(|one| one.last()).collect();
+        }
         if names.len() > room {
             return Vec::new();
         }
         let directories: Vec<Vec<&str>> = self.files.iter().map(|file| self.directory(file)).collect();
         let builds = Kustomize::of(self).built();
+        let applied: BTreeSet<&str> = applied_paths(self).into_iter().collect();
+        let is_applied = |path: &[&str]| {
+            (0..path.len()).any(|start| (start..path.len()).any(|end| applied.contains(&*path[start..=end].join("/"))))
+        };
+        let files = self.files.iter().zip(&directories).filter(|(_, path)| !applied.is_empty() && is_applied(path));
+        let applied: BTreeSet<u32> = files.map(|(file, _)| file.index).collect();
         let clusters = names.into_iter().map(|name| {
             let alike = groups.values().filter(|group| group.iter().any(|other| other.last() == name));
             let (own, others): (BTreeSet<&[&str]>, _) =
@@ -70,7 +79,7 @@ impl Estate {
                     .map(|(file, _)| file.index)
                     .collect()
             };
-            let foreign = foreign(&builds, &below(&own), below(&others));
+            let foreign = foreign(&builds, &applied, &below(&own), below(&others));
             // A base is applied through its overlays, whose patches may change it.
             let may_patch = |file: &File| {
                 name == Some(&"base") && file.documents.iter().any(|own| text(own, &["kind"]) == "Kustomization")
@@ -117,11 +126,21 @@ impl Estate {
 }
 
 /// The files of other clusters, and the shared files that only their Kustomizations build.
-fn foreign(builds: &[BTreeSet<u32>], own: &BTreeSet<u32>, mut others: BTreeSet<u32>) -> BTreeSet<u32> {
+/// A cluster without a build of its own may get any of those, and so may one to which Flux or Argo CD applies some.
+fn foreign(
+    builds: &[BTreeSet<u32>],
+    applied: &BTreeSet<u32>,
+    own: &BTreeSet<u32>,
+    mut others: BTreeSet<u32>,
+) -> BTreeSet<u32> {
     let (theirs, rest): (Vec<_>, Vec<_>) =
         builds.iter().partition(|build| build.is_disjoint(own) && !build.is_disjoint(&others));
-    let kept: BTreeSet<&u32> = rest.into_iter().flatten().collect();
-    others.extend(theirs.into_iter().flatten().filter(|file| !kept.contains(file)));
+    let kept: BTreeSet<u32> = rest.into_iter().flatten().copied().collect();
+    let shared: BTreeSet<u32> =
+        theirs.into_iter().flatten().copied().filter(|file| !kept.contains(file) && !others.contains(file)).collect();
+    if !kept.is_disjoint(own) && shared.is_disjoint(applied) {
+        others.extend(shared);
+    }
     others
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Estate;
-use super::objects::{Object, list_at, objects, of_kind, text_at};
+use super::objects::{Object, at, list_at, objects, of_kind, text_at};
 
 /// The files by their names, and the Kustomizations among them.
 pub struct Kustomize<'a> {
@@ -174,6 +174,18 @@ impl<'a> Kustomize<'a> {
         let merged = list_at(object.node, &["patchesStrategicMerge"]).filter_map(|patch| Some(&*patch.scalar()?.text));
         named.chain(merged).filter_map(|path| self.file(object, path)).collect()
     }
+}
+
+/// The directories that Flux and Argo CD apply, from the root of their repository. One with a wildcard ends before it.
+pub(super) fn applied_paths(estate: &Estate) -> Vec<&str> {
+    let specs = ["Kustomization", "Application", "ApplicationSet"].into_iter().flat_map(|kind| estate.objects(kind));
+    let specs = specs.flat_map(|node| [at(node, &["spec"]), at(node, &["spec", "template", "spec"])]).flatten();
+    let holders = specs.flat_map(|spec| {
+        let generated = list_at(spec, &["generators"]).flat_map(|own| list_at(own, &["git", "directories"]));
+        [Some(spec), spec.get("source")].into_iter().flatten().chain(list_at(spec, &["sources"])).chain(generated)
+    });
+    let paths = holders.filter_map(|holder| text_at(holder, &["path"])?.split(['*', '{']).next());
+    paths.map(|path| path.trim_matches(['.', '/'])).filter(|path| !path.is_empty()).collect()
 }
 
 /// Whether an object is read by kustomize. Flux has a Kustomization, too, which names directories of a repository.

@@ -226,7 +226,7 @@ fn one(source: &Source, index: u32) -> Read {
     }
 }
 
-/// Where `kind` and `metadata` both stand twice, `---` is missing: to keep one of each key would delete an object.
+/// Where `metadata` stands twice, and `kind` or `spec` too, `---` is missing: to keep one of each key would delete an object.
 fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let key = |problem: &Diagnostic| {
         let Place::Span(span) = problem.primary.place else { return None };
@@ -234,10 +234,11 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
         source.text.get(span.start as usize..span.end as usize).filter(|_| at_top)
     };
     let twice: Vec<&str> = problems.iter().filter_map(key).collect();
-    if !twice.contains(&"kind") || !twice.contains(&"metadata") {
+    let has_kind = twice.contains(&"kind");
+    if !twice.contains(&"metadata") || !has_kind && !twice.contains(&"spec") {
         return problems;
     }
-    let first = twice.into_iter().find(|key| matches!(*key, "apiVersion" | "kind"));
+    let first = twice.into_iter().find(|key| matches!(*key, "apiVersion" | "kind") || !has_kind);
     let told = problems.into_iter().filter_map(|problem| match key(&problem) {
         None => Some(problem),
         own if own == first && repeats_head(source, &problem) => Some(
@@ -250,7 +251,11 @@ fn unseparated(source: &Source, problems: Vec<Diagnostic>) -> Vec<Diagnostic> {
             Diagnostic::error("BP002", problem.primary.place, "two documents are glued together")
                 .label("another object begins here")
                 .because("without `---` between them they form one object with duplicate keys")
-                .fix("write `---` on a line of its own before this object"),
+                .fix(if has_kind {
+                    "write `---` on a line of its own before this object"
+                } else {
+                    "write `---` on a line of its own before this object, and give the object its `apiVersion` and `kind`"
+                }),
         ),
         Some(_) => None,
     });

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Estate;
-use super::kustomize::Kustomize;
-use super::objects::{Object, list_at, objects, text_at};
+use super::kustomize::{Kustomize, applied_paths};
+use super::objects::{list_at, objects, text_at};
 
 /// Where files lie, and what kustomize puts together.
 #[derive(Debug, Default)]
@@ -202,7 +202,7 @@ impl Places {
 /// Why a finding in a file of [`Places::is_spare`] is lowered.
 pub const SPARE_BASE: &str = "overlays use the bases beside this one, but not this one";
 
-/// The files that are built only by Kustomizations in a directory below `base`. Flux and Argo CD can apply those directly.
+/// The files that are built only by Kustomizations in a directory below `base`. None if Flux, Argo CD or a script applies a base.
 fn spare_bases(estate: &Estate, builds: &[BTreeSet<u32>], directories: &[Vec<String>]) -> BTreeSet<u32> {
     let is_base = |name: &str| matches!(name, "base" | "bases");
     let is_below = |file: &u32| {
@@ -210,12 +210,15 @@ fn spare_bases(estate: &Estate, builds: &[BTreeSet<u32>], directories: &[Vec<Str
     };
     let (alone, overlays): (Vec<_>, Vec<_>) = builds.iter().partition(|build| build.iter().all(is_below));
     let used: BTreeSet<u32> = overlays.into_iter().flatten().copied().filter(is_below).collect();
-    let paths: [&[&str]; 3] =
-        [&["spec", "path"], &["spec", "source", "path"], &["spec", "template", "spec", "source", "path"]];
-    let applies_a_base = |object: Object<'_>| {
-        paths.iter().filter_map(|path| text_at(object.node, path)).any(|path| path.split('/').any(is_base))
+    let names_a_base = |path: &str| path.split([' ', '/']).any(is_base);
+    let commands = || {
+        estate
+            .deploying_texts()
+            .into_iter()
+            .flat_map(str::lines)
+            .filter(|line| line.contains("kubectl") || line.contains("kustomize"))
     };
-    if used.is_empty() || objects(estate).any(applies_a_base) {
+    if used.is_empty() || applied_paths(estate).into_iter().chain(commands()).any(names_a_base) {
         return BTreeSet::new();
     }
     alone.into_iter().flatten().copied().filter(|file| !used.contains(file)).collect()

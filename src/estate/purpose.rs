@@ -118,6 +118,10 @@ pub struct Purposes<'a> {
     notes: BTreeSet<u32>,
     welcome: BTreeSet<u32>,
     unpublished: BTreeSet<u32>,
+    /// The files with an object that says production.
+    production: BTreeSet<u32>,
+    /// The directories whose README says production in its title, each with its final `/`.
+    served: Vec<&'a str>,
     /// The directories of unpacked releases that have their own licence, each with its final `/`.
     copies: Vec<&'a str>,
 }
@@ -154,6 +158,11 @@ impl<'a> Purposes<'a> {
             notes: notes(estate),
             welcome: welcome_pages(estate),
             unpublished: unpublished(estate, places),
+            production: objects(estate)
+                .filter(|own| is_production(estate, *own))
+                .map(|own| own.node.span.file)
+                .collect(),
+            served: directories(|source| title(source).is_some_and(names_production)),
             copies: copies(estate, places),
         }
     }
@@ -161,6 +170,12 @@ impl<'a> Purposes<'a> {
     /// Whether a file is part of a course, whatever else its path calls it.
     pub fn is_exercise(&self, file: u32) -> bool {
         self.exercises.contains(&file) && !self.places.own(file).iter().any(|own| names_production(own))
+    }
+
+    /// Whether an object in a file, or the title of a README above it, says production.
+    pub fn says_production(&self, file: u32) -> bool {
+        let name = self.estate.sources.get(file as usize).map_or("", |source| &source.name);
+        self.production.contains(&file) || self.served.iter().any(|above| name.starts_with(above))
     }
 
     /// Whether a file only shows or tests something. A file for a development environment does more: somebody applies it.
@@ -208,6 +223,7 @@ impl<'a> Purposes<'a> {
         let is_dated = |own: &String| own.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() >= 8);
         let is_copy = COPIES.split(' ').any(|end| name.ends_with(end))
             || directories.iter().any(|own| has_word(own, "backup bak") && is_dated(own));
+        let is_test = name.starts_with("test.") || name.contains("-test.");
         match () {
             () if self.places.is_input(file) => Some(Purpose::Input),
             () if is_copy || is_archived && !says(PRODUCTION) || marked == Some(Purpose::Retired) => {
@@ -236,9 +252,7 @@ impl<'a> Purposes<'a> {
             () if self.welcome.contains(&file) => Some(Purpose::Welcome),
             () if self.unpublished.contains(&file) => Some(Purpose::Unpublished),
             () if self.single_host.contains(&file) => Some(Purpose::SingleHost),
-            () if self.places.is_sample(file) || name.starts_with("test.") || name.contains("-test.") => {
-                Some(Purpose::Trial)
-            }
+            () if self.places.is_sample(file) || is_test && !self.says_production(file) => Some(Purpose::Trial),
             () if says(LOCAL) || ["-dev.", "-kind."].iter().any(|end| name.contains(end)) => Some(Purpose::Development),
             () if self.bundles.contains(&file)
                 || directories.iter().any(|own| is_unpacked_release(own))
@@ -273,7 +287,7 @@ pub(crate) fn is_excused(estate: &Estate, span: Span) -> bool {
 
 /// Whether a comment in the document of a place says that its author wants it so.
 pub(crate) fn is_deliberate(estate: &Estate, span: Span) -> bool {
-    const WORDS: &str = "deliberate deliberately intended intentional intentionally purposely";
+    const WORDS: &str = "deliberate deliberately intentional intentionally purposely";
     let text = estate.sources.get(span.file as usize).map_or("", |source| &source.text);
     let Some((before, after)) = text.split_at_checked(span.start as usize) else { return false };
     let lines = before.lines().rev().take_while(|line| !line.starts_with("---"));

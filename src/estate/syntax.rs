@@ -13,6 +13,9 @@ use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
 use crate::document::yaml::{NOT_YAML, SAME_VALUE};
 
+/// Keys whose first value a workload or an alert cannot lose without failing.
+const VITAL: [&str; 8] = ["alert", "containers", "env", "envFrom", "expr", "ports", "volumeMounts", "volumes"];
+
 /// Sets the level of each problem by its file's purpose and by the program that reads the file.
 pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     if problems.is_empty() {
@@ -44,8 +47,9 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
         // Kustomize does not read the values of a chart, even if it lists them.
-        let is_lenient =
-            split(&source.name).1.starts_with("values") || !strict.contains(&span.file) && !places.is_built(span.file);
+        let is_values = split(&source.name).1.starts_with("values") && !source.text.contains("\nkind:");
+        let is_lenient = is_values || !strict.contains(&span.file) && !places.is_built(span.file);
+        let is_served = names_production(&source.name) || purposes.says_production(span.file);
         let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
             (Level::Info, "the path marks the file as no longer used")
         } else if places.is_input(span.file) {
@@ -84,10 +88,11 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && source.position(span.start).column > 1
             && problem.title.ends_with("twice")
             && !patroni.contains(&span.file)
-            && !names_production(&source.name)
+            && !is_served
+            && !source.text.get(span.start as usize..span.end as usize).is_some_and(|key| VITAL.contains(&key))
         {
             (Level::Warning, "kubectl and Helm accept the file, and take the last value")
-        } else if places.is_spare(span.file) {
+        } else if places.is_spare(span.file) && !is_served {
             (Level::Warning, SPARE_BASE)
         } else if purposes.is_for_show(span.file) {
             (Level::Warning, "the file is an example or a test")

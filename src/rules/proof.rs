@@ -83,8 +83,12 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Warning, "another file defines one of these objects too, and may be the one in use");
         } else if may_be_spare && found.id == "K8109" && found.level == Level::Error && twins.has_successor(span) {
             lower(found, Level::Warning, "another file has this object with another API version");
-        } else if found.id != "PG022" && found.level == Level::Error && places.is_spare(span.file) {
+        } else if may_be_spare && found.id != "PG022" && found.level == Level::Error && places.is_spare(span.file) {
             lower(found, Level::Warning, SPARE_BASE);
+        } else if ABSENT.contains(&&*found.id)
+            && name(span).split('/').any(|own| matches!(own, "blue" | "canary" | "green"))
+        {
+            lower(found, Level::Warning, "this variant may run beside the objects of another directory");
         } else if found.id == "K8008" && is_deliberate(estate, span) {
             lower(found, Level::Warning, "a comment in the file says that this is deliberate");
         } else if found.id == "PG105" && !names_production(name(span)) {
@@ -108,9 +112,9 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
     }
 }
 
-/// Whether a problem keeps whole documents from being read. A key that appears twice does not.
+/// Whether a problem blocks, and keeps whole documents from being read. A key that appears twice does not.
 fn hides_objects(problem: &Diagnostic) -> bool {
-    !problem.title.ends_with("twice")
+    problem.level == Level::Error && !problem.title.ends_with("twice")
 }
 
 /// The level of an error that rests on a line in a condition of a template. Two lines of one file may never meet.

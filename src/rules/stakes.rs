@@ -7,9 +7,8 @@ use std::collections::BTreeSet;
 
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::estate::Estate;
-use crate::estate::objects::objects;
 use crate::estate::places::Places;
-use crate::estate::purpose::{LEGACY_FILE, Purpose, Purposes, is_production};
+use crate::estate::purpose::{LEGACY_FILE, Purpose, Purposes};
 use crate::estate::signs::{Service, Signs};
 
 /// Rules that ask for a precaution. The file works without it.
@@ -44,10 +43,6 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
     let leaks = findings.iter().filter(|found| found.id == "PG022" && found.level == Level::Error);
     let leaks: BTreeSet<u32> = leaks.filter_map(file).collect();
     let signs = LazyCell::new(|| Signs::of(estate, places, &purposes));
-    let in_production = LazyCell::new(|| {
-        let marked = objects(estate).filter(|object| is_production(estate, *object));
-        marked.map(|object| object.node.span.file).collect::<BTreeSet<u32>>()
-    });
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
         let Place::Span(span) = found.primary.place else { continue };
         let below = if found.level == Level::Error { Level::Warning } else { Level::Info };
@@ -82,7 +77,7 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
             lower(found, Level::Info, "minikube has one node, where all pods can mount the volume");
         } else if SCALING.contains(&&*found.id) && found.level == Level::Error && estate.was_walked(span.file) {
             lower(found, Level::Warning, "the pods still serve; only their number is wrong");
-        } else if found.id == "K8101" && estate.was_walked(span.file) && !in_production.contains(&span.file) {
+        } else if found.id == "K8101" && estate.was_walked(span.file) && !purposes.says_production(span.file) {
             lower(found, Level::Warning, "the file does not say production, so its data may be disposable");
         }
     }

@@ -6,7 +6,8 @@
 //! The finding is an info if the path names a Kubernetes release that still has the version (`k8s-1.15/`) or says `deprecated`.
 //! It is a warning if a JSON patch for this kind replaces `/apiVersion`, or if the object was exported from a cluster, which
 //! therefore served it. The same holds if the newest release that the files ask an installer for (`kubernetesVersion: 1.15.4`)
-//! serves the version. It is also a warning in examples and development setups, because no system waits for them, and an
+//! serves the version, and the object does not say production.
+//! It is also a warning in examples and development setups, because no system waits for them, and an
 //! info in the lessons of a course.
 //!
 //! # Why it matters
@@ -32,6 +33,7 @@ use std::cell::LazyCell;
 use super::objects::{objects, text_at};
 use super::versions::Gone;
 use super::workloads::shown;
+use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -70,7 +72,7 @@ fn find_removed_api_versions(estate: &View<'_>, findings: &mut Vec<Diagnostic>) 
             lower(&mut found, Level::Info, "the path marks the file as one for old clusters");
         } else if estate.workloads().has_patched_version(object) {
             lower(&mut found, Level::Warning, "a patch may replace the version");
-        } else if let Some(minor) = release.filter(|minor| *minor < gone.since) {
+        } else if let Some(minor) = release.filter(|minor| *minor < gone.since && !is_production(estate, object)) {
             lower(
                 &mut found,
                 Level::Warning,
@@ -97,7 +99,10 @@ fn newest_release(estate: &Estate) -> Option<u32> {
         let number = rest.trim_start_matches([' ', ':', '=', '"', '\'', 'v']).strip_prefix("1.")?;
         number.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
     };
-    let after = |key| estate.containing(key).into_iter().flat_map(move |(source, _)| source.text.split(key).skip(1));
+    let after = |key| {
+        let lines = estate.containing(key).into_iter().flat_map(|(source, _)| source.text.lines());
+        lines.filter_map(move |line| Some(line.split('#').next()?.split_once(key)?.1))
+    };
     KEYS.into_iter().flat_map(after).filter_map(minor).max()
 }
 

@@ -8,6 +8,7 @@
 //! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
 //! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
 //! such pods too, if its workloads are scaled to zero, or if two budgets may get different namespaces, labels or clusters.
+//! The finding is also a warning in a vendored file, or if a comment in the budget calls it deliberate or intentional.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -51,9 +52,12 @@ const FIX: &str = "write `maxUnavailable: 1`, and run one pod more than must sta
 
 fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let all = workloads(estate);
+    // A Rollout runs the pods of a Deployment that is scaled to zero.
+    let may_be_idle = of_kind(estate, "Rollout").next().is_none();
+    let stopped: Vec<_> = all.iter().filter(|own| may_be_idle && is_stopped(own)).collect();
     for budget in of_kind(estate, "PodDisruptionBudget") {
         let Some(mut found) = never(budget).or_else(|| none_left(estate, budget, all)) else { continue };
-        if is_idle(budget, all) {
+        if is_idle(budget, &stopped, all) {
             lower(&mut found, Level::Info, "its workloads run no pods");
         }
         findings.push(found);
@@ -61,11 +65,15 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
     twice(estate, all, findings);
 }
 
+fn is_stopped(workload: &Workload<'_>) -> bool {
+    workload.scaler.is_none() && workload.most().is_some_and(|most| most.count == 0)
+}
+
 /// Whether all workloads of a budget are scaled to zero.
-fn is_idle(budget: Object<'_>, all: &[Workload<'_>]) -> bool {
+fn is_idle(budget: Object<'_>, stopped: &[&Workload<'_>], all: &[Workload<'_>]) -> bool {
     let Some(selector) = at(budget.node, &["spec", "selector"]) else { return false };
-    let picked = all.iter().filter(|own| own.object.namespace() == budget.namespace() && own.picked(selector));
-    picked.map(|own| own.most().filter(|_| own.scaler.is_none()).map_or(1, |most| most.count)).max() == Some(0)
+    let is_picked = |own: &Workload<'_>| own.object.namespace() == budget.namespace() && own.picked(selector);
+    stopped.iter().any(|own| is_picked(own)) && all.iter().filter(|own| is_picked(own)).all(is_stopped)
 }
 
 /// Second budgets for the same pods. One of the same name is the same budget, as another overlay writes it.

@@ -9,6 +9,7 @@
 //! Elasticsearch, OpenSearch, and Redis with `--appendonly yes`. The rule skips examples, tests and fields that a kustomize patch
 //! in the files may change.
 //! It is an info if a comment at the `emptyDir` says that the data is temporary, unless the path or the metadata mentions production.
+//! In a directory that you name, the finding is a warning unless the path, the object or the title of a README says production.
 //!
 //! # Why it matters
 //! An `emptyDir` is deleted with its pod. After a node drain, an eviction or a rollout, the database is empty. Data outside any

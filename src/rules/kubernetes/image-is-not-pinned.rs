@@ -73,7 +73,7 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 lower(&mut found, Level::Info, "the workload is switched off");
             } else if !estate.is_whole() && !is_private(image) && !is_in_service(estate, object, workload) {
                 lower(&mut found, Level::Info, "nothing shows that users or data depend on this workload");
-            } else if is_set_by(&commands, object, image) {
+            } else if is_set_by(estate, &commands, object, image) {
                 lower(&mut found, Level::Info, "a script sets the image during the deployment");
             } else if !estate.is_whole() && estate.workloads().patches.may_write(object, &["image"]) {
                 lower(&mut found, Level::Info, "a patch may replace the image");
@@ -113,14 +113,17 @@ fn names_by_variable(line: &str) -> bool {
 }
 
 /// Whether one of these commands may name the workload or its image.
-fn is_set_by(commands: &[String], object: Object<'_>, image: &Node) -> bool {
+fn is_set_by(estate: &Estate, commands: &[String], object: Object<'_>, image: &Node) -> bool {
     let name = text_at(image, &[]).and_then(|text| text.rsplit('/').next()?.split(':').next()).unwrap_or_default();
     // A pipeline deploys the images that it builds, and not the official ones.
-    let may_be_built = object.kind() == "Deployment" && !OFFICIAL.contains(&name);
+    let may_be_built = || {
+        object.kind() == "Deployment"
+            && !OFFICIAL.contains(&name)
+            && estate.deploying_texts().iter().any(|text| text.contains(name))
+    };
     let (image, workload) = (format!("/{name}:"), format!("/{} ", object.name()));
-    commands
-        .iter()
-        .any(|line| line.contains(&image) || line.contains(&workload) || may_be_built && names_by_variable(line))
+    commands.iter().any(|line| line.contains(&image) || line.contains(&workload))
+        || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }
 
 /// Whether an object starts no pods. KEDA can scale a workload up from zero.

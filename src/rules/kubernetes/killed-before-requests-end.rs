@@ -13,7 +13,8 @@
 //! clients reopen. The finding is a warning, because few requests use the full timeout. The rule skips fields that a kustomize
 //! patch in the files may change.
 //! The finding is an info if an Ingress has one timeout for several Services, because only one of them may need it.
-//! In hand-written files it is also an info for a workload with one pod. In a directory, so is one that rests on an Ingress.
+//! In hand-written files it is also an info for a workload with one pod.
+//! In a directory that you name, the finding is an info if the timeout is that of an Ingress.
 //!
 //! # Why it matters
 //! Kubernetes sends SIGKILL when the grace period ends. Every rollout and node drain then aborts the requests in flight.

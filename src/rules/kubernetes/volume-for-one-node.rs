@@ -8,7 +8,8 @@
 //! Two exceptions apply to workloads other than data stores. Pods that are pinned to one node, or that a required affinity keeps
 //! together, may share its volume. And the finding is an info if the class or a matching PersistentVolume is a file share or
 //! lies on one node, if the claim has no class and other claims use such a class or the files mention K3s or its provisioner,
-//! or if the pods must run beside those of another workload. Any other claim without a class gives them at most a warning, unless the workload says production.
+//! or if the pods must run beside those of another workload.
+//! With any other claim without a class, the finding is at most a warning, unless the workload says production.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
 //! fields that a kustomize patch in the files may change.
