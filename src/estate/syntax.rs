@@ -14,7 +14,7 @@ use crate::document::Source;
 use crate::document::yaml::{NOT_YAML, SAME_VALUE};
 
 /// Keys whose first value a workload or an alert cannot lose without failing.
-const VITAL: [&str; 8] = ["alert", "containers", "env", "envFrom", "expr", "ports", "volumeMounts", "volumes"];
+const VITAL: [&str; 9] = ["alert", "containers", "env", "envFrom", "expr", "ports", "spec", "volumeMounts", "volumes"];
 
 /// Sets the level of each problem by its file's purpose and by the program that reads the file.
 pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
@@ -145,7 +145,8 @@ fn repeats_a_line(text: &str, problem: &Diagnostic) -> bool {
     let has_value = |line: &str| {
         line.split_once(": ").is_some_and(|(key, value)| key != "kind" && value.starts_with(char::is_alphanumeric))
     };
-    first == second && first.is_some_and(has_value)
+    // A byte-order mark inside a file shows that files were joined, and kubectl refuses it.
+    first == second && first.is_some_and(has_value) && !text.contains('\u{feff}')
 }
 
 /// Whether the first of two equal keys has no block below it that would be lost.
