@@ -336,5 +336,5 @@ fn a_database_without_a_volume_blocks_where_it_says_production() {
 fn the_certificate_of_a_reserved_name_is_the_business_of_who_adopts_it() {
     let alerts = "groups: [{name: a, rules: [{alert: A, expr: 'a > 1'}]}]";
     let of = |host| below(".", "AL011", &[("a.yml", alerts), ("prod/b.yaml", &ingress(host))]);
-    assert_eq!([of("shop.org"), of("shop.example.com")], [[Warning], [Info]]);
+    assert_eq!([of("myexample.com"), of("shop.example.com")], [[Warning], [Info]]);
 }

@@ -281,3 +281,11 @@ fn a_second_list_of_variables_blocks() {
     };
     assert_eq!([of("imagePullSecrets"), of("env")], [Warning, Error]);
 }
+
+#[test]
+fn a_manifest_that_is_called_values_is_still_read_by_kustomize() {
+    let text = "kind: ConfigMap\napiVersion: v1\ndata:\n  a: b\n  a: c\n";
+    let files = [("./values.yaml", text), ("./kustomization.yaml", "resources: [values.yaml]\n")];
+    let estate = Estate::read(files.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    assert_eq!(estate.below(&[".".to_owned()]).problems[0].level, Error);
+}

@@ -47,7 +47,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
         // Kustomize does not read the values of a chart, even if it lists them.
-        let is_values = split(&source.name).1.starts_with("values") && !source.text.contains("\nkind:");
+        let is_values =
+            split(&source.name).1.starts_with("values") && !source.text.lines().any(|line| line.starts_with("kind:"));
         let is_lenient = is_values || !strict.contains(&span.file) && !places.is_built(span.file);
         let is_served = names_production(&source.name) || purposes.says_production(span.file);
         let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {

@@ -7,7 +7,7 @@
 //! Files count together only if they name one address for the master and lie at the same depth.
 //! A quorum of 1 is a warning too: failovers work, but may start without need.
 //! In hand-written files the finding is at most a warning, because more sentinels may run elsewhere.
-//! If all sentinels watch 127.0.0.1, only an unreachable quorum is more than an info.
+//! If all sentinels watch 127.0.0.1, the finding is an info, unless the quorum cannot be reached.
 //!
 //! # Why it matters
 //! With a quorum of 1, an isolated sentinel declares a healthy master dead and asks the others to vote for a failover. With an
@@ -79,7 +79,11 @@ fn find_unsafe_sentinel_quorums(estate: &View<'_>, findings: &mut Vec<Diagnostic
             if quorum <= sentinels {
                 finding.level = Level::Warning;
                 if master.addresses.is_empty() {
-                    lower(&mut finding, Level::Info, "all sentinels watch their own host, so they run on one machine");
+                    lower(
+                        &mut finding,
+                        Level::Info,
+                        "all sentinels watch their own host, so they may share one machine",
+                    );
                 }
             }
             findings.push(finding);
