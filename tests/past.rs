@@ -147,6 +147,12 @@ fn a_baseline_holds_no_secret_and_is_no_input() {
     assert!(said.contains("2 files read\n"), "{said}");
 }
 
+#[cfg(unix)]
+#[test]
+fn a_baseline_without_an_end_is_refused() {
+    shell().run("check --files k8s --baseline /dev/zero").ends(2).says("larger than 64 MiB");
+}
+
 #[test]
 fn a_file_that_is_no_baseline_is_neither_obeyed_nor_written_over() {
     let shell = shell();

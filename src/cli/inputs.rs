@@ -53,9 +53,7 @@ fn directory(directory: &Path) -> Result<Vec<Decoded>, Failure> {
 /// Reads one file.
 pub fn one(file: &Path, directory: Option<String>) -> Result<Decoded, Failure> {
     let name = file.display().to_string();
-    let mut bytes = Vec::new();
-    let read = std::fs::File::open(file).and_then(|opened| opened.take(MOST).read_to_end(&mut bytes));
-    read.map_err(|error| {
+    let bytes = at_most(file, MOST).map_err(|error| {
         let failure = Failure::system("read", file, &error);
         match error.kind() {
             std::io::ErrorKind::NotFound => {
@@ -65,4 +63,11 @@ pub fn one(file: &Path, directory: Option<String>) -> Result<Decoded, Failure> {
         }
     })?;
     Ok(Decoded::new(name, bytes, directory))
+}
+
+/// The first bytes of a file. A device has no end, so nothing that a user names is read without a limit.
+pub fn at_most(file: &Path, most: u64) -> std::io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    std::fs::File::open(file)?.take(most).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }

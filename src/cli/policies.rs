@@ -1,7 +1,6 @@
 //! The files of the users' own rules, read: policies, and what they see as data.
 
 use std::collections::BTreeSet;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use super::Failure;
@@ -119,9 +118,8 @@ fn below(path: &Path, endings: &[&str]) -> Result<Vec<PathBuf>, Failure> {
 /// A file as text: at most a megabyte, and all of them together not more than is left.
 fn text(file: &Path, left: &mut u64) -> Result<String, Failure> {
     let most = limits::FILE_BYTES.min(*left);
-    let mut bytes = Vec::new();
-    let read = std::fs::File::open(file).and_then(|opened| opened.take(most + 1).read_to_end(&mut bytes));
-    let read = read.map_err(|error| Failure::system("read", file, &error))? as u64;
+    let bytes = super::inputs::at_most(file, most + 1).map_err(|error| Failure::system("read", file, &error))?;
+    let read = bytes.len() as u64;
     if read > most {
         return Err(Failure::new(format!("{}: the size limit for policies is exceeded", file.display()))
             .hint("the limits are 1 MiB per file and 16 MiB in total"));

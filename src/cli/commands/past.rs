@@ -4,15 +4,18 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 
 use crate::blueprint::raw::PolicyLevel;
-use crate::cli::Failure;
 use crate::cli::args::Check;
 use crate::cli::output::Output;
 use crate::cli::paths::{beside, joined, plain};
+use crate::cli::{Failure, inputs};
 use crate::diagnostics::{Diagnostic, Level, Past};
 use crate::document::{Document, text};
 use crate::report::one_line;
 use crate::rules::baseline::{self, Baseline, Broken, Entry, Held, Run};
 use crate::rules::policy;
+
+/// The size limit of a baseline. It holds about half a million findings.
+const BYTES: u64 = 64 << 20;
 
 /// What was found in one run, with the texts that it was found in.
 pub(super) struct Part<'a> {
@@ -285,7 +288,12 @@ impl File {
     }
 
     fn text(&self) -> Result<String, Failure> {
-        let bytes = std::fs::read(&self.path).map_err(|error| Failure::system("read", &self.path, &error))?;
+        let bytes =
+            inputs::at_most(&self.path, BYTES + 1).map_err(|error| Failure::system("read", &self.path, &error))?;
+        if bytes.len() as u64 > BYTES {
+            return Err(Failure::new(format!("{} is larger than 64 MiB", self.shown))
+                .hint("name the file that `--write-baseline` wrote"));
+        }
         text::decode(bytes)
             .map_err(|_| Failure::new(format!("{}: this is not a baseline: it is not a text file", self.shown)))
     }
