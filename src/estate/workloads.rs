@@ -225,6 +225,11 @@ impl<'a> Workload<'a> {
         }
     }
 
+    /// Whether it is scaled to zero. KEDA can scale a workload up from there, so one with an autoscaler does not count.
+    pub fn is_stopped(&self) -> bool {
+        self.scaler.is_none() && self.most().is_some_and(|most| most.count == 0)
+    }
+
     /// The required terms of its pod anti-affinity.
     pub fn required(&self) -> impl Iterator<Item = &'a Node> {
         let path = ["spec", "affinity", "podAntiAffinity", "requiredDuringSchedulingIgnoredDuringExecution"];

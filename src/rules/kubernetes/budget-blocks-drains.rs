@@ -54,51 +54,55 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
     let all = workloads(estate);
     // A Rollout runs the pods of a Deployment that is scaled to zero.
     let may_be_idle = of_kind(estate, "Rollout").next().is_none();
-    let stopped: Vec<_> = all.iter().filter(|own| may_be_idle && is_stopped(own)).collect();
-    for budget in of_kind(estate, "PodDisruptionBudget") {
-        let Some(mut found) = never(budget).or_else(|| none_left(estate, budget, all)) else { continue };
-        if is_idle(budget, &stopped, all) {
+    let budgets: Vec<Object<'_>> = of_kind(estate, "PodDisruptionBudget").collect();
+    let covering = covering(&budgets, all);
+    let mut picked = vec![Vec::new(); budgets.len()];
+    for (workload, numbers) in all.iter().zip(&covering) {
+        numbers.iter().for_each(|number| picked[*number].push(workload));
+    }
+    for (budget, picked) in budgets.iter().zip(picked) {
+        let Some(mut found) = never(*budget).or_else(|| none_left(estate, *budget, &picked)) else { continue };
+        if may_be_idle && !picked.is_empty() && picked.iter().all(|own| own.is_stopped()) {
             lower(&mut found, Level::Info, "its workloads run no pods");
         }
         findings.push(found);
     }
-    twice(estate, all, findings);
+    twice(estate, &budgets, &covering, findings);
 }
 
-fn is_stopped(workload: &Workload<'_>) -> bool {
-    workload.scaler.is_none() && workload.most().is_some_and(|most| most.count == 0)
+fn selector_of(budget: Object<'_>) -> Option<&Node> {
+    at(budget.node, &["spec", "selector"]).filter(|selector| !selector.is_null())
 }
 
-/// Whether all workloads of a budget are scaled to zero.
-fn is_idle(budget: Object<'_>, stopped: &[&Workload<'_>], all: &[Workload<'_>]) -> bool {
-    let Some(selector) = at(budget.node, &["spec", "selector"]) else { return false };
-    let is_picked = |own: &Workload<'_>| own.object.namespace() == budget.namespace() && own.picked(selector);
-    stopped.iter().any(|own| is_picked(own)) && all.iter().filter(|own| is_picked(own)).all(is_stopped)
-}
-
-/// Second budgets for the same pods. One of the same name is the same budget, as another overlay writes it.
-fn twice(estate: &View<'_>, all: &[Workload<'_>], findings: &mut Vec<Diagnostic>) {
-    let mut budgets: BTreeMap<&str, Vec<(Object<'_>, &Node)>> = BTreeMap::new();
-    for budget in of_kind(estate, "PodDisruptionBudget") {
-        // Before policy/v1 an empty selector picked nobody.
-        if text_at(budget.node, &["apiVersion"]) != Some("policy/v1") {
-            continue;
-        }
-        if let Some(selector) = at(budget.node, &["spec", "selector"]).filter(|selector| selector.map().is_some()) {
-            budgets.entry(budget.namespace()).or_default().push((budget, selector));
-        }
+/// For each workload, the numbers of the budgets that select its pods.
+fn covering(budgets: &[Object<'_>], all: &[Workload<'_>]) -> Vec<Vec<usize>> {
+    let mut by_namespace: BTreeMap<&str, Vec<(usize, &Node)>> = BTreeMap::new();
+    for (number, budget) in budgets.iter().enumerate() {
+        by_namespace.entry(budget.namespace()).or_default().extend(selector_of(*budget).map(|own| (number, own)));
     }
-    let indexed = budgets.into_iter().map(|(namespace, here)| {
+    let indexed = by_namespace.into_iter().map(|(namespace, here)| {
         let selectors: Vec<_> = here.iter().map(|(_, selector)| Some(Selector::Labels(selector))).collect();
         (namespace, (BySelector::of(&selectors), here))
     });
-    let budgets: BTreeMap<&str, (BySelector<'_>, Vec<_>)> = indexed.collect();
+    let indexed: BTreeMap<_, _> = indexed.collect();
+    let numbers = |workload: &Workload<'_>| {
+        let Some((index, here)) = indexed.get(workload.object.namespace()) else { return Vec::new() };
+        let near = index.fitting(&workload.labels).into_iter().map(|at| here[at]);
+        near.filter(|(_, selector)| workload.picked(selector)).map(|(number, _)| number).collect()
+    };
+    all.iter().map(numbers).collect()
+}
+
+/// Second budgets for the same pods. One of the same name is the same budget, as another overlay writes it.
+fn twice(estate: &View<'_>, budgets: &[Object<'_>], covering: &[Vec<usize>], findings: &mut Vec<Diagnostic>) {
+    // Before policy/v1 an empty selector picked nobody.
+    let is_current = |budget: &Object<'_>| {
+        text_at(budget.node, &["apiVersion"]) == Some("policy/v1") && selector_of(*budget).and_then(Node::map).is_some()
+    };
     let scopes = LazyCell::new(|| Kustomize::of(estate).scopes());
     let mut said: BTreeSet<(&str, &str)> = BTreeSet::new();
-    for workload in all {
-        let Some((selecting, here)) = budgets.get(workload.object.namespace()) else { continue };
-        let near = selecting.fitting(&workload.labels).into_iter().filter_map(|number| here.get(number));
-        let mut picking = near.filter(|(_, selector)| workload.picked(selector)).map(|(budget, _)| *budget);
+    for (workload, numbers) in workloads(estate).iter().zip(covering) {
+        let mut picking = numbers.iter().map(|number| budgets[*number]).filter(is_current);
         let Some(first) = picking.next() else { continue };
         for second in picking.filter(|second| second.name() != first.name()) {
             if !said.insert((second.namespace(), second.name())) {
@@ -143,16 +147,13 @@ fn never(budget: Object<'_>) -> Option<Diagnostic> {
 }
 
 /// What leaves nothing of the pods that always run.
-fn none_left(estate: &Estate, budget: Object<'_>, all: &[Workload<'_>]) -> Option<Diagnostic> {
+fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> Option<Diagnostic> {
     let node = at(budget.node, &["spec", "minAvailable"])?;
     let share = Share::of(node)?;
-    let selector = at(budget.node, &["spec", "selector"]).filter(|selector| !selector.is_null())?;
+    let selector = selector_of(budget)?;
     let mut found = RULE.finding(Place::Span(node.span), format!("budget `{}` allows no eviction", shown(budget)));
     let mut count: i64 = 0;
-    for workload in all.iter().filter(|workload| workload.object.namespace() == budget.namespace()) {
-        if !workload.picked(selector) {
-            continue;
-        }
+    for workload in picked {
         let least = workload.least()?;
         count = count.saturating_add(least.count);
         found = found.also(least.place, least.what);
@@ -167,16 +168,15 @@ fn none_left(estate: &Estate, budget: Object<'_>, all: &[Workload<'_>]) -> Optio
             "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends (X-K8-10)"
         ))
         .fix(FIX);
-    let picked = || all.iter().filter(|own| own.object.namespace() == budget.namespace() && own.picked(selector));
     let is_fitted = |rollout: Object<'_>| {
         let labels = texts(at(rollout.node, &["spec", "selector", "matchLabels"]));
         let name = text_at(rollout.node, &["spec", "workloadRef", "name"]);
-        Selector::Labels(selector).picks(&labels) || picked().any(|own| Some(own.object.name()) == name)
+        Selector::Labels(selector).picks(&labels) || picked.iter().any(|own| Some(own.object.name()) == name)
     };
     if of_kind(estate, "Rollout").any(|rollout| may_share(rollout, budget) && is_fitted(rollout)) {
         lower(&mut found, Level::Info, "a Rollout runs more of these pods");
     } else if !estate.is_whole()
-        && picked().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
+        && picked.iter().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
     {
         lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
     }

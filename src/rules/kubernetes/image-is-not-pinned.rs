@@ -126,10 +126,9 @@ fn is_set_by(estate: &Estate, commands: &[String], object: Object<'_>, image: &N
         || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }
 
-/// Whether an object starts no pods. KEDA can scale a workload up from zero.
+/// Whether an object starts no pods.
 fn is_switched_off(object: Object<'_>, workload: Option<&Workload<'_>>) -> bool {
-    text_at(object.node, &["spec", "suspend"]) == Some("true")
-        || workload.filter(|own| own.scaler.is_none()).and_then(Workload::most).is_some_and(|most| most.count == 0)
+    text_at(object.node, &["spec", "suspend"]) == Some("true") || workload.is_some_and(Workload::is_stopped)
 }
 
 /// Whether all that a container does is `kubectl wait`, which any version can.
