@@ -338,3 +338,19 @@ fn the_certificate_of_a_reserved_name_is_the_business_of_who_adopts_it() {
     let of = |host| below(".", "AL011", &[("a.yml", alerts), ("prod/b.yaml", &ingress(host))]);
     assert_eq!([of("myexample.com"), of("shop.example.com")], [[Warning], [Info]]);
 }
+
+#[test]
+fn a_name_that_ends_in_test_marks_a_file_for_development() {
+    let of = |name| below(".", "K8109", &[(name, OLD)]);
+    assert_eq!(["app-test.yaml", "contest.yaml"].map(of), [[Warning], [Error]]);
+}
+
+#[test]
+fn the_timeout_of_an_ingress_counts_only_in_files_that_are_named() {
+    let text = web(3, "", "")
+        + "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, \
+           metadata: {name: a, annotations: {nginx.ingress.kubernetes.io/proxy-read-timeout: '120'}}, \
+           spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}";
+    let files = [("prod/a.yaml", text.as_str())];
+    assert_eq!([below(".", "K8021", &files), levels("K8021", &files)], [[Info], [Warning]]);
+}

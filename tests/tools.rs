@@ -238,6 +238,30 @@ fn a_budget_may_block_drains_on_purpose() {
 }
 
 #[test]
+fn a_budget_of_another_project_blocks_no_update() {
+    let both = format!("{}---\n{BUDGET}", web(2, "", ""));
+    assert_eq!(["vendor/a.yaml", "shop/a.yaml"].map(|name| levels("K8008", &[(name, &both)])), [[Warning], [Error]]);
+}
+
+#[test]
+fn a_variant_may_use_the_service_of_another_directory() {
+    let both = format!("{}---\n{}", web(2, "", ""), ingress("", "webb", 80));
+    assert_eq!(["canary/a.yaml", "shop/a.yaml"].map(|name| levels("K8040", &[(name, &both)])), [[Warning], [Error]]);
+}
+
+#[test]
+fn an_overlay_may_mend_the_range_of_an_autoscaler() {
+    let scaler = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, \
+                  spec: {scaleTargetRef: {kind: Deployment, name: web}, minReplicas: 5, maxReplicas: 3}}";
+    for (key, level) in [("maxReplicas", Info), ("behavior", Error)] {
+        let list = format!(
+            "resources: [a.yaml]\npatches: [{{target: {{name: web}}, patch: '[{{op: add, path: /spec/{key}, value: 9}}]'}}]"
+        );
+        assert_eq!(levels("K8112", &[("a.yaml", scaler), ("kustomization.yaml", &list)]), [level], "{key}");
+    }
+}
+
+#[test]
 fn a_kustomization_may_repeat_a_line() {
     let of = |second| {
         let text = format!("namespace: a\nresources: []\nnamespace: {second}\n");

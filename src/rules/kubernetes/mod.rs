@@ -64,6 +64,7 @@ family! {
     "api-version-is-gone.rs" => api_version_is_gone,
     "kind-is-unknown.rs" => kind_is_unknown,
     "number-became-a-float.rs" => number_became_a_float,
+    "autoscaler-range-is-empty.rs" => autoscaler_range_is_empty,
 }
 
 /// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.

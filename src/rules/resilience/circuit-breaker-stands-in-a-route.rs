@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! `outlierDetection` appears anywhere in a VirtualService, or in a DestinationRule next to `trafficPolicy` instead of inside it.
-//! The rule checks hand-written files.
+//! The rule also finds `circuitBreaker` in either kind, because Istio has no field of that name. It checks hand-written files.
 //!
 //! # Why it matters
 //! The field is unknown there, so the API server drops it or rejects the object. Failing pods are never ejected.
@@ -22,7 +22,8 @@
 //! F-IS-01: Istio, destination_rule.proto and virtual_service.proto.
 
 use super::mesh::{entries, of_istio};
-use crate::rules::kubernetes::objects::at;
+use crate::document::node::Entry;
+use crate::rules::kubernetes::objects::{Object, at};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -61,4 +62,23 @@ fn find_misplaced_breakers(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }),
         );
     }
+    findings.extend(invented_breakers(estate));
+}
+
+/// Istio's documentation speaks of circuit breakers, so people write a field of that name.
+fn invented_breakers(estate: &View<'_>) -> Vec<Diagnostic> {
+    let objects = of_istio(estate, "DestinationRule").chain(of_istio(estate, "VirtualService"));
+    let specs = objects.filter_map(|object| Some((object, object.node.get("spec")?)));
+    let written = specs.flat_map(|(object, spec)| {
+        // A label of a subset or a header may have any name, but its value is a text.
+        let blocks = entries(spec, "circuitBreaker").into_iter().filter(|entry| entry.value.map().is_some());
+        blocks.map(move |entry| (object, entry))
+    });
+    let finding = |(object, entry): (Object<'_>, &Entry)| {
+        RULE.finding(Place::Span(entry.key_span), format!("the circuit breaker of `{}` has no effect", object.name()))
+            .label("Istio has no such field")
+            .because("the API server drops an unknown field or rejects the object, and no pod is ejected (F-IS-01)")
+            .fix("write `outlierDetection` and `connectionPool` in the trafficPolicy of a DestinationRule")
+    };
+    written.map(finding).collect()
 }
