@@ -31,6 +31,8 @@ fn a_selector_may_match_pods_elsewhere() {
     assert_eq!(of("K8037", &service("next"), ("c.tpl", "")), [Warning]);
     assert_eq!(of("K8037", &service("next"), ("c.tpl", template)), []);
     assert_eq!(of("K8037", &service("web-svc"), ("kustomization.yaml", patch)), []);
+    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD lane=b")), [Info]);
+    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod -l app=web seen=yes")), [Error]);
     let policy =
         "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nspec: {podSelector: {matchLabels: {app: ledger}}}\n";
     assert_eq!(of("K8039", policy, ("c.tpl", "")), [Warning]);
@@ -43,6 +45,7 @@ fn a_provider_issues_no_words() {
         ("opsgenie_api_key: TOKEN", Info),
         ("slack_api_url: 'https://chat.invalid/services/ask-the-team'", Info),
         ("slack_api_url: 'https://chat.invalid/services/q7Zk2m9Xw4'", Error),
+        ("slack_api_url: 'https://chat.invalid/services/T0/B0/ourChatToken77'", Info),
         ("smtp_auth_password: q7Zk2EXAMPLE", Info),
         ("smtp_auth_password: ask-the-team", Error),
     ] {

@@ -81,7 +81,7 @@ fn workloads_in_directories_named_after_features_are_lessons() {
 fn grouped_lessons_and_numbered_units_are_courses() {
     let text = web(2, "resources: {}", "");
     let grouped = "a/pods a/jobs a/daemonsets b/nodeport b/headless c/probes c/secrets c/hpa";
-    for directories in [grouped, "day0 day1 Day-2 day_03-volumes"] {
+    for directories in [grouped, "day0 day1 Day-2 day_03-volumes", "lab1 lab2 lab3"] {
         let names: Vec<String> = directories.split(' ').map(|name| format!("{name}/a.yaml")).collect();
         let files: Vec<(&str, &str)> = names.iter().map(|name| (&**name, &*text)).collect();
         assert_eq!(levels("K8103", &files), vec![Level::Info; files.len()]);

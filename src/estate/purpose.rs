@@ -473,7 +473,7 @@ fn syllabus(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     objects(estate).map(|object| object.node.span.file).filter(|file| places.own(*file).starts_with(root)).collect()
 }
 
-/// The files in the numbered units of a course. Three units are too few: operators speak of day 0, day 1 and day 2.
+/// The files in the numbered units of a course. Three suffice only for a word of teaching: operators speak of day 0, 1 and 2.
 fn units(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     let is_unit = |name: &String| {
         // The word may follow the number of a larger part: `P2-Ch.03`.
@@ -488,7 +488,10 @@ fn units(estate: &Estate, places: &Places) -> BTreeSet<u32> {
             courses.entry(&path[..depth]).or_default().entry(&path[depth]).or_default().push(file);
         }
     }
-    courses.into_values().filter(|units| units.len() >= COURSE).flat_map(BTreeMap::into_values).flatten().collect()
+    let is_course = |units: &BTreeMap<&str, _>| {
+        units.len() >= COURSE || units.keys().filter(|name| has_word(name, "chapter lab lecture")).count() >= COURSE - 1
+    };
+    courses.into_values().filter(is_course).flat_map(BTreeMap::into_values).flatten().collect()
 }
 
 /// The files without a namespace in a collection of exercises. There, most workloads have neither a namespace nor resources, and

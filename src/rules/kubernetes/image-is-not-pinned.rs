@@ -198,7 +198,8 @@ fn replaced(estate: &Estate) -> Vec<&str> {
         kustomized.flat_map(|object| list_at(object.node, &["images"])).filter_map(|image| text_at(image, &["name"]));
     let skaffold = of_kind(estate, "Config")
         .filter(|object| text_at(object.node, &["apiVersion"]).is_some_and(|version| version.starts_with("skaffold/")));
-    let built = skaffold.flat_map(|object| list_at(object.node, &["build", "artifacts"]));
+    let profiles = skaffold.flat_map(|object| list_at(object.node, &["profiles"]).chain([object.node]));
+    let built = profiles.flat_map(|profile| list_at(profile, &["build", "artifacts"]));
     kustomized.chain(updated(estate)).chain(built.filter_map(|artifact| text_at(artifact, &["image"]))).collect()
 }
 

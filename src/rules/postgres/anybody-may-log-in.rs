@@ -8,8 +8,8 @@
 //! certificate must name the user (`clientcert=verify-full`). A placeholder for the address is an info, unless it names a network.
 //!
 //! # Why it matters
-//! `trust` does not authenticate the client. A client can log in as any user, such as `postgres`, and read, change or delete
-//! everything.
+//! `trust` does not authenticate the client. A client can log in as any user that the line admits. As `postgres`, it can read,
+//! change or delete everything.
 //!
 //! # Example
 //! ```text
@@ -61,10 +61,14 @@ fn found(line: &Node, text: &str) -> Option<Diagnostic> {
     let address = words.get(3)?;
     let is_one = is_one_host(address) || has("255.255.255.255");
     let level = if is_one { Level::Warning } else { RULE.level };
+    let why = match words.get(2) {
+        Some(user) if user != "all" => format!("a client can log in as `{}`", user.escape_debug()),
+        _ => "a client can log in as any user, including `postgres`".to_owned(),
+    };
     let mut finding = RULE
         .finding_as(level, Place::Span(line.span), "PostgreSQL accepts remote logins without a password")
         .label("`trust` asks for no password")
-        .because("a client can log in as any user, including `postgres`")
+        .because(why)
         .fix("write `scram-sha-256` instead of `trust`");
     if (has_gap(address) || is_variable_name(address))
         && !["/", "CIDR", "NET", "cidr", "net"].iter().any(|range| address.contains(range))

@@ -156,13 +156,14 @@ fn is_imitation(key: &str, text: &str) -> bool {
     const SAMPLES: [&str; 2] = ["EXAMPLE", "zWaf6XtpjIVZ"];
     let is_issued = ["_key", "token", "_url", "api_secret"].iter().any(|end| key.ends_with(end));
     let is_random = |run: &str| {
-        run.len() >= 20
-            || run.len() >= 8
-                && run
-                    .bytes()
-                    .skip(1)
-                    .any(|b| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase))
+        let is_mixed = |b: u8| b.is_ascii_digit() || b.is_ascii_uppercase() && run.contains(char::is_lowercase);
+        run.len() >= 20 || run.len() >= 8 && run.bytes().skip(1).any(is_mixed)
     };
+    // A webhook of Slack ends in random characters, which do not spell this word.
+    let last = text.rsplit(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default().to_ascii_lowercase();
+    if key.ends_with("_url") && last.contains("token") && text.contains("/services/") {
+        return true;
+    }
     SAMPLES.iter().any(|sample| text.contains(sample))
         // People choose a bearer token themselves.
         || is_issued && key != "bearer_token" && !text.split(|c: char| !c.is_ascii_alphanumeric()).any(is_random)
