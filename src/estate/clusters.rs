@@ -102,7 +102,9 @@ impl Estate {
     /// The directories that hold the same objects: children of one directory, by that directory.
     fn side_by_side(&self) -> BTreeMap<Vec<&str>, BTreeSet<Vec<&str>>> {
         let mut places: BTreeMap<Identity<'_>, BTreeSet<Vec<&str>>> = BTreeMap::new();
-        for file in self.files.iter().filter(|file| file.kind == Kind::Kubernetes) {
+        // A patch that sets an image looks whole, but it needs its base.
+        let patches = Kustomize::of(self).patching();
+        for file in self.files.iter().filter(|file| file.kind == Kind::Kubernetes && !patches.contains(&file.index)) {
             for object in file.documents.iter().filter(|object| is_whole(object)) {
                 places.entry(identity(object)).or_default().insert(self.directory(file));
             }

@@ -172,6 +172,7 @@ impl<'a> Cluster<'a> {
     pub fn read(estate: &'a Estate) -> Self {
         let (mut namespaces, mut labels) = (BTreeMap::<&str, Namespace<'_>>::new(), BTreeMap::new());
         let (mut open, mut parts, mut whole, mut patching) = (false, Vec::new(), BTreeSet::new(), Vec::new());
+        let patches = Kustomize::of(estate).patching();
         for object in objects(estate) {
             let Some(template) = object.template() else {
                 match object.kind() {
@@ -196,7 +197,9 @@ impl<'a> Cluster<'a> {
                 continue;
             };
             let pods = Pods { object, template, labels: texts(at(template, &["metadata", "labels"])) };
-            if estate.is_whole() || pods.containers().any(|container| container.get("image").is_some()) {
+            // A patch with labels still shows which pods may exist.
+            let is_patch = pods.labels.is_empty() && patches.contains(&object.node.span.file);
+            if estate.is_whole() || !is_patch && pods.containers().any(|container| container.get("image").is_some()) {
                 whole.insert((object.kind(), object.name()));
                 let namespace = namespaces.entry(object.namespace()).or_default();
                 namespace.labelled.add(namespace.pods.len(), &pods.labels);
