@@ -515,7 +515,7 @@ fn a_budget_without_pods_blocks_no_drain() {
     let budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a}, \
                   spec: {maxUnavailable: 0, selector: {matchLabels: {app: web}}}}";
     let of = |pods| levels("K8008", &[("a.yaml", &web(pods, "", "")), ("b.yaml", budget)]);
-    assert_eq!([of(1), of(0)], [[Error], [Info]]);
+    assert_eq!([of(2), of(0)], [[Error], [Info]]);
 }
 
 #[test]

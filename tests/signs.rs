@@ -354,3 +354,12 @@ fn the_timeout_of_an_ingress_counts_only_in_files_that_are_named() {
     let files = [("prod/a.yaml", text.as_str())];
     assert_eq!([below(".", "K8021", &files), levels("K8021", &files)], [[Info], [Warning]]);
 }
+
+#[test]
+fn a_hidden_credential_is_meant_to_be_missing() {
+    let of = |key: &str| {
+        let text = format!("{{apiVersion: v1, kind: ConfigMap, metadata: {{name: a}}, data: {{{key}: xxx}}}}");
+        below(".", "RD003", &[("a.yaml", &text)])
+    };
+    assert_eq!([of("API_TOKEN"), of("REGION")], [[Info], [Warning]]);
+}

@@ -137,7 +137,7 @@ fn advice_on_idle_and_small_workloads_is_an_info() {
     let moving = |pods| {
         web(pods, &format!("resources: {{requests: {{cpu: 1}}}}, {}", live(0)), "").replace("web:1", "web:latest")
     };
-    let database = |delay, image| web(1, &live(delay), "").replace("shop/web", image);
+    let database = |delay, image| web(1, &(live(delay) + ", volumeMounts: [{name: a}]"), "").replace("shop/web", image);
     let probed = |pods| web(pods, &(live(0) + ", readinessProbe: {exec: {command: [ok]}, periodSeconds: 60}"), "");
     let job = "apiVersion: batch/v1\nkind: CronJob\nspec:\n  suspend: true\n  \
                jobTemplate: {spec: {template: {spec: {containers: [{image: images.shop.org/job}]}}}}\n";
@@ -231,7 +231,7 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
         ("legacy-api/a.yaml", "legacy-api/kustomization.yaml", [Warning, Error]),
         ("prod/legacy-api/a.yaml", "notes", [Warning, Error]),
         ("gold/a.yaml", "notes", [Warning, Error]),
-        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Warning]),
+        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Info]),
         ("tool-0.8/deploy/a.yaml", "LICENSE", [Info, Error]),
         ("patches/a.yaml", "notes", [Info, Error]),
         ("dispatch/a.yaml", "notes", [Warning, Error]),
@@ -239,7 +239,11 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
         let files = [(name, &*text), (other, "resources: [a.yaml]\n")];
         assert_eq!(["K8103", "K8109"].map(|id| levels(id, &files)[0]), expected, "{name} {other}");
     }
-    assert_eq!(levels("K8109", &[("tool-0.8/examples/a.yaml", OLD), ("tool-0.8/LICENSE", "")]), [Info]);
+    let listed = |name: &str| {
+        let list = format!("resources: [{name}]");
+        levels("K8109", &[(name, OLD), ("tool-0.8/LICENSE", ""), ("kustomization.yaml", &list)])
+    };
+    assert_eq!([listed("tool-0.8/examples/a.yaml"), listed("tool-0.8/deploy/a.yaml")], [[Info], [Warning]]);
 }
 
 #[test]
@@ -492,4 +496,39 @@ fn a_duplicate_key_in_patronis_file_is_an_error_only_if_it_loses_a_block() {
         |more: &str| format!("scope: a\nrestapi: {{listen: 'a:8008'}}\npostgresql:\n  listen: a:5432\n{more}");
     assert_eq!(of(&[("patroni.yml", &patroni("  listen: b:5432\n"))]), [Level::Warning]);
     assert_eq!(of(&[("patroni.yml", &patroni("postgresql:\n  data_dir: /a\n"))]), [Level::Error]);
+}
+
+#[test]
+fn comments_and_log_jobs_do_not_make_a_static_job_dynamic() {
+    let rule = "groups: [{name: a, rules: [{alert: Down, expr: 'up{job=\"api\"} == 0'}]}]";
+    let jobs = "scrape_configs:\n- job_name: api\n  static_configs: []\n  # dns_sd_configs: []\n- job_name: b\n  dns_sd_configs: []\n";
+    let logs = "scrape_configs:\n- job_name: api\n  docker_sd_configs: []\n";
+    assert_eq!(levels("AL001", &[("a.yml", rule), ("prometheus.yml", jobs), ("promtail.yml", logs)]), []);
+}
+
+#[test]
+fn the_text_of_a_stock_alert_is_mended_upstream() {
+    let of = |host: &str| {
+        let notes = format!("{{summary: '{{{{ $labels.job }}}}', runbook_url: 'https://{host}/a'}}");
+        levels(
+            "AL017",
+            &[(
+                "a.yml",
+                &format!("groups: [{{name: a, rules: [{{alert: A, expr: sum(a) > 1, annotations: {notes}}}]}}]"),
+            )],
+        )
+    };
+    assert_eq!([of("runbooks.prometheus-operator.dev"), of("wiki.example.org")], [[Level::Info], [Level::Warning]]);
+}
+
+#[test]
+fn a_database_is_judged_by_where_its_image_keeps_the_data() {
+    let probe = "livenessProbe: {exec: {command: [a]}}";
+    let mount = format!("{probe}, volumeMounts: [{{name: a, mountPath: /config}}]");
+    let of = |id, image, container: &str| {
+        let text = web(1, container, "volumes: [{name: a, hostPath: {path: /a}}]").replace("shop/web", image);
+        levels(id, &[("prod/a.yaml", &text)])
+    };
+    assert_eq!(["linuxserver/mariadb", "mariadb"].map(|image| of("K8101", image, &mount).len()), [0, 1]);
+    assert_eq!([probe, &mount].map(|own| of("K8017", "linuxserver/mariadb", own)), [[Level::Info], [Level::Warning]]);
 }

@@ -262,6 +262,42 @@ fn an_overlay_may_mend_the_range_of_an_autoscaler() {
 }
 
 #[test]
+fn a_patch_that_sets_an_image_keeps_the_labels_of_its_base() {
+    let patch = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, \
+                 spec: {template: {spec: {containers: [{name: web, image: 'shop/web:2'}]}}}}";
+    let of = |app: &str| {
+        let service = format!(
+            "{{apiVersion: v1, kind: Service, metadata: {{name: web}}, spec: {{selector: {{app: {app}}}, ports: [{{port: 81}}]}}}}"
+        );
+        let files = [
+            ("base/a.yaml", &*web(2, "", "")),
+            ("base/kustomization.yaml", "resources: [a.yaml]"),
+            ("live/a.yaml", patch),
+            ("live/b.yaml", &service),
+            ("live/kustomization.yaml", "resources: [../base]\npatches: [{path: a.yaml}, {path: b.yaml}]"),
+        ];
+        levels("K8037", &files).len()
+    };
+    assert_eq!([of("web"), of("wep")], [0, 1]);
+}
+
+#[test]
+fn a_budget_may_guard_a_single_pod() {
+    let budget = BUDGET.replace("minAvailable: 2", "maxUnavailable: 0");
+    let of = |pods| levels("K8008", &[("a.yaml", &web(pods, "", "")), ("b.yaml", &budget)]);
+    assert_eq!([of(1), of(2)], [[Warning], [Error]]);
+}
+
+#[test]
+fn a_script_may_set_the_image_from_a_variable() {
+    let pods = web(2, "resources: {}", "").replace("shop/web:1", "images.shop.org/web:latest");
+    let of = |script| levels("K8002", &[("prod/a.yaml", &pods), ("deploy.sh", script)]);
+    assert_eq!(of("kubectl set image deploy/web web=\"$IMAGE\""), [Info]);
+    assert_eq!(of("kubectl set image deploy/api api=\"$IMAGE\""), [Warning]);
+    assert_eq!(of("kubectl set image deploy/web web=$IMAGE:latest"), [Warning]);
+}
+
+#[test]
 fn a_kustomization_may_repeat_a_line() {
     let of = |second| {
         let text = format!("namespace: a\nresources: []\nnamespace: {second}\n");

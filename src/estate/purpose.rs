@@ -78,9 +78,9 @@ const COPIES: &str = ".bak .bck .bckp .bk .bkp .conf.backup .disabled .old .orig
 /// Commands that a note tells its reader to type.
 const COMMANDS: &str = "$ apt apt-get cat chmod chown dnf docker kubectl mkdir nano psql su sudo systemctl vi vim yum";
 /// Words that mark a course if they stand next to its subject. Alone, they may name a product: `course-shop`, `home lab`.
-const STUDY: &str = "bootcamp course courses lab labs learn learning practice study training";
+const STUDY: &str = "bootcamp course courses lab labs learn learning notes practice study training";
 /// The subjects of such courses.
-const SUBJECTS: &str = "devops docker k8s kubernetes patroni postgres postgresql prometheus redis sentinel";
+const SUBJECTS: &str = "devops docker istio k8s kubernetes patroni postgres postgresql prometheus redis sentinel";
 /// How an author says that a file is not for production.
 const DISCLAIMERS: [&str; 12] = [
     "demo only",

@@ -3,7 +3,8 @@
 //! # What it finds
 //! `$labels.NAME` (or `.Labels.NAME`) in a label or annotation of an alert whose expression, apart from its comparisons with
 //! numbers, is an aggregation that does not keep `NAME`. Rule files do not show the labels of a metric, so expressions without an
-//! aggregation are skipped. The rule reads hand-written rule files and PrometheusRule objects.
+//! aggregation are skipped. The rule reads hand-written rule files and PrometheusRule objects. The finding is an info in a stock
+//! alert of kube-prometheus.
 //!
 //! # Why it matters
 //! The label is empty, so the message reads "High error rate on ". Alertmanager cannot group or route by it either.
@@ -21,6 +22,7 @@
 //! R-AL-17.
 
 use crate::document::Node;
+use crate::estate::objects::text_at;
 use crate::estate::prometheus::Alert;
 use crate::estate::promql::{Expression, Kept};
 use crate::rules::prelude::*;
@@ -40,8 +42,8 @@ fn find_dropped_labels(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some((name, kept)) = aggregation(&alert.expression) else { continue };
         for text in texts(alert) {
             let Some(gone) = used(text).into_iter().find(|label| !keeps(kept, label)) else { continue };
-            findings.push(
-                RULE.finding(
+            let mut found = RULE
+                .finding(
                     Place::Span(text.span),
                     format!("`{}` uses the label `{gone}`, which its expression drops", alert.name),
                 )
@@ -54,10 +56,19 @@ fn find_dropped_labels(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     }
                     Kept::Without(_) => format!("leave `{gone}` out of `without`, or out of the text"),
                     _ => format!("write `{name} by ({gone})`, or leave the label out of the text"),
-                }),
-            );
+                });
+            if is_stock(alert) {
+                lower(&mut found, Level::Info, "kube-prometheus generates this alert, so the fix belongs there");
+            }
+            findings.push(found);
         }
     }
+}
+
+/// Whether an alert links to the runbooks of kube-prometheus.
+fn is_stock(alert: &Alert<'_>) -> bool {
+    let runbook = text_at(alert.node, &["annotations", "runbook_url"]).unwrap_or_default();
+    ["runbooks.prometheus-operator.dev/", "/kube-prometheus/wiki/"].iter().any(|place| runbook.contains(place))
 }
 
 /// The aggregation whose labels an expression has: what its comparisons with numbers are about.

@@ -93,11 +93,13 @@ fn has_another(expression: &Expression, name: &str, known: &BTreeSet<&str>) -> b
         && expression.series().any(|other| exporter(&other.name) == exporter(name) && known.contains(&*other.name))
 }
 
-/// The nearest name of the same exporter, as a fix.
+/// The name of the same exporter with the same words, or else the nearest, as a fix.
 fn instead(name: &str, known: &BTreeSet<&str>) -> String {
     let start = CLOSED.iter().map(|(start, _)| *start).find(|start| name.starts_with(start)).unwrap_or_default();
     let of_exporter = known.iter().copied().filter(|other| other.starts_with(start));
-    nearest(name, of_exporter).map_or_else(
+    let words = |name| str::split(name, '_').collect::<BTreeSet<_>>();
+    let reordered = of_exporter.clone().find(|other| words(*other) == words(name));
+    reordered.or_else(|| nearest(name, of_exporter)).map_or_else(
         || "look up its current name in the exporter's /metrics output".to_owned(),
         |near| format!("did you mean `{near}`?"),
     )
@@ -127,6 +129,12 @@ mod tests {
     use std::path::Path;
 
     use super::{CLOSED, METRICS};
+
+    #[test]
+    fn words_in_another_order_come_before_a_similar_spelling() {
+        let fix = super::instead("kube_deployment_status_available_replicas", &METRICS.lines().collect());
+        assert_eq!(fix, "did you mean `kube_deployment_status_replicas_available`?");
+    }
 
     #[test]
     fn the_list_is_that_of_the_catalogue() {

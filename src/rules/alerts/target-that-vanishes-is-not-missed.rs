@@ -48,7 +48,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     let alerts = estate.alerts();
     let counted: Vec<Option<&str>> = alerts.iter().flat_map(|alert| counted(&alert.expression)).collect();
     let scraping = estate.containing("scrape_configs:").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
-    let configurations: Vec<_> = scraping.map(|(source, file)| (file, source.text.contains("_sd_configs:"))).collect();
+    let configurations: Vec<_> = scraping.map(|(source, file)| (file, discovers(&source.text))).collect();
     let (jobs, listed) = (jobs(estate), estate.containing(" staticConfig"));
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
@@ -101,10 +101,15 @@ fn is_beside_fixed(estate: &View<'_>, configurations: &[(u32, bool)], file: u32)
         && estate.objects("PrometheusRule").all(|rule| rule.span.file != file)
 }
 
-/// The name of each scrape job, and whether its targets are written down.
+/// Whether a text discovers targets outside its comments.
+fn discovers(text: &str) -> bool {
+    text.lines().any(|line| line.contains("_sd_configs:") && !line.trim_start().starts_with('#'))
+}
+
+/// The name of each scrape job, and whether its targets are written down. Promtail has jobs too, but they collect logs.
 fn jobs(estate: &Estate) -> Vec<(&str, bool)> {
-    let jobs =
-        estate.containing("- job_name:").into_iter().flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
+    let jobs = estate.containing("- job_name:").into_iter().filter(|(source, _)| !source.name.contains("promtail"));
+    let jobs = jobs.flat_map(|(source, _)| source.text.split("- job_name:").skip(1));
     let lists = |job: &str| {
         job.lines()
             .take_while(|line| !line.starts_with(char::is_alphabetic))
@@ -112,7 +117,7 @@ fn jobs(estate: &Estate) -> Vec<(&str, bool)> {
     };
     jobs.filter_map(|job| {
         let name = job.split_whitespace().next()?.trim_matches(['"', '\'']);
-        Some((name, lists(job) && !job.contains("_sd_configs:")))
+        Some((name, lists(job) && !discovers(job)))
     })
     .collect()
 }

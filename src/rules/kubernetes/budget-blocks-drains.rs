@@ -8,7 +8,8 @@
 //! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
 //! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
 //! such pods too, if its workloads are scaled to zero, or if two budgets may get different namespaces, labels or clusters.
-//! The finding is also a warning in a vendored file, or if a comment in the budget calls it deliberate or intentional.
+//! The finding is also a warning in a vendored file, if a comment in the budget calls it deliberate or intentional, or if
+//! `maxUnavailable: 0` guards a single pod.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -64,10 +65,22 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
         let Some(mut found) = never(*budget).or_else(|| none_left(estate, *budget, &picked)) else { continue };
         if may_be_idle && !picked.is_empty() && picked.iter().all(|own| own.is_stopped()) {
             lower(&mut found, Level::Info, "its workloads run no pods");
+        } else if !estate.is_whole() && guards_one_pod(*budget, &picked) {
+            lower(
+                &mut found,
+                Level::Warning,
+                "Kubernetes documents this budget for a single pod that people move by hand",
+            );
         }
         findings.push(found);
     }
     twice(estate, &budgets, &covering, findings);
+}
+
+/// Whether a budget forbids every eviction in so many words, and covers one pod.
+fn guards_one_pod(budget: Object<'_>, picked: &[&Workload<'_>]) -> bool {
+    at(budget.node, &["spec", "maxUnavailable"]).and_then(Share::of) == Some(Share::Count(0))
+        && matches!(picked, [only] if only.most().is_some_and(|most| most.count == 1))
 }
 
 fn selector_of(budget: Object<'_>) -> Option<&Node> {

@@ -97,7 +97,13 @@ fn image_commands(estate: &Estate) -> Vec<String> {
             .skip(1)
             .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
     };
-    let pins = |line: &&str| (has_variable_tag(line) || names_by_variable(line)) && !line.trim_start().starts_with('#');
+    let has_variable_image = |line: &str| {
+        line.contains("set image ") && !line.contains(":latest") && line.replace(['"', '\\'], "").contains("=$")
+    };
+    let pins = |line: &&str| {
+        (has_variable_tag(line) || has_variable_image(line) || names_by_variable(line))
+            && !line.trim_start().starts_with('#')
+    };
     let commands = |text: &str| -> Vec<String> {
         // The action takes its images as an input, on a line of their own.
         let deploys = text.to_ascii_lowercase().contains("azure/k8s-deploy");

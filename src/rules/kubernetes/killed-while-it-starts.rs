@@ -133,6 +133,8 @@ fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diag
                     ));
             if patience >= SMALL_RECOVERY && !slow && !is_production(estate, object) {
                 lower(&mut found, Level::Info, "this is enough for a small database");
+            } else if patience > QUICK && store.is_some() && container.get("volumeMounts").is_none() {
+                lower(&mut found, Level::Info, "without a volume, the database starts empty and has no log to replay");
             }
             findings.push(found);
         }

@@ -105,7 +105,9 @@ pub fn calls<'c, 'a>(estate: &'a Estate, cluster: &'c Cluster<'a>) -> Vec<Call<'
             for address in addresses(name, &scalar.text) {
                 let Some(call) = call(&services, cluster, caller, node, &address) else { continue };
                 let own = caller.object.node.span;
-                if seen.insert((own.file, own.start, address.host.to_owned(), address.port)) {
+                // A URL and a host name may mean the same port.
+                let ports: Vec<i64> = call.callees.iter().map(|(_, port)| *port).collect();
+                if seen.insert((own.file, own.start, std::ptr::from_ref(call.service.node), ports)) {
                     calls.push(call);
                 }
             }

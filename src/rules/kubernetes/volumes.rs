@@ -112,7 +112,10 @@ impl Store {
         };
         let path = |mount: &'a Node| text_at(mount, &["mountPath"]).unwrap_or("?").trim_end_matches('/');
         let moved = list_at(container, &["env"]).find(|variable| text_at(variable, &["name"]) == Some("PGDATA"));
+        // The images of LinuxServer.io keep all their data there.
+        let has_own_place = text_at(container, &["image"]).is_some_and(|image| image.contains("linuxserver/"));
         let holds = |path: &str| match moved {
+            None if has_own_place => path == "/config" || below(path, "/config/databases"),
             Some(variable) => text_at(variable, &["value"]).is_some_and(|data| below(data, path)),
             None => self.directories.iter().any(|directory| below(path, directory) || below(directory, path)),
         };

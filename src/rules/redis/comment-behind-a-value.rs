@@ -3,7 +3,7 @@
 //! # What it finds
 //! A line of redis.conf or sentinel.conf with a `#` after a value, outside of quotes. The hash of a password in a `user` line
 //! (`#` and 64 hexadecimal digits) is not a comment.
-//! Neither is a `#` in a tag of a template (`{# … #}`) or in a placeholder (`#IP#`, `#${HASH}`). A file counts by its name only if
+//! Neither is a `#` in a tag of a template (`{# … #}`) or in a placeholder (`#IP#`, `#PRIMARY_IP`, `#${HASH}`). A file counts by its name only if
 //! it has a directive of Redis or Sentinel.
 //!
 //! # Why it matters
@@ -81,10 +81,11 @@ fn is_hash(text: &str) -> bool {
     text.starts_with(|c: char| !c.is_whitespace()) && word.len() == 64 && word.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
-/// Whether the text behind a `#` makes it a placeholder: `#IP#`, `#{port}`, or a hash that is filled in for a user.
+/// Whether the text behind a `#` makes it a placeholder: `#IP#`, `#PRIMARY_IP`, `#{port}`, or a hash that is filled in for a user.
 fn is_gap(text: &str, user: bool) -> bool {
     let word = text.split(char::is_whitespace).next().unwrap_or_default();
     word.ends_with('#') && word.contains(char::is_alphabetic)
+        || word.contains('_') && word.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
         || word.starts_with('{') && !word.starts_with("{{")
         || user && word.starts_with(['$', '{', '<', '%', '@'])
 }

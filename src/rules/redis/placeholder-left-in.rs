@@ -9,7 +9,8 @@
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
-//! In a directory, a manifest's value in angle brackets is an info: published manifests leave such gaps on purpose.
+//! In a directory, a manifest's value in angle brackets is an info: published manifests leave such gaps on purpose. So is a
+//! credential that is hidden by `xxx`.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
 //! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
@@ -82,8 +83,8 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             let is_form =
                 found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager || is_called_a_template(estate, file);
             for (key, node, mut found) in found {
-                let is_gap =
-                    file.kind == Kind::Kubernetes && text_at(node, &[]).is_some_and(|text| text.starts_with('<'));
+                let text = text_at(node, &[]).unwrap_or_default();
+                let is_gap = file.kind == Kind::Kubernetes && text.starts_with('<') || is_redacted(key, text);
                 if is_form || is_gap && estate.was_walked(file.index) || addresses_the_reader(estate, node) {
                     lower(&mut found, Level::Info, "the value looks meant to be filled in at installation");
                 } else if text_at(node, &[]).is_some_and(|text| text.trim().contains('\n')) {
@@ -97,6 +98,13 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
             }
         }
     }
+}
+
+/// Whether letters `x` stand in for a credential, which must not be in the file.
+fn is_redacted(key: &str, text: &str) -> bool {
+    let (key, text) = (key.to_ascii_lowercase(), text.to_ascii_lowercase());
+    text.contains("xxx")
+        && ["hook", "key", "password", "secret", "token"].iter().any(|word| key.contains(word) || text.contains(word))
 }
 
 /// Whether the comments at the top of a file call it a template. `helm template` only says where it came from.
