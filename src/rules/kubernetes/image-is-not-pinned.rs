@@ -98,7 +98,8 @@ fn image_commands(estate: &Estate) -> Vec<String> {
             .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
     };
     let has_variable_image = |line: &str| {
-        line.contains("set image ") && !line.contains(":latest") && line.replace(['"', '\\'], "").contains("=$")
+        let image = line.split_once("set image ").and_then(|(_, rest)| Some(rest.split_once('=')?.1));
+        image.is_some_and(|image| image.trim_start_matches(['"', '\\']).starts_with('$') && !image.contains(':'))
     };
     let pins = |line: &&str| {
         (has_variable_tag(line) || has_variable_image(line) || names_by_variable(line))
