@@ -349,3 +349,20 @@ fn a_manifest_that_is_called_values_is_still_read_by_kustomize() {
     let estate = Estate::read(files.map(|(name, text)| (name.to_owned(), text.to_owned())));
     assert_eq!(estate.below(&[".".to_owned()]).problems[0].level, Error);
 }
+
+#[test]
+fn the_command_may_supply_the_namespace_of_a_service() {
+    let other = web(1, "", "").replace("web", "wep");
+    let text = web(2, "", "").replacen("{name: web}", "{name: web, namespace: shop}", 1) + "---\n" + &other;
+    assert_eq!(levels("K8037", &[("a.yaml", &text)]), [Warning]);
+    let text = text.replace("{name: web}", "{name: web, namespace: default}");
+    assert_eq!(levels("K8037", &[("a.yaml", &text)]), [Error]);
+}
+
+#[test]
+fn no_apply_meets_a_peak_in_development() {
+    let text = web(2, "", "")
+        + "---\n{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, \
+           spec: {scaleTargetRef: {kind: Deployment, name: web}, maxReplicas: 9}}";
+    assert_eq!(["dev/a.yaml", "prod/a.yaml"].map(|name| levels("K8010", &[(name, &text)])), [[Info], [Error]]);
+}

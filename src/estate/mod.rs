@@ -15,6 +15,7 @@ mod kind;
 pub(crate) mod kustomize;
 pub(crate) mod mounts;
 pub(crate) mod objects;
+pub(crate) mod overlays;
 pub(crate) mod patches;
 pub(crate) mod placeholders;
 pub(crate) mod places;

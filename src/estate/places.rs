@@ -138,6 +138,11 @@ impl Places {
         self.built.contains_key(&file)
     }
 
+    /// The numbers of the builds that a file is part of.
+    pub fn builds(&self, file: u32) -> impl Iterator<Item = usize> {
+        self.built.get(&file).into_iter().flatten().copied()
+    }
+
     /// Whether a file is in a base that no overlay uses, although overlays use other bases.
     pub fn is_spare(&self, file: u32) -> bool {
         self.spare.contains(&file)

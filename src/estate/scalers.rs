@@ -68,6 +68,11 @@ impl<'a> Scaler<'a> {
         at(self.object.node, path).map_or_else(|| self.object.place(), |node| Place::Span(node.span))
     }
 
+    /// The keys of its minimum and its maximum.
+    pub const fn bounds(self) -> [&'static str; 2] {
+        [self.keys.least.0, self.keys.most.0]
+    }
+
     /// The pods that it keeps.
     pub fn least(self) -> Option<(i64, Place)> {
         let (key, default) = self.keys.least;

@@ -48,6 +48,8 @@ pub struct Workloads<'a> {
     /// What runs on and on, with its pod template.
     pub(crate) lasting: Vec<(Object<'a>, &'a Node)>,
     pub(crate) patches: Patches<'a>,
+    /// The autoscalers, by the kind and name of their target.
+    scaled: BTreeMap<(&'a str, &'a str), Vec<Scaler<'a>>>,
 }
 
 impl<'a> Workloads<'a> {
@@ -78,7 +80,13 @@ impl<'a> Workloads<'a> {
                 all.push(Workload { object, template, labels, scaler, resized });
             }
         }
-        Self { all, lasting, patches }
+        Self { all, lasting, patches, scaled }
+    }
+
+    /// The autoscalers that name a workload, in whatever namespace or build.
+    pub(crate) fn scalers_of<'s>(&'s self, workload: &Workload<'s>) -> &'s [Scaler<'s>] {
+        let scaled: &BTreeMap<(&str, &str), Vec<Scaler<'_>>> = &self.scaled;
+        scaled.get(&(workload.object.kind(), workload.object.name())).map(Vec::as_slice).unwrap_or_default()
     }
 
     /// Whether a JSON patch among the files replaces the API version of an object.

@@ -129,6 +129,8 @@ fn highest(id: &str, level: Level, purpose: Purpose) -> Level {
         // Vendored files run. The user chooses the controller and fills in the placeholders.
         Purpose::Vendored if !ADVICE.contains(&id) || matches!(id, "K8031" | "RD003") => Level::Error,
         _ if ADVICE.contains(&id) => Level::Info,
+        // A development environment has no peak load that an apply could meet.
+        Purpose::Development if id == "K8010" => Level::Info,
         // No number of sentinels survives the loss of the only host.
         Purpose::SingleHost if id == "RD025" => Level::Info,
         Purpose::Legacy | Purpose::Copied => Level::Warning,

@@ -7,7 +7,8 @@
 //! single-node volume.
 //!
 //! The finding is a warning in examples, tests and apparent demos (one pod, the default namespace, no Kustomization), and if
-//! an apply removes one pod at most. The rule skips fields that a kustomize patch in the files may change.
+//! an apply removes one pod at most. If one Kustomize overlay sets `replicas` to a number, the rule reports that line. It skips
+//! other patches of the field.
 //! It is also a warning if a Kustomization lists only one of the two objects, for a data store with one pod, and if you
 //! name a directory instead of the file.
 //! It is an info for an object that was exported from a cluster, because the autoscaler itself wrote that count.
@@ -31,9 +32,13 @@
 //! # Source
 //! F-K8-06: Kubernetes, Horizontal Pod Autoscaling, migrating to it.
 
+use std::collections::BTreeSet;
+
 use super::objects::{at, text_at};
 use super::volumes::{is_store, single};
-use super::workloads::{settled, shown, whole_number};
+use super::workloads::{Workload, settled, shown, whole_number, workloads};
+use crate::document::Span;
+use crate::estate::overlays::sizes;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -47,48 +52,66 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_replica_resets(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for workload in settled(estate, &["replicas"]) {
-        let Some(scaler) = workload.scaler else { continue };
-        let Some(node) = at(workload.object.node, &["spec", "replicas"]) else { continue };
-        let Some(replicas) = whole_number(node).filter(|replicas| *replicas > 0) else { continue };
-        let sample = estate.places().is_sample(workload.object.node.span.file);
-        if scaler.object.namespace() != workload.object.namespace()
-            || estate.places().is_input(node.span.file)
-            || single(estate, workload).is_some()
-            || [scaler.least(), scaler.most()]
-                .iter()
-                .all(|bound| bound.as_ref().is_some_and(|(count, _)| *count == replicas))
+    let written = settled(estate, &["replicas"]).filter_map(|workload| {
+        let scaler = workload.scaler.filter(|scaler| scaler.object.namespace() == workload.object.namespace())?;
+        let node = at(workload.object.node, &["spec", "replicas"])?;
+        Some((workload, (whole_number(node)?, node.span), [scaler.least(), scaler.most()]))
+    });
+    let patched = workloads(estate).iter().flat_map(|workload| {
+        sizes(estate.workloads(), estate.places(), workload).into_iter().filter_map(move |sized| {
+            Some((workload, (sized.replicas.value, sized.replicas.span), sized.range?.map(Some)))
+        })
+    });
+    // Several builds may share a patch, and a patch may repeat a whole workload.
+    let mut said = BTreeSet::new();
+    for (workload, (replicas, span), range) in written.chain(patched) {
+        let is_fixed = range.iter().all(|bound| bound.as_ref().is_some_and(|(count, _)| *count == replicas));
+        if replicas > 0
+            && !is_fixed
+            && !estate.places().is_input(span.file)
+            && single(estate, workload).is_none()
+            && said.insert((span.file, span.start, workload.object.name()))
         {
-            continue;
+            let [_, most] = range;
+            findings.push(reset(estate, workload, (replicas, span), most));
         }
-        let mut found = RULE
-            .finding(
-                Place::Span(node.span),
-                format!(
-                    "each apply sets `{}` back to {replicas} pod{}",
-                    shown(workload.object),
-                    if replicas == 1 { "" } else { "s" }
-                ),
-            )
-            .label("regardless of the load");
-        let homeless = text_at(workload.object.node, &["metadata", "namespace"]).is_none_or(|name| name == "default");
-        let is_close = scaler.most().is_some_and(|(most, _)| most <= replicas + 1);
-        if sample || is_close || replicas == 1 && homeless && !estate.places().is_built(node.span.file) {
-            found.level = Level::Warning;
-        }
-        if let Some((most, place)) = scaler.most() {
-            found = found.also(place, format!("the autoscaler may have started {most}"));
-        }
-        found = found
-            .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
-            .fix("remove `replicas`");
-        if replicas == 1 && is_store(workload) {
-            lower(&mut found, Level::Warning, "one pod is right for a store that does not replicate");
-            found = found.fix("remove the autoscaler, unless the store's pods form a cluster");
-        }
-        if at(workload.object.node, &["status", "observedGeneration"]).is_some() {
-            lower(&mut found, Level::Info, "the object was exported from a cluster, where it always has a count");
-        }
-        findings.push(found);
     }
+}
+
+fn reset(
+    estate: &View<'_>,
+    workload: &Workload<'_>,
+    (replicas, span): (i64, Span),
+    most: Option<(i64, Place)>,
+) -> Diagnostic {
+    let pods = if replicas == 1 { "pod" } else { "pods" };
+    let mut found = RULE
+        .finding(Place::Span(span), format!("each apply sets `{}` back to {replicas} {pods}", shown(workload.object)))
+        .label("regardless of the load")
+        .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
+        .fix("remove `replicas`");
+    let homeless = text_at(workload.object.node, &["metadata", "namespace"]).is_none_or(|name| name == "default");
+    let is_close = most.as_ref().is_some_and(|(most, _)| *most <= replicas + 1);
+    if estate.places().is_sample(span.file)
+        || is_close
+        || replicas == 1 && homeless && !estate.places().is_built(span.file)
+    {
+        found.level = Level::Warning;
+    }
+    if let Some((most, place)) = most {
+        found = found.also(place, format!("the autoscaler may have started {most}"));
+    }
+    if let Some(base) = at(workload.object.node, &["spec", "replicas"]).filter(|base| base.span != span) {
+        found = found
+            .also(Place::Span(base.span), "without the overlay, this count is applied")
+            .fix("remove `replicas` here and in the base, and set the autoscaler's minimum instead");
+    }
+    if replicas == 1 && is_store(workload) {
+        lower(&mut found, Level::Warning, "one pod is right for a store that does not replicate");
+        found = found.fix("remove the autoscaler, unless the store's pods form a cluster");
+    }
+    if at(workload.object.node, &["status", "observedGeneration"]).is_some() {
+        lower(&mut found, Level::Info, "the object was exported from a cluster, where it always has a count");
+    }
+    found
 }

@@ -5,8 +5,8 @@
 //! That number comes from `replicas` or the autoscalers' minimum. If the budget selects nothing in the files, or the number is
 //! unknown, the rule checks only the first two cases. It also reports a second budget that matches the same pod template.
 //!
-//! In a blueprint, validation rejects such a budget (BP016). The rule skips fields that a kustomize patch in the files may
-//! change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
+//! In a blueprint, validation rejects such a budget (BP016). If one Kustomize overlay sets `replicas` to a number, the rule uses
+//! that number. It skips other fields that a patch may change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
 //! such pods too, if its workloads are scaled to zero, or if two budgets may get different namespaces, labels or clusters.
 //! The finding is also a warning in a vendored file, if a comment in the budget calls it deliberate or intentional, or if
 //! `maxUnavailable: 0` guards a single pod.
@@ -34,9 +34,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::objects::{Object, at, may_share, of_kind, text_at, texts};
 use super::selector::{BySelector, Selector};
-use super::workloads::{Share, Workload, shown, workloads};
+use super::workloads::{Replicas, Share, Workload, shown, workloads};
 use crate::document::Node;
 use crate::estate::kustomize::Kustomize;
+use crate::estate::overlays::{Size, sizes};
+use crate::estate::patches::Count;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -62,7 +64,10 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
         numbers.iter().for_each(|number| picked[*number].push(workload));
     }
     for (budget, picked) in budgets.iter().zip(picked) {
-        let Some(mut found) = never(*budget).or_else(|| none_left(estate, *budget, &picked)) else { continue };
+        let Some(mut found) = never(*budget).or_else(|| none_left(estate, *budget, &picked)) else {
+            findings.extend(none_left_in_overlays(estate, *budget, &picked));
+            continue;
+        };
         if may_be_idle && !picked.is_empty() && picked.iter().all(|own| own.is_stopped()) {
             lower(&mut found, Level::Info, "its workloads run no pods");
         } else if !estate.is_whole() && guards_one_pod(*budget, &picked) {
@@ -161,26 +166,62 @@ fn never(budget: Object<'_>) -> Option<Diagnostic> {
 
 /// What leaves nothing of the pods that always run.
 fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> Option<Diagnostic> {
-    let node = at(budget.node, &["spec", "minAvailable"])?;
-    let share = Share::of(node)?;
-    let selector = selector_of(budget)?;
-    let mut found = RULE.finding(Place::Span(node.span), format!("budget `{}` allows no eviction", shown(budget)));
-    let mut count: i64 = 0;
-    for workload in picked {
-        let least = workload.least()?;
-        count = count.saturating_add(least.count);
-        found = found.also(least.place, least.what);
+    let least: Vec<Replicas> = picked.iter().map(|workload| workload.least()).collect::<Option<_>>()?;
+    let mut found = shortage(estate, budget, picked, least)?;
+    if !estate.is_whole()
+        && picked.iter().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
+    {
+        lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
     }
-    let left = share.up(count);
+    Some(found)
+}
+
+/// The same for each overlay that sets the count of the budget's only workload and leaves the budget alone.
+fn none_left_in_overlays(estate: &View<'_>, budget: Object<'_>, picked: &[&Workload<'_>]) -> Vec<Diagnostic> {
+    let [workload] = picked else { return Vec::new() };
+    let (all, places) = (estate.workloads(), estate.places());
+    let writers = all.patches.writers(budget, &["maxUnavailable", "minAvailable", "selector"]);
+    let writers = writers.chain(all.patches.writers(workload.object, &["selector"]));
+    let patched: BTreeSet<usize> = writers.flat_map(|list| places.builds(list)).collect();
+    let mut said = BTreeSet::new();
+    let finding = |sized: Size<'_>| {
+        let Count { value, span, files } = sized.replicas;
+        if value == 0 || patched.contains(&sized.build) || !files.contains(&budget.node.span.file) {
+            return None;
+        }
+        let least = match sized.range {
+            Some([(count, place), _]) => Replicas { count, place, what: "the autoscaler's minimum" },
+            None => Replicas { count: value, place: Place::Span(span), what: "the overlay's replica count" },
+        };
+        // The finding stands in the overlay, whose path says how much the environment matters.
+        let is_own = matches!(least.place, Place::Span(own) if !files.contains(&own.file) || own == span);
+        let mut found =
+            shortage(estate, budget, picked, vec![least]).filter(|_| said.insert((span.file, span.start)))?;
+        if is_own {
+            std::mem::swap(&mut found.primary, found.related.first_mut()?);
+        }
+        Some(found)
+    };
+    sizes(all, places, workload).into_iter().filter_map(finding).collect()
+}
+
+/// The finding for a budget that requires all of these pods.
+fn shortage(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>], least: Vec<Replicas>) -> Option<Diagnostic> {
+    let node = at(budget.node, &["spec", "minAvailable"])?;
+    let selector = selector_of(budget)?;
+    let count = least.iter().fold(0i64, |sum, own| sum.saturating_add(own.count));
+    let left = Share::of(node)?.up(count);
     if count == 0 || left < count {
         return None;
     }
-    let mut found = found
+    let found = RULE
+        .finding(Place::Span(node.span), format!("budget `{}` allows no eviction", shown(budget)))
         .label(if left == count { "all of them must stay".to_owned() } else { format!("{left} must stay") })
         .because(format!(
             "{count} healthy − {left} required leaves no pod to evict, so the drain of their nodes never ends (X-K8-10)"
         ))
         .fix(FIX);
+    let mut found = least.into_iter().fold(found, |found, own| found.also(own.place, own.what));
     let is_fitted = |rollout: Object<'_>| {
         let labels = texts(at(rollout.node, &["spec", "selector", "matchLabels"]));
         let name = text_at(rollout.node, &["spec", "workloadRef", "name"]);
@@ -188,10 +229,6 @@ fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> O
     };
     if of_kind(estate, "Rollout").any(|rollout| may_share(rollout, budget) && is_fitted(rollout)) {
         lower(&mut found, Level::Info, "a Rollout runs more of these pods");
-    } else if !estate.is_whole()
-        && picked.iter().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
-    {
-        lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
     }
     Some(found)
 }

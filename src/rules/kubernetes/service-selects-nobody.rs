@@ -9,7 +9,8 @@
 //! operator's custom resource, a patch without its base). It skips `kube-system` and similar namespaces, where the cluster runs
 //! its own pods.
 //! The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped if a template
-//! or a sibling directory has pods with these labels. It is an info if a script with `kubectl label pod` sets one of the labels.
+//! or a sibling directory has pods with these labels.
+//! It is a warning if the pods are in another namespace and one of the two objects names none. It is an info if a script with `kubectl label pod` sets one of the labels.
 //!
 //! # Why it matters
 //! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
@@ -29,8 +30,8 @@
 //! # Source
 //! R-K8-37: Kubernetes, Service, "Services with selectors".
 
-use super::objects::{at, of_kind, text_at};
-use super::services::{Picked, Selector, has_pods_elsewhere, selector};
+use super::objects::{at, may_share, of_kind, text_at};
+use super::services::{Picked, Pods, Selector, has_pods_elsewhere, selector};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -66,7 +67,20 @@ fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
                 service.namespace().escape_debug()
             ))
             .fix("select the labels that the template has");
-        if let Some((pods, has)) = cluster.nearest(service.namespace(), selector) {
+        let is_near = |pods: &&Pods<'_>| !estate.places().are_apart(pods.object.node.span.file, node.span.file);
+        if let Some(pods) = cluster.all().filter(|pods| selector.picks(&pods.labels)).find(is_near) {
+            let namespace = pods.object.namespace().escape_debug();
+            finding = finding
+                .also(pods.object.place(), format!("these pods match, but in namespace `{namespace}`"))
+                .fix("give the Service and the workload the same `metadata.namespace`");
+            if !estate.is_whole() && may_share(service, pods.object) {
+                lower(
+                    &mut finding,
+                    Level::Warning,
+                    "`kubectl --namespace` or Argo CD may supply the missing namespace",
+                );
+            }
+        } else if let Some((pods, has)) = cluster.nearest(service.namespace(), selector) {
             finding = finding.also(pods.object.place(), format!("the closest match: it {has}"));
         }
         let stem = service.name().trim_end_matches("-service").trim_end_matches("-svc");

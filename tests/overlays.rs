@@ -1,0 +1,82 @@
+//! Rules judge the replica count that a Kustomize overlay sets.
+
+use hagen::diagnostics::{Level, Place};
+use hagen::estate::Estate;
+use hagen::rules;
+
+use crate::brownfield::web;
+
+const BUDGET: &str = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, \
+                      spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}}";
+const SCALER: &str = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, \
+                      spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: 3, maxReplicas: 9}}";
+const PATCH: &str = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  replicas: 2\n";
+const TWO: &str = "replicas:\n- name: web\n  count: 2\n";
+
+/// The places of a rule's errors, for a base with three pods and these objects, and an overlay with these lines.
+fn errors(id: &str, objects: &[&str], overlay: &str) -> Vec<String> {
+    let files = [
+        ("base/web.yaml", web(3, "", "")),
+        ("base/more.yaml", objects.join("\n---\n")),
+        ("base/kustomization.yaml", "resources: [web.yaml, more.yaml]".to_owned()),
+        ("prod/patch.yaml", if overlay.contains("patch.yaml") { PATCH.to_owned() } else { String::new() }),
+        ("prod/kustomization.yaml", format!("resources: [../base]\n{overlay}")),
+    ];
+    let estate = Estate::read(files.clone().map(|(name, text)| (name.to_owned(), text)));
+    let found = rules::check_files(&estate).into_iter().filter(|found| found.id == id && found.level == Level::Error);
+    let place = |place| {
+        let Place::Span(span) = place else { panic!("no place in a file") };
+        let (name, text) = &files[span.file as usize];
+        format!("{name}:{}", text[..span.start as usize].matches('\n').count() + 1)
+    };
+    found.map(|found| place(found.primary.place)).collect()
+}
+
+fn inline(target: &str, operation: &str) -> String {
+    format!("- target: {{{target}}}\n  patch: |\n    - op: {operation}\n")
+}
+
+fn sets(kind: &str, key: &str, value: u32) -> String {
+    inline(&format!("kind: {kind}"), &format!("replace\n      path: /spec/{key}\n      value: {value}"))
+}
+
+#[test]
+fn every_way_to_set_the_count_is_reported_at_its_line() {
+    for (overlay, place) in [
+        (TWO.to_owned(), "prod/kustomization.yaml:4"),
+        ("patches: [{path: patch.yaml}]".to_owned(), "prod/patch.yaml:5"),
+        ("patchesStrategicMerge: [patch.yaml]".to_owned(), "prod/patch.yaml:5"),
+        (format!("patches:\n{}", sets("Deployment", "replicas", 2)), "prod/kustomization.yaml:6"),
+    ] {
+        assert_eq!(errors("K8008", &[BUDGET], &overlay), [place], "{overlay}");
+        assert_eq!(errors("K8010", &[SCALER], &overlay), [place], "{overlay}");
+    }
+}
+
+#[test]
+fn a_count_that_the_files_do_not_settle_gives_no_error() {
+    let two = "replace\n      path: /spec/replicas\n      value: 2";
+    for overlay in [
+        format!("patches:\n{}", inline("kind: Deployment", "remove\n      path: /spec/replicas")),
+        format!("patches:\n{}", inline("labelSelector: tier=batch", two)),
+        format!("patches:\n{}", inline("name: 'api-.*'", two)),
+        format!("{TWO}patches:\n{}", sets("Deployment", "replicas", 5)),
+        TWO.replace('2', "0"),
+        format!("{TWO}replicas: []\n"),
+    ] {
+        assert!(errors("K8008", &[BUDGET], &overlay).is_empty(), "{overlay}");
+        assert!(errors("K8010", &[SCALER], &overlay).is_empty(), "{overlay}");
+    }
+}
+
+#[test]
+fn the_overlay_may_adjust_the_autoscaler_or_the_budget() {
+    let with = |patches: &[String]| format!("{TWO}patches:\n{}", patches.concat());
+    let [least, most] = ["minReplicas", "maxReplicas"].map(|key| sets("HorizontalPodAutoscaler", key, 2));
+    let removed = "- patch: '{kind: HorizontalPodAutoscaler, metadata: {name: web}, $patch: delete}'\n".to_owned();
+    assert!(errors("K8010", &[SCALER], &with(&[least.clone(), most])).is_empty());
+    assert!(errors("K8010", &[SCALER], &with(&[removed])).is_empty());
+    assert_eq!(errors("K8010", &[SCALER], &with(&[least])).len(), 1);
+    assert!(errors("K8008", &[BUDGET, SCALER], TWO).is_empty());
+    assert!(errors("K8008", &[BUDGET], &with(&[sets("PodDisruptionBudget", "minAvailable", 1)])).is_empty());
+}
