@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::cli::Shell;
+use crate::cli::{Ran, Shell};
 use crate::support::small_base;
 
 const CHECK: &str = "check --files k8s --baseline old.txt";
@@ -145,6 +145,20 @@ fn a_baseline_holds_no_secret_and_is_no_input() {
     assert!(written.contains("PG022") && !written.contains("swordfish"), "{written}");
     let said = shell.run("check --files conf --baseline conf/old.yaml").ends(0).err;
     assert!(said.contains("2 files read\n"), "{said}");
+}
+
+#[test]
+fn piped_manifests_are_checked_and_have_a_baseline() {
+    let shell = Shell::new();
+    shell.write("built", crate::brownfield::OLD);
+    let piped = |line: &str| {
+        let input = std::fs::File::open(shell.path().join("built")).unwrap();
+        Ran::of(line, shell.command(line).stdin(input).output().unwrap())
+    };
+    piped("check --files -").ends(1).says("error[K8109]").says("--> -:1:");
+    piped("check --files - --baseline old.txt --write-baseline").ends(0);
+    piped("check --files - --baseline old.txt").ends(0).says("nothing new");
+    piped("check --files - --since HEAD").ends(2).says("use `--baseline`");
 }
 
 #[cfg(unix)]

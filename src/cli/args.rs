@@ -203,7 +203,8 @@ pub struct Check {
     pub environment: Option<String>,
     /// Check hand-written files or whole directories instead of a blueprint. hagen reads Kubernetes manifests; the configuration of
     /// Patroni, PostgreSQL, etcd, PgBouncer, pgBackRest, Redis, HAProxy and Alertmanager; Prometheus rules; Route 53 batches; and
-    /// backup scripts and crontabs. You can name several: `--files a.yaml b.yaml`. Default: the paths in `.hagen.yaml`.
+    /// backup scripts and crontabs. You can name several: `--files a.yaml b.yaml`. `-` is standard input.
+    /// Default: the paths in `.hagen.yaml`.
     #[arg(long = "files", id = "from", value_name = "PATH", num_args = 0.., conflicts_with_all = ["blueprint", "fix"])]
     pub files: Option<Vec<PathBuf>>,
     /// Treat the paths of `--files` as the changed files that a commit hook passes. hagen checks them together with the files around

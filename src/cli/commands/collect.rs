@@ -1,6 +1,7 @@
 //! Reads the hand-written files below the named paths, in their current state and at an earlier revision.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
 use std::path::{Component, Path, PathBuf};
 
 use super::past;
@@ -99,9 +100,15 @@ pub(super) fn collect(
     collected: &mut Collected,
     output: &mut Output,
 ) -> Result<(), Failure> {
+    if path.as_os_str() == "-" {
+        return collect_input(args, collected, output);
+    }
     if args.excluded.has(path) {
         output.note(&format!("{}: excluded, not checked", path.display()));
         return Ok(());
+    }
+    if path.exists() && !path.is_file() && !path.is_dir() {
+        output.note(&format!("{}: skipped, not a regular file; `--files -` reads a pipe", path.display()));
     }
     add_pipelines(path, args, collected);
     let visible = |entry: &walkdir::DirEntry| {
@@ -139,26 +146,51 @@ pub(super) fn collect(
             continue;
         }
         let bytes = std::fs::read(entry.path()).map_err(failed)?;
-        let encoding = Encoding::of(&bytes);
-        let text = match text::decode(bytes) {
-            Ok(text) => text,
-            Err(broken) if broken.text.contains('\0') => {
-                output.detail(&format!("{name}: skipped, not a text file"));
-                continue;
-            }
-            // Servers read comments in any encoding.
-            Err(broken) => {
-                let wanted = if encoding.is_wide() { "UTF-16 (which its first bytes indicate)" } else { "UTF-8" };
-                output.note(&format!("{name}: not {wanted} in some places; hagen reads the rest"));
-                broken.text
-            }
-        };
-        if encoding != Encoding::Utf8 {
-            collected.marked.push(collected.texts.len());
-        }
-        collected.texts.push((name, text));
+        add_text(name, bytes, collected, output);
     }
     Ok(())
+}
+
+/// Reads what another program pipes in, such as `helm template`.
+fn collect_input(args: &Check, collected: &mut Collected, output: &mut Output) -> Result<(), Failure> {
+    if args.since.is_some() {
+        return Err(
+            Failure::new("standard input has no earlier revision").hint("use `--baseline` instead of `--since`")
+        );
+    }
+    if !collected.seen.insert(PathBuf::from("-")) {
+        return Ok(());
+    }
+    let mut bytes = Vec::new();
+    let read = std::io::stdin().lock().take(BYTES + 1).read_to_end(&mut bytes);
+    if read.map_err(|error| Failure::new(format!("standard input: {error}")))? as u64 > BYTES {
+        return Err(
+            Failure::new("standard input is larger than 16 MiB").hint("write it to several files, and name those")
+        );
+    }
+    add_text("-".to_owned(), bytes, collected, output);
+    Ok(())
+}
+
+fn add_text(name: String, bytes: Vec<u8>, collected: &mut Collected, output: &mut Output) {
+    let encoding = Encoding::of(&bytes);
+    let text = match text::decode(bytes) {
+        Ok(text) => text,
+        Err(broken) if broken.text.contains('\0') => {
+            output.detail(&format!("{name}: skipped, not a text file"));
+            return;
+        }
+        // Servers read comments in any encoding.
+        Err(broken) => {
+            let wanted = if encoding.is_wide() { "UTF-16 (which its first bytes indicate)" } else { "UTF-8" };
+            output.note(&format!("{name}: not {wanted} in some places; hagen reads the rest"));
+            broken.text
+        }
+    };
+    if encoding != Encoding::Utf8 {
+        collected.marked.push(collected.texts.len());
+    }
+    collected.texts.push((name, text));
 }
 
 /// Reads the pipelines of GitHub and GitLab in a named directory and in those that a relative path leads through. They are hidden
