@@ -4,7 +4,7 @@ use hagen::diagnostics::{Level, Place};
 use hagen::estate::Estate;
 use hagen::rules;
 
-use crate::brownfield::web;
+use crate::brownfield::{levels, web};
 
 const BUDGET: &str = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, \
                       spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}}";
@@ -20,6 +20,7 @@ fn errors(id: &str, objects: &[&str], overlay: &str) -> Vec<String> {
         ("base/more.yaml", objects.join("\n---\n")),
         ("base/kustomization.yaml", "resources: [web.yaml, more.yaml]".to_owned()),
         ("prod/patch.yaml", if overlay.contains("patch.yaml") { PATCH.to_owned() } else { String::new() }),
+        ("prod/steps.yaml", "- {op: replace, path: /spec/replicas, value: 2}".to_owned()),
         ("prod/kustomization.yaml", format!("resources: [../base]\n{overlay}")),
     ];
     let estate = Estate::read(files.clone().map(|(name, text)| (name.to_owned(), text)));
@@ -45,6 +46,7 @@ fn every_way_to_set_the_count_is_reported_at_its_line() {
     for (overlay, place) in [
         (TWO.to_owned(), "prod/kustomization.yaml:4"),
         ("patches: [{path: patch.yaml}]".to_owned(), "prod/patch.yaml:5"),
+        ("patches: [{path: steps.yaml, target: {name: web, group: apps}}]".to_owned(), "prod/kustomization.yaml:2"),
         ("patchesStrategicMerge: [patch.yaml]".to_owned(), "prod/patch.yaml:5"),
         (format!("patches:\n{}", sets("Deployment", "replicas", 2)), "prod/kustomization.yaml:6"),
     ] {
@@ -61,6 +63,8 @@ fn a_count_that_the_files_do_not_settle_gives_no_error() {
         format!("patches:\n{}", inline("labelSelector: tier=batch", two)),
         format!("patches:\n{}", inline("name: 'api-.*'", two)),
         format!("{TWO}patches:\n{}", sets("Deployment", "replicas", 5)),
+        format!("patches:\n{}", inline("kind: Deployment, group: extensions", two)),
+        format!("{TWO}transformers: [count.yaml]\n"),
         TWO.replace('2', "0"),
         format!("{TWO}replicas: []\n"),
     ] {
@@ -79,4 +83,26 @@ fn the_overlay_may_adjust_the_autoscaler_or_the_budget() {
     assert_eq!(errors("K8010", &[SCALER], &with(&[least])).len(), 1);
     assert!(errors("K8008", &[BUDGET, SCALER], TWO).is_empty());
     assert!(errors("K8008", &[BUDGET], &with(&[sets("PodDisruptionBudget", "minAvailable", 1)])).is_empty());
+}
+
+#[test]
+fn an_overlay_may_invert_the_range_of_an_autoscaler() {
+    for (key, value) in [("minReplicas", 10), ("maxReplicas", 2)] {
+        let overlay = format!("patches:\n{}", sets("HorizontalPodAutoscaler", key, value));
+        assert_eq!(errors("K8112", &[SCALER], &overlay), ["prod/kustomization.yaml:6"], "{key}");
+    }
+}
+
+#[test]
+fn a_higher_layer_may_use_the_name_that_a_lower_one_made() {
+    let of = |rename: &str| {
+        let files = [
+            ("base/a.yaml", &*format!("{}---\n{BUDGET}", web(3, "", ""))),
+            ("base/kustomization.yaml", "resources: [a.yaml]"),
+            ("eu/kustomization.yaml", &format!("resources: [../base]\n{rename}{TWO}")),
+            ("prod/kustomization.yaml", "resources: [../eu]\nreplicas: [{name: eu-web, count: 4}]"),
+        ];
+        levels("K8008", &files).len()
+    };
+    assert_eq!([of("namePrefix: eu-\n"), of("")], [0, 1]);
 }

@@ -158,6 +158,7 @@ fn piped_manifests_are_checked_and_have_a_baseline() {
     piped("check --files -").ends(1).says("error[K8109]").says("--> -:1:");
     piped("check --files - --baseline old.txt --write-baseline").ends(0);
     piped("check --files - --baseline old.txt").ends(0).says("nothing new");
+    shell.run("check --files - built").ends(2).says("standard input is empty");
     piped("check --files - --since HEAD").ends(2).says("use `--baseline`");
 }
 

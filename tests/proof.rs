@@ -32,7 +32,7 @@ fn a_selector_may_match_pods_elsewhere() {
     assert_eq!(of("K8037", &service("next"), ("c.tpl", template)), []);
     assert_eq!(of("K8037", &service("web-svc"), ("kustomization.yaml", patch)), []);
     assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD lane=b")), [Info]);
-    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod -l app=web seen=yes")), [Error]);
+    assert_eq!(of("K8037", &service("web-svc"), ("c.sh", "kubectl label pod $POD app=parked")), [Error]);
     let policy =
         "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nspec: {podSelector: {matchLabels: {app: ledger}}}\n";
     assert_eq!(of("K8039", policy, ("c.tpl", "")), [Warning]);

@@ -231,7 +231,7 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
         ("legacy-api/a.yaml", "legacy-api/kustomization.yaml", [Warning, Error]),
         ("prod/legacy-api/a.yaml", "notes", [Warning, Error]),
         ("gold/a.yaml", "notes", [Warning, Error]),
-        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Info]),
+        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Warning]),
         ("tool-0.8/deploy/a.yaml", "LICENSE", [Info, Error]),
         ("patches/a.yaml", "notes", [Info, Error]),
         ("dispatch/a.yaml", "notes", [Warning, Error]),
@@ -531,4 +531,9 @@ fn a_database_is_judged_by_where_its_image_keeps_the_data() {
     };
     assert_eq!(["linuxserver/mariadb", "mariadb"].map(|image| of("K8101", image, &mount).len()), [0, 1]);
     assert_eq!([probe, &mount].map(|own| of("K8017", "linuxserver/mariadb", own)), [[Level::Info], [Level::Warning]]);
+}
+
+#[test]
+fn a_note_in_capitals_behind_a_value_is_no_placeholder() {
+    assert_eq!(levels("RD002", &[("redis.conf", "port 1\nmaxmemory 2gb #TODO_RAISE later\n")]), [Level::Error]);
 }

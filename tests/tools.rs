@@ -253,11 +253,11 @@ fn a_variant_may_use_the_service_of_another_directory() {
 fn an_overlay_may_mend_the_range_of_an_autoscaler() {
     let scaler = "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: web}, \
                   spec: {scaleTargetRef: {kind: Deployment, name: web}, minReplicas: 5, maxReplicas: 3}}";
-    for (key, level) in [("maxReplicas", Info), ("behavior", Error)] {
+    for (key, level) in [("maxReplicas", &[][..]), ("behavior", &[Error])] {
         let list = format!(
             "resources: [a.yaml]\npatches: [{{target: {{name: web}}, patch: '[{{op: add, path: /spec/{key}, value: 9}}]'}}]"
         );
-        assert_eq!(levels("K8112", &[("a.yaml", scaler), ("kustomization.yaml", &list)]), [level], "{key}");
+        assert_eq!(levels("K8112", &[("a.yaml", scaler), ("kustomization.yaml", &list)]), level, "{key}");
     }
 }
 

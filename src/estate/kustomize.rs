@@ -28,6 +28,20 @@ impl<'a> Kustomize<'a> {
         Self { estate, names, own }
     }
 
+    /// The Kustomizations whose effect cannot be matched by name: they have transformers, or they rename objects that another
+    /// Kustomization then takes.
+    pub fn indirect(&self) -> BTreeSet<u32> {
+        let having = |keys: &[&str]| -> BTreeSet<u32> {
+            let has_one = |object: &Object<'_>| keys.iter().any(|key| object.node.get(key).is_some());
+            self.own.iter().filter(|(_, objects)| objects.iter().any(has_one)).map(|(file, _)| *file).collect()
+        };
+        let (renaming, mut indirect) = (having(&["namePrefix", "nameSuffix"]), having(&["transformers"]));
+        for object in self.own.values().flatten().filter(|_| !renaming.is_empty()) {
+            indirect.extend(self.reached(*object).intersection(&renaming));
+        }
+        indirect
+    }
+
     /// The file that a Kustomization calls by a path.
     pub fn file(&self, object: Object<'_>, path: &str) -> Option<u32> {
         self.names.get(&self.beside(object, path)).copied()

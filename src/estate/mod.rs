@@ -16,6 +16,7 @@ pub(crate) mod kustomize;
 pub(crate) mod mounts;
 pub(crate) mod objects;
 pub(crate) mod overlays;
+mod patch;
 pub(crate) mod patches;
 pub(crate) mod placeholders;
 pub(crate) mod places;

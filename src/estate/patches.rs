@@ -7,27 +7,12 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::objects::{Object, at, list, list_at, may_share, objects, of_kind, text_at, whole_number};
-use crate::document::{Node, NodeKind, Source, Span, yaml};
+use super::objects::{Object, at, list_at, may_share, objects, of_kind, text_at};
+use super::patch::{Text, VERSION, Written};
+use crate::document::Span;
 use crate::estate::Estate;
 use crate::estate::kustomize::Kustomize;
 use crate::estate::places::Places;
-
-/// The path of the API version in a JSON patch. It is kept whole, because every strategic merge patch has the plain key.
-const VERSION: &str = "/apiVersion";
-
-/// The keys below `spec` whose values are read.
-const COUNTS: [&str; 3] = ["maxReplicas", "minReplicas", "replicas"];
-
-/// The keys that a patch writes.
-#[derive(Debug, Clone, Default)]
-struct Written {
-    keys: BTreeSet<String>,
-    /// Whether it may write anything: it cannot be read, or it takes the place of a whole part.
-    all: bool,
-    /// The last value that it gives to each of [`COUNTS`], if that is a number.
-    counts: BTreeMap<&'static str, (i64, Span)>,
-}
 
 /// A number of pods that a Kustomization sets.
 #[derive(Clone, Copy)]
@@ -60,8 +45,8 @@ pub(crate) struct Patches<'a> {
     several: Vec<Target>,
     /// The files that a Kustomization names as patches: they change what it leads to, and nothing else.
     called: BTreeSet<u32>,
-    /// The Kustomizations that lead to a file which was not read for this cluster. It may hold an autoscaler.
-    partial: BTreeSet<u32>,
+    /// The builds whose numbers of pods the patches do not settle.
+    opaque: BTreeSet<usize>,
     places: Arc<Places>,
 }
 
@@ -75,19 +60,24 @@ impl<'a> Patches<'a> {
             alike.entry((object.kind(), object.name())).or_default().push((object, written));
         }
         let (named, several, called) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
-        let mut patches = Self { alike, named, several, called, partial: BTreeSet::new(), places };
+        let mut patches = Self { alike, named, several, called, opaque: BTreeSet::new(), places };
         let mut kustomizations = of_kind(estate, "Kustomization").chain(of_kind(estate, "Component")).peekable();
         if kustomizations.peek().is_some() {
             let files = Kustomize::of(estate);
             kustomizations.for_each(|object| patches.read(estate, object, &files));
-            let here: BTreeSet<u32> = estate.files.iter().map(|file| file.index).collect();
-            let counting = patches.named.values().flatten().chain(&patches.several);
-            let counting = counting.filter(|target| !target.written.counts.is_empty());
-            let reached: BTreeMap<u32, _> = counting.filter_map(|own| Some((own.list, own.files.as_ref()?))).collect();
-            patches.partial =
-                reached.into_iter().filter(|(_, files)| !files.is_subset(&here)).map(|(list, _)| list).collect();
+            patches.opaque = patches.opaque_builds(estate, &files);
         }
         patches
+    }
+
+    /// The builds in which something else may change a count: a transformer, a patch that uses a changed name, or a file that was not
+    /// read for this cluster.
+    fn opaque_builds(&self, estate: &Estate, files: &Kustomize<'_>) -> BTreeSet<usize> {
+        let here: BTreeSet<u32> = estate.files.iter().map(|file| file.index).collect();
+        let counting = self.named.values().flatten().chain(&self.several).filter(|own| !own.written.counts.is_empty());
+        let reached: BTreeMap<u32, _> = counting.filter_map(|own| Some((own.list, own.files.as_ref()?))).collect();
+        let partial = reached.into_iter().filter(|(_, files)| !files.is_subset(&here)).map(|(list, _)| list);
+        partial.chain(files.indirect()).flat_map(|list| self.places.builds(list)).collect()
     }
 
     /// What a Kustomization writes.
@@ -114,7 +104,7 @@ impl<'a> Patches<'a> {
         for patch in paths.into_iter().flat_map(|path| list_at(object.node, path)) {
             let called = text_at(patch, &["path"]).and_then(|path| files.file(object, path));
             self.called.extend(called);
-            let patch_text = Text::of(estate, patch.get("patch"), called);
+            let patch_text = Text::of(estate, patch.get("patch"), called.zip(patch.get("path").map(|path| path.span)));
             let Some(target) = patch.get("target") else {
                 self.add_own(list, &patch_text, reached);
                 continue;
@@ -128,12 +118,18 @@ impl<'a> Patches<'a> {
             if is_vague {
                 written.counts.clear();
             }
+            written.api =
+                ["group", "version"].iter().filter_map(|key| text_at(target, &[key])).map(str::to_owned).collect();
             self.add(name, Target { list, kind, files: reached(), written });
         }
         for patch in list_at(object.node, &["patchesStrategicMerge"]) {
             let called = text_at(patch, &[]).and_then(|path| files.file(object, path));
             self.called.extend(called);
-            self.add_own(list, &Text::of(estate, called.is_none().then_some(patch), called), reached);
+            self.add_own(
+                list,
+                &Text::of(estate, called.is_none().then_some(patch), called.map(|file| (file, patch.span))),
+                reached,
+            );
         }
     }
 
@@ -181,17 +177,32 @@ impl<'a> Patches<'a> {
 
     /// What each build that patches a key of an object makes of it. The value is none unless one patch alone sets it to a number.
     pub fn counts(&self, object: Object<'_>, key: &str) -> BTreeMap<usize, Option<Count<'_>>> {
+        let api = text_at(object.node, &["apiVersion"]).unwrap_or_default();
         let mut counts = BTreeMap::new();
-        for target in self.targets(object, &[key]) {
-            let written =
-                target.written.counts.get(key).filter(|_| !target.written.all && !self.partial.contains(&target.list));
-            let count =
-                written.zip(target.files.as_deref()).map(|(&(value, span), files)| Count { value, span, files });
-            for build in self.places.builds(target.list) {
+        for Target { list, files, written, .. } in self.targets(object, &[key]) {
+            let is_sure = !written.all && written.api.iter().all(|part| api.split('/').any(|own| own == part));
+            let count = written.counts.get(key).filter(|_| is_sure).zip(files.as_deref());
+            let count = count.map(|(&(value, span), files)| Count { value, span, files });
+            for build in self.places.builds(*list) {
                 counts.entry(build).and_modify(|known| *known = None).or_insert(count);
             }
         }
         counts
+    }
+
+    /// Whether patches alone decide the numbers of pods in a build.
+    pub fn settle(&self, build: usize) -> bool {
+        !self.opaque.contains(&build)
+    }
+
+    /// Whether Flux patches one of these keys of an object. It does so after every build.
+    pub fn are_written_later(&self, object: Object<'_>, keys: &[&str]) -> bool {
+        self.writers(object, keys).any(|list| !self.places.is_built(list))
+    }
+
+    /// Whether a Kustomization names a file as a patch.
+    pub fn has_file(&self, file: u32) -> bool {
+        self.called.contains(&file)
     }
 
     fn targets<'s>(&'s self, object: Object<'_>, keys: &[&str]) -> impl Iterator<Item = &'s Target> {
@@ -201,115 +212,6 @@ impl<'a> Patches<'a> {
                 && target.written.has(keys)
         };
         self.named.get(object.name()).into_iter().flatten().chain(&self.several).filter(fits)
-    }
-}
-
-/// The documents of a patch.
-struct Text<'a> {
-    documents: Vec<Node>,
-    /// If the patch stands in its Kustomization: where, and how it is written there.
-    inline: Option<(Span, &'a str)>,
-}
-
-impl<'a> Text<'a> {
-    /// Reads the patch in a value of a Kustomization, or else the one in a file.
-    fn of(estate: &'a Estate, value: Option<&Node>, file: Option<u32>) -> Self {
-        let source = |file: u32| estate.sources.get(file as usize);
-        let Some((span, scalar)) = value.and_then(|value| Some((value.span, value.scalar()?))) else {
-            let documents = file.and_then(|file| Some(yaml::parse_foreign(source(file)?, file).0));
-            return Self { documents: documents.unwrap_or_default(), inline: None };
-        };
-        let text = source(span.file).and_then(|source| source.text.get(span.start as usize..span.end as usize));
-        let documents = yaml::parse_foreign(&Source::new("patch", &*scalar.text), 0).0;
-        Self { documents, inline: Some((span, text.unwrap_or_default())) }
-    }
-
-    /// What some of its documents write. Inside a value, a number gets the place of its key.
-    fn written(&self, documents: &[Node]) -> Written {
-        let mut written = Written::of(documents);
-        if let Some((whole, text)) = self.inline {
-            for (key, (_, span)) in &mut written.counts {
-                let start = text.rfind(key).filter(|_| self.documents.len() == 1).map(|at| whole.start + at as u32);
-                *span = start.map_or(whole, |start| Span { start, end: start + key.len() as u32, ..whole });
-            }
-        }
-        written
-    }
-}
-
-impl Written {
-    /// What these documents write. A patch that cannot be read has none, and may write anything.
-    fn of(documents: &[Node]) -> Self {
-        let mut written = Self { all: documents.is_empty(), ..Self::default() };
-        for document in documents {
-            match &document.kind {
-                NodeKind::List(_) => list(document).for_each(|operation| written.operation(operation)),
-                NodeKind::Map(_) => {
-                    written.add(document);
-                    COUNTS.into_iter().for_each(|key| written.count(key, at(document, &["spec", key])));
-                }
-                _ => written.all = true,
-            }
-        }
-        written
-    }
-
-    fn count(&mut self, key: &'static str, value: Option<&Node>) {
-        match value.and_then(|value| Some((whole_number(value)?, value.span))) {
-            Some(count) => self.counts.insert(key, count),
-            None => self.counts.remove(key),
-        };
-    }
-
-    fn has(&self, keys: &[&str]) -> bool {
-        !keys.is_empty() && (self.all || keys.iter().any(|key| self.keys.contains(*key)))
-    }
-
-    /// The keys of a tree. Trees are no deeper than what the reader of YAML takes.
-    fn add(&mut self, node: &Node) {
-        match &node.kind {
-            NodeKind::Map(entries) => {
-                for entry in entries {
-                    self.all |= &*entry.key == "$patch";
-                    self.keys.insert(entry.key.to_string());
-                    // What is deleted or replaced among these changes nothing beside them.
-                    if !matches!(&*entry.key, "env" | "envFrom" | "ports" | "imagePullSecrets") {
-                        self.add(&entry.value);
-                    }
-                }
-            }
-            NodeKind::List(items) => items.iter().for_each(|item| self.add(item)),
-            _ => {}
-        }
-    }
-
-    /// An operation of JSON Patch.
-    fn operation(&mut self, operation: &Node) {
-        let Some(path) = text_at(operation, &["path"]) else {
-            self.all = true;
-            return;
-        };
-        let parts: Vec<String> = path.split('/').map(|part| part.replace("~1", "/").replace("~0", "~")).collect();
-        let (last, list) = match parts.as_slice() {
-            [.., list, last] => (last.as_str(), list.as_str()),
-            _ => ("", ""),
-        };
-        let is_item = last == "-" || last.parse::<u32>().is_ok();
-        let added = text_at(operation, &["op"]) == Some("add");
-        // What takes the place of a whole part, or takes it away, changes whatever stood there. One more item in a list changes
-        // nothing else, and an item of any other list, such as a variable, has no keys that a rule asks for by themselves.
-        let part = match last {
-            "" | "spec" | "template" | "containers" | "initContainers" | "metadata" => true,
-            _ => is_item && !added && matches!(list, "containers" | "initContainers"),
-        };
-        self.all |= part || text_at(operation, &["op"]) == Some("move");
-        if let Some(key) = COUNTS.into_iter().find(|key| path.strip_prefix("/spec/") == Some(key)) {
-            let sets = added || text_at(operation, &["op"]) == Some("replace");
-            self.count(key, operation.get("value").filter(|_| sets));
-        }
-        self.keys.extend(parts);
-        self.keys.extend((path == VERSION).then(|| VERSION.to_owned()));
-        operation.get("value").into_iter().for_each(|value| self.add(value));
     }
 }
 

@@ -54,8 +54,9 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
     let directory = |span: Span| name(span).rsplit_once('/').map_or("", |(directory, _)| directory);
     let torn = estate.problems.iter().filter(|problem| hides_objects(problem)).flat_map(places_of);
     let torn: BTreeSet<&str> = torn.map(directory).collect();
-    let broken_lists = estate.problems.iter().flat_map(places_of).filter(|at| name(*at).contains("kustomization.y"));
-    let broken_lists: BTreeSet<u32> = broken_lists.map(|at| at.file).collect();
+    let broken: BTreeSet<u32> = estate.problems.iter().flat_map(places_of).map(|at| at.file).collect();
+    let broken_lists = estate.objects("Kustomization").map(|list| list.span.file).filter(|file| broken.contains(file));
+    let broken_lists: BTreeSet<u32> = broken_lists.collect();
     for found in findings.iter_mut().filter(|found| found.level != Level::Info) {
         let Place::Span(span) = found.primary.place else { continue };
         // A file for production is in use, whatever other files define.
@@ -65,7 +66,7 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
             lower(found, Level::Info, "a controller made this object, so the fix belongs in its owner");
         } else if ABSENT.contains(&&*found.id) && torn.contains(directory(span)) {
             lower(found, Level::Info, "a syntax error in this directory may hide the missing object");
-        } else if COMBINED.contains(&&*found.id) && broken_lists.contains(&span.file) {
+        } else if found.id.starts_with("K8") && broken_lists.contains(&span.file) {
             lower(found, Level::Info, "a fault in this Kustomization may discard the line");
         } else if found.level == Level::Error && !found.id.starts_with("BK") && found.id != "PG022" && is_gap(span) {
             lower(found, Level::Info, "the value looks like a placeholder that something fills in");

@@ -14,13 +14,12 @@ use crate::estate::purpose::names_patch;
 use crate::estate::twins::Twins;
 
 /// The keys that a rule reads in objects other than workloads. For a workload, the rule itself looks at the patches.
-const KEYS: [(&str, &[&str]); 6] = [
+const KEYS: [(&str, &[&str]); 5] = [
     ("K8008", &["maxUnavailable", "minAvailable", "minReplicas", "selector"]),
     ("K8037", &["selector"]),
     ("K8038", &["scaleTargetRef", "selector"]),
     ("K8040", &["backend", "backendRefs", "defaultBackend", "destination", "ports"]),
     ("K8102", &["accessModes", "storageClassName"]),
-    ("K8112", &["maxReplicaCount", "maxReplicas", "minReplicaCount", "minReplicas"]),
 ];
 
 /// Rules that report a missing field, which a part of an object has no need to repeat.

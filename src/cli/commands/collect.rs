@@ -168,6 +168,9 @@ fn collect_input(args: &Check, collected: &mut Collected, output: &mut Output) -
             Failure::new("standard input is larger than 16 MiB").hint("write it to several files, and name those")
         );
     }
+    if bytes.trim_ascii().is_empty() {
+        return Err(Failure::new("standard input is empty").hint("check whether the command before the pipe failed"));
+    }
     add_text("-".to_owned(), bytes, collected, output);
     Ok(())
 }

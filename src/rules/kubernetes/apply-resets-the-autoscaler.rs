@@ -89,7 +89,11 @@ fn reset(
         .finding(Place::Span(span), format!("each apply sets `{}` back to {replicas} {pods}", shown(workload.object)))
         .label("regardless of the load")
         .because("an apply sets `replicas` and overwrites the count that the autoscaler chose (F-K8-06)")
-        .fix("remove `replicas`");
+        .fix(if span.file == workload.object.node.span.file {
+            "remove `replicas`"
+        } else {
+            "set the autoscaler's minimum instead of this count"
+        });
     let homeless = text_at(workload.object.node, &["metadata", "namespace"]).is_none_or(|name| name == "default");
     let is_close = most.as_ref().is_some_and(|(most, _)| *most <= replicas + 1);
     if estate.places().is_sample(span.file)
@@ -104,7 +108,7 @@ fn reset(
     if let Some(base) = at(workload.object.node, &["spec", "replicas"]).filter(|base| base.span != span) {
         found = found
             .also(Place::Span(base.span), "without the overlay, this count is applied")
-            .fix("remove `replicas` here and in the base, and set the autoscaler's minimum instead");
+            .fix("set the autoscaler's minimum instead of this count, and remove `replicas` from the base");
     }
     if replicas == 1 && is_store(workload) {
         lower(&mut found, Level::Warning, "one pod is right for a store that does not replicate");

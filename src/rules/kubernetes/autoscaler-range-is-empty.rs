@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A HorizontalPodAutoscaler whose `minReplicas` is above its `maxReplicas`, or a KEDA ScaledObject whose `minReplicaCount` is
-//! above its `maxReplicaCount` (default 100). The rule checks hand-written files. In a blueprint, validation rejects such a range.
+//! above its `maxReplicaCount` (default 100). The rule checks hand-written files, with the range of each Kustomize overlay.
+//! In a blueprint, validation rejects such a range.
 //!
 //! # Why it matters
 //! The API server rejects the HorizontalPodAutoscaler. The workload keeps its former autoscaler, or has none.
@@ -19,8 +20,11 @@
 //! # Source
 //! Kubernetes API Reference, HorizontalPodAutoscalerSpec: `maxReplicas` cannot be less than `minReplicas`.
 
+use std::collections::BTreeSet;
+
 use super::scalers::Scaler;
 use super::workloads::shown;
+use crate::estate::overlays::{Range, ranges};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -34,16 +38,33 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_empty_ranges(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    findings.extend(Scaler::all(estate).filter_map(fault));
+    let (patches, places) = (&estate.workloads().patches, estate.places());
+    for scaler in Scaler::all(estate) {
+        let mut all: Vec<Range> = ranges(patches, places, scaler).into_values().flatten().collect();
+        let file = scaler.object.node.span.file;
+        if !places.is_built(file) && !patches.are_written_later(scaler.object, &scaler.bounds()) {
+            all.extend(scaler.least().zip(scaler.most()).map(Range::from));
+        }
+        // Builds that leave the range alone all have the same fault.
+        let mut said = BTreeSet::new();
+        let start = |place: &Place| if let Place::Span(span) = place { Some((span.file, span.start)) } else { None };
+        for [least, most] in all {
+            if least.0 > most.0 && said.insert([start(&least.1), start(&most.1)]) {
+                let is_patched = |place| start(place).is_some_and(|(own, _)| own != file);
+                let blames_maximum = is_patched(&most.1) && !is_patched(&least.1);
+                findings.push(fault(scaler, [least, most], blames_maximum));
+            }
+        }
+    }
 }
 
-fn fault(scaler: Scaler<'_>) -> Option<Diagnostic> {
-    let ((least, minimum), (most, maximum)) = (scaler.least()?, scaler.most()?);
-    (least > most).then(|| {
-        RULE.finding(minimum, format!("the minimum of autoscaler `{}` is above its maximum", shown(scaler.object)))
-            .label(format!("at least {least} pods"))
-            .also(maximum, format!("at most {most}"))
-            .because("the API server rejects a HorizontalPodAutoscaler with such a range")
-            .fix(format!("raise the maximum to {least} or more, or lower the minimum to {most} or less"))
-    })
+fn fault(scaler: Scaler<'_>, [(least, minimum), (most, maximum)]: Range, blames_maximum: bool) -> Diagnostic {
+    let mut labels = [(minimum, format!("at least {least} pods")), (maximum, format!("at most {most} pods"))];
+    labels.rotate_left(usize::from(blames_maximum));
+    let [(place, label), (other, other_label)] = labels;
+    RULE.finding(place, format!("the minimum of autoscaler `{}` is above its maximum", shown(scaler.object)))
+        .label(label)
+        .also(other, other_label)
+        .because("the API server rejects an autoscaler with such a range")
+        .fix(format!("raise the maximum to {least} or more, or lower the minimum to {most} or less"))
 }

@@ -180,7 +180,11 @@ fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> O
 fn none_left_in_overlays(estate: &View<'_>, budget: Object<'_>, picked: &[&Workload<'_>]) -> Vec<Diagnostic> {
     let [workload] = picked else { return Vec::new() };
     let (all, places) = (estate.workloads(), estate.places());
-    let writers = all.patches.writers(budget, &["maxUnavailable", "minAvailable", "selector"]);
+    let keys = ["maxUnavailable", "minAvailable", "selector"];
+    if all.patches.are_written_later(budget, &keys) {
+        return Vec::new();
+    }
+    let writers = all.patches.writers(budget, &keys);
     let writers = writers.chain(all.patches.writers(workload.object, &["selector"]));
     let patched: BTreeSet<usize> = writers.flat_map(|list| places.builds(list)).collect();
     let mut said = BTreeSet::new();

@@ -7,7 +7,8 @@
 //! In files, the startup time is unknown. The rule reports a container without a startup probe whose liveness probe gives up
 //! after 15 s or less (`initialDelaySeconds + failures × period`). A database needs five minutes, because it replays its log
 //! after a crash. Jenkins and Keycloak have no such log and need two minutes. The finding is an info if a database already gets
-//! 60 s, unless it is known to start slowly, as Elasticsearch is, or its path or metadata mentions production.
+//! 60 s, unless it is known to start slowly, as Elasticsearch is, or its path or metadata mentions production. It is also an
+//! info if a database has no volume, because it then starts empty.
 //!
 //! TCP probes are exempt, because most programs open their port first. So are load balancers and caches, which start at once. The
 //! rule skips examples, tests and fields that a kustomize patch in the files may change.
@@ -133,7 +134,11 @@ fn find_short_startup_limits_in_files(estate: &View<'_>, findings: &mut Vec<Diag
                     ));
             if patience >= SMALL_RECOVERY && !slow && !is_production(estate, object) {
                 lower(&mut found, Level::Info, "this is enough for a small database");
-            } else if patience > QUICK && store.is_some() && container.get("volumeMounts").is_none() {
+            } else if patience > QUICK
+                && store.is_some()
+                && container.get("volumeMounts").is_none()
+                && !estate.workloads().patches.may_write(object, &["volumeMounts"])
+            {
                 lower(&mut found, Level::Info, "without a volume, the database starts empty and has no log to replay");
             }
             findings.push(found);

@@ -10,7 +10,7 @@
 //! its own pods.
 //! The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped if a template
 //! or a sibling directory has pods with these labels.
-//! It is a warning if the pods are in another namespace and one of the two objects names none. It is an info if a script with `kubectl label pod` sets one of the labels.
+//! It is a warning if the pods are in another namespace and one of the two objects names none. It is an info if a script with `kubectl label pod` sets a label that no template has.
 //!
 //! # Why it matters
 //! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
@@ -94,24 +94,16 @@ fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
             }
             lower(&mut finding, Level::Warning, "the workload may be defined elsewhere");
         }
-        if !estate.is_whole() && is_set_by_a_script(estate, selector) {
+        if !estate.is_whole() && is_set_by_a_script(estate, selector, cluster.pods(service.namespace())) {
             lower(&mut finding, Level::Info, "a script labels running pods");
         }
         findings.push(finding);
     }
 }
 
-/// Whether a script that labels pods assigns a key of the selector.
-fn is_set_by_a_script(estate: &Estate, selector: Selector<'_>) -> bool {
+/// Whether a script that labels pods assigns a key of the selector that no template has.
+fn is_set_by_a_script(estate: &Estate, selector: Selector<'_>, pods: &[Pods<'_>]) -> bool {
     let mut scripts = estate.containing(" label pod").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
-    let assigns = |text: &str, key: &str| {
-        let mut places = text.match_indices(key).map(|(at, _)| (&text[..at], &text[at + key.len()..]));
-        // `-l app=web` selects the pods, and sets nothing.
-        places.any(|(before, after)| {
-            after.starts_with('=')
-                && before.ends_with([' ', '"', '\''])
-                && !before.trim_end_matches([' ', '"', '\'']).ends_with("-l")
-        })
-    };
-    scripts.any(|(source, _)| selector.equal().any(|(key, _)| assigns(&source.text, key)))
+    let keys = || selector.equal().filter(|(key, _)| pods.iter().all(|own| !own.labels.contains_key(key)));
+    scripts.any(|(source, _)| keys().any(|(key, _)| source.text.contains(&format!("{key}="))))
 }

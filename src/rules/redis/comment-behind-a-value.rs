@@ -64,7 +64,7 @@ fn comment(value: &Node, user: bool, is_read: impl Fn(usize) -> bool) -> Option<
             (None, '"' | '\'') => quote = Some(c),
             (None, '#') if before.is_whitespace() => {
                 let behind = &text[at + 1..];
-                if !(user && is_hash(behind) || is_gap(behind, user)) && is_read(at) {
+                if !(user && is_hash(behind) || is_gap(behind, user) || is_named_gap(behind, at == 0)) && is_read(at) {
                     return Some(at);
                 }
             }
@@ -81,11 +81,17 @@ fn is_hash(text: &str) -> bool {
     text.starts_with(|c: char| !c.is_whitespace()) && word.len() == 64 && word.bytes().all(|b| b.is_ascii_hexdigit())
 }
 
-/// Whether the text behind a `#` makes it a placeholder: `#IP#`, `#PRIMARY_IP`, `#{port}`, or a hash that is filled in for a user.
+/// Whether the text behind a `#` makes it a placeholder: `#IP#`, `#{port}`, or a hash that is filled in for a user.
 fn is_gap(text: &str, user: bool) -> bool {
     let word = text.split(char::is_whitespace).next().unwrap_or_default();
     word.ends_with('#') && word.contains(char::is_alphabetic)
-        || word.contains('_') && word.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_')
         || word.starts_with('{') && !word.starts_with("{{")
         || user && word.starts_with(['$', '{', '<', '%', '@'])
+}
+
+/// Whether a name such as `PRIMARY_IP` behind a `#` takes the place of an argument: the only one, or one before a number.
+fn is_named_gap(text: &str, is_first: bool) -> bool {
+    let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    let is_name = word.contains('_') && word.bytes().all(|b| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'_');
+    is_name && (is_first && rest.is_empty() || rest.starts_with(|c: char| c.is_ascii_digit()))
 }
