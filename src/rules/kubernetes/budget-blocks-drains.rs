@@ -6,10 +6,10 @@
 //! unknown, the rule checks only the first two cases. It also reports a second budget that matches the same pod template.
 //!
 //! In a blueprint, validation rejects such a budget (BP016). If one Kustomize overlay sets `replicas` to a number, the rule uses
-//! that number. It skips other fields that a patch may change. The finding is a warning if a workload has neither `replicas` nor an autoscaler. It is an info if an Argo Rollout runs
-//! such pods too, if its workloads are scaled to zero, or if two budgets may get different namespaces, labels or clusters.
-//! The finding is also a warning in a vendored file, if a comment in the budget calls it deliberate or intentional, or if
-//! `maxUnavailable: 0` guards a single pod.
+//! that number. It skips other fields that a patch may change. The finding is a warning if a workload has neither `replicas` nor
+//! an autoscaler. It is an info if an Argo Rollout runs such pods too, if its workloads are scaled to zero, or if two budgets may
+//! get different namespaces, labels or clusters. The finding is also a warning in a vendored file, if a comment in the budget
+//! calls it deliberate or intentional, or if `maxUnavailable: 0` guards a single pod.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,

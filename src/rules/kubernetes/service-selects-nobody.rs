@@ -7,10 +7,9 @@
 //!
 //! It reports this only if the files contain the namespace's workloads, and nothing there starts other pods (a chart, an
 //! operator's custom resource, a patch without its base). It skips `kube-system` and similar namespaces, where the cluster runs
-//! its own pods.
-//! The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped if a template
-//! or a sibling directory has pods with these labels.
-//! It is a warning if the pods are in another namespace and one of the two objects names none. It is an info if a script with `kubectl label pod` sets a label that no template has.
+//! its own pods. The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped
+//! if a template or a sibling directory has pods with these labels. It is a warning if the pods are in another namespace and one
+//! of the two objects names none. It is an info if a script with `kubectl label pod` sets a label that no template has.
 //!
 //! # Why it matters
 //! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.

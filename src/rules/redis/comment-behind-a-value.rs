@@ -2,9 +2,8 @@
 //!
 //! # What it finds
 //! A line of redis.conf or sentinel.conf with a `#` after a value, outside of quotes. The hash of a password in a `user` line
-//! (`#` and 64 hexadecimal digits) is not a comment.
-//! Neither is a `#` in a tag of a template (`{# … #}`) or in a placeholder (`#IP#`, `#PRIMARY_IP`, `#${HASH}`). A file counts by its name only if
-//! it has a directive of Redis or Sentinel.
+//! (`#` and 64 hexadecimal digits) is not a comment. Neither is a `#` in a tag of a template (`{# … #}`) or in a placeholder
+//! (`#IP#`, `#PRIMARY_IP`, `#${HASH}`). A file counts by its name only if it has a directive of Redis or Sentinel.
 //!
 //! # Why it matters
 //! Redis supports comments only on separate lines. It reads the words after the value as arguments. It then refuses to start with
