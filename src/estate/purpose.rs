@@ -473,7 +473,7 @@ fn syllabus(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     objects(estate).map(|object| object.node.span.file).filter(|file| places.own(*file).starts_with(root)).collect()
 }
 
-/// The files in the numbered units of a course. Three suffice only for a word of teaching: operators speak of day 0, 1 and 2.
+/// The files in the numbered units of a course. Three labs make a course, but three days do not: operators speak of day 0, 1 and 2.
 fn units(estate: &Estate, places: &Places) -> BTreeSet<u32> {
     let is_unit = |name: &String| {
         // The word may follow the number of a larger part: `P2-Ch.03`.

@@ -82,7 +82,7 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
     twice(estate, &budgets, &covering, findings);
 }
 
-/// Whether a budget forbids every eviction in so many words, and covers one pod.
+/// Whether a budget has `maxUnavailable: 0` and covers one pod.
 fn guards_one_pod(budget: Object<'_>, picked: &[&Workload<'_>]) -> bool {
     at(budget.node, &["spec", "maxUnavailable"]).and_then(Share::of) == Some(Share::Count(0))
         && matches!(picked, [only] if only.most().is_some_and(|most| most.count == 1))
