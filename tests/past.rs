@@ -162,6 +162,18 @@ fn piped_manifests_are_checked_and_have_a_baseline() {
     piped("check --files - --since HEAD").ends(2).says("use `--baseline`");
 }
 
+#[test]
+fn broken_yaml_without_an_ending_is_reported_at_its_line() {
+    let shell = Shell::new();
+    shell.write("k8s/built", "apiVersion: v1\nkind: Service\nspec: [a\nb: 1\n");
+    shell.write("k8s/account.yaml", "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: a}\n");
+    let input = std::fs::File::open(shell.path().join("k8s/built")).unwrap();
+    let line = "check --files -";
+    Ran::of(line, shell.command(line).stdin(input).output().unwrap()).ends(1).says("error[BP001]").says("--> -:4:");
+    shell.run("check --files k8s/built k8s/account.yaml").ends(1).says("--> k8s/built:4:");
+    shell.run("check --files k8s --verbose").ends(0).says("info[BP001]").says("may be a note");
+}
+
 #[cfg(unix)]
 #[test]
 fn a_baseline_without_an_end_is_refused() {

@@ -210,7 +210,7 @@ fn one(source: &Source, index: u32) -> Read {
                 }
             }
             files.extend(inside);
-            if files.is_empty() && !(recognise::is_meant(&source.name) && recognise::may_be_known(source)) {
+            if files.is_empty() && !recognise::must_parse(source) {
                 problems.clear();
             }
             if problems.iter().any(|problem| problem.id == "BP001")

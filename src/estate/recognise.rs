@@ -64,8 +64,19 @@ pub(crate) fn meant_for(source: &Source) -> Option<&'static str> {
     is_list.is_some_and(|line| !line.starts_with('-')).then_some(program)
 }
 
-/// Whether a name says YAML or JSON, so that a file that is none is a finding.
-pub(super) fn is_meant(name: &str) -> bool {
+/// Whether a name has no ending that says what the file is. The name of standard input, `-`, has none.
+pub(super) fn has_no_ending(name: &str) -> bool {
+    let name = base(name);
+    !name.contains('.') && name != "kustomization"
+}
+
+/// Whether it is a finding that a text is not YAML, although none of its documents could be read.
+pub(super) fn must_parse(source: &Source) -> bool {
+    is_meant(&source.name) && may_be_known(source) || has_no_ending(&source.name) && has_known_keys(&source.text)
+}
+
+/// Whether a name says YAML or JSON.
+fn is_meant(name: &str) -> bool {
     let name = base(name);
     let name = made(&name).unwrap_or(&name);
     [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
@@ -165,7 +176,7 @@ fn is_program(name: &str, text: &str) -> bool {
 
 /// Whether a text that cannot be read as YAML seems to be for a program that is known here: others may well read what this reader
 /// does not, such as JSON with comments.
-pub(super) fn may_be_known(source: &Source) -> bool {
+fn may_be_known(source: &Source) -> bool {
     // Of templates somebody is told that they are left out. In JSON, braces are mostly in the texts of dashboards.
     let has_marks = ["#cloud-config", "{{", "{%"].iter().any(|mark| source.text.contains(mark));
     has_marks && !source.name.ends_with(".json") || has_known_keys(&source.text)

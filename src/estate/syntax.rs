@@ -7,7 +7,7 @@ use serde::de::IgnoredAny;
 
 use super::places::{Places, SPARE_BASE, split};
 use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, names_production};
-use super::recognise::{has_known_keys, meant_for};
+use super::recognise::{has_known_keys, has_no_ending, meant_for};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
@@ -59,6 +59,8 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             (Level::Info, "the file is a ytt template, whose branches may exclude each other")
         } else if is_raw_text(&source.name) {
             (Level::Info, RAW_TEXT)
+        } else if problem.id == "BP001" && has_no_ending(&source.name) && estate.was_walked(span.file) {
+            (Level::Info, "the file has no ending, so it may be a note")
         } else if problem.id == "BP001"
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {
