@@ -72,7 +72,8 @@ pub(super) fn has_no_ending(name: &str) -> bool {
 
 /// Whether it is a finding that a text is not YAML, although none of its documents could be read.
 pub(super) fn must_parse(source: &Source) -> bool {
-    is_meant(&source.name) && may_be_known(source) || has_no_ending(&source.name) && has_known_keys(&source.text)
+    is_meant(&source.name) && may_be_known(source)
+        || has_no_ending(&source.name) && looks_like_tree(&source.text) && has_known_keys(&source.text)
 }
 
 /// Whether a name says YAML or JSON.
@@ -115,13 +116,36 @@ pub(super) fn of(source: &Source) -> Form {
     };
     // Saved output and patches may hold objects, but a few lines in them make no configuration file.
     let quotes = [".diff", ".out", ".patch", ".spec"].iter().any(|end| name.ends_with(end));
-    let fits = |kind: &Kind| !has_other_syntax(*kind, &source.text);
-    let named = named.filter(|kind| !matches!(kind, Kind::Redis | Kind::Sentinel) || may_be_of_redis(&source.text));
-    match named.filter(fits).or_else(|| by_lines(&source.text).filter(|kind| !quotes && fits(kind))) {
+    let fits = |kind: &Kind| {
+        !has_other_syntax(*kind, &source.text)
+            && (!matches!(kind, Kind::Redis | Kind::Sentinel) || may_be_of_redis(&source.text))
+    };
+    let (told, words) = by_lines(&source.text).unzip();
+    // No list has the endings of all languages, and two lines of a program may begin like settings.
+    let is_proven = |kind: &Kind| {
+        has_ending_of_settings(made(&name).unwrap_or(&name))
+            || told == Some(*kind)
+                && (named == told || words.unwrap_or_default() * SHARE >= content(&source.text).count())
+    };
+    match named.into_iter().chain(told.filter(|_| !quotes)).find(|kind| fits(kind) && is_proven(kind)) {
         Some(kind) => Form::Lines(kind),
         None if looks_like_tree(&source.text) => Form::Yaml,
         None => Form::Unknown,
     }
+}
+
+/// With an unknown ending, one of so many lines must begin with a word of the kind.
+const SHARE: usize = 5;
+
+/// Whether a name has no ending, or one that people give to settings or to their copies: `redis.conf.prod`, `server.txt`.
+fn has_ending_of_settings(name: &str) -> bool {
+    const ENDS: [&str; 8] = ["cfg", "cnf", "conf", "config", "in", "ini", "properties", "txt"];
+    name.split_once('.').is_none_or(|(_, ends)| ends.split(['.', '-', '_', '~']).any(|end| ENDS.contains(&end)))
+}
+
+/// The lines that are neither empty nor comments, without their indentation.
+fn content(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
 /// Whether a text has a directive of Redis or Sentinel, or nothing but comments, and none of the blocks that other programs have.
@@ -131,7 +155,6 @@ fn may_be_of_redis(text: &str) -> bool {
                          sentinel supervised tcp-backlog tcp-keepalive unixsocket user";
     const STARTS: &str = "active aof- append client- cluster- hash-max- io-threads latency- lazyfree- list-max- lua- maxmemory \
                           min-replicas- min-slaves- notify- rdb repl slave slowlog- stop-writes- tls-";
-    let lines = || text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let is_directive = |line: &str| {
         let Some((word, value)) = line.split_once(char::is_whitespace) else { return false };
         let word = word.to_ascii_lowercase();
@@ -143,7 +166,7 @@ fn may_be_of_redis(text: &str) -> bool {
     let is_block = |line: &str| {
         line == "}" || ["</", "backend ", "frontend ", "listen "].iter().any(|start| line.starts_with(start))
     };
-    lines().next().is_none() || lines().any(is_directive) && !lines().any(is_block)
+    content(text).next().is_none() || content(text).any(is_directive) && !content(text).any(is_block)
 }
 
 /// Whether most lines are in a syntax that a kind does not have. Clients and supervisors name their files after the server, too.
@@ -222,8 +245,8 @@ fn is_rule(line: &str) -> bool {
     words.any(|word| METHODS.contains(&word) || word.contains("{{"))
 }
 
-/// The kind whose words most of the lines begin with; two of them must be there.
-fn by_lines(text: &str) -> Option<Kind> {
+/// The kind whose words most of the lines begin with, and how many do; two of them must be there.
+fn by_lines(text: &str) -> Option<(Kind, usize)> {
     const WORDS: [(Kind, &[&str]); 7] = [
         (
             Kind::Redis,
@@ -282,7 +305,7 @@ fn by_lines(text: &str) -> Option<Kind> {
     counted
         .filter(|(count, _)| *count >= 2)
         .max_by_key(|(count, kind)| (*count, std::cmp::Reverse(*kind)))
-        .map(|(_, kind)| kind)
+        .map(|(count, kind)| (kind, count))
 }
 
 /// Whether a line is an option of one repository or server of pgBackRest: `repo3-path=…`.
@@ -311,8 +334,7 @@ fn is_tree(text: &str) -> bool {
 
 /// Whether a text of no telling name is worth reading as YAML: its first line with content is a key or a brace.
 fn looks_like_tree(text: &str) -> bool {
-    let first = text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with('#'));
-    first.is_some_and(|line| {
+    content(text).next().is_some_and(|line| {
         line.starts_with('{')
             || line == "---"
             || line.split_once(':').is_some_and(|(key, rest)| {
@@ -413,12 +435,26 @@ mod tests {
             ("redis.conf", "upstream redis {\n  server cache:6379; # one\n}\n"),
             ("haproxy.conf", "[[inputs.haproxy]]\n  servers = [\"a\"]\n"),
             ("site.conf", "server {\n  listen 80;\n  listen 443;\n}\n"),
+            (
+                "agent.conf",
+                "<match a>\n  port 1\n  mode fast # why\n  tag a\n</match>\n<match b>\n  port 2\n</match>\n",
+            ),
             ("Dockerfile.sentinel", "FROM redis:8\nEXPOSE 26379 # its port\n"),
         ] {
             assert_eq!(kinds(name, text), [], "{text}");
         }
         assert_eq!(kinds("redis.conf", "requirepass a=b\nhz = 10\n"), [Kind::Redis]);
         assert_eq!(kinds("redis.conf.j2", "{% if a %}\nhz {{ hz }}\n{% endif %}\n"), [Kind::Redis]);
+    }
+
+    #[test]
+    fn an_unknown_ending_needs_more_than_two_lines_that_look_like_settings() {
+        let settings = "max_connections = 10\nwal_level = replica\n";
+        let program = "import os\n".repeat(9) + settings;
+        assert_eq!([kinds("parse.v", &program), kinds("haproxy.v", "import os\n")], [[]; 2]);
+        for (name, text) in [("main.settings", settings), ("main.conf.live", &program), ("main", &program)] {
+            assert_eq!(kinds(name, text), [Kind::Postgres], "{name}");
+        }
     }
 
     #[test]
