@@ -110,7 +110,7 @@ pub(super) fn of(source: &Source) -> Form {
         () if has("pgbouncer") => Some(Kind::Pgbouncer),
         () if has("haproxy") => Some(Kind::Haproxy),
         () if has("sentinel") => Some(Kind::Sentinel),
-        () if has("postgresql") && (has(".conf") || has("auto")) => Some(Kind::Postgres),
+        () if has("postgresql") && (has(".conf") || has(".auto")) => Some(Kind::Postgres),
         () if (has("redis") || has("valkey")) && has(".conf") => Some(Kind::Redis),
         () => None,
     };
@@ -439,6 +439,7 @@ mod tests {
                 "agent.conf",
                 "<match a>\n  port 1\n  mode fast # why\n  tag a\n</match>\n<match b>\n  port 2\n</match>\n",
             ),
+            ("02autoremove-postgresql", "APT\nNeverAutoRemove\n"),
             ("Dockerfile.sentinel", "FROM redis:8\nEXPOSE 26379 # its port\n"),
         ] {
             assert_eq!(kinds(name, text), [], "{text}");
