@@ -13,6 +13,11 @@ pub fn repositories(file: &Node) -> BTreeMap<String, Repository<'_>> {
     let mut repositories: BTreeMap<String, Repository<'_>> = BTreeMap::new();
     let sections = file.map().unwrap_or_default().iter().flat_map(|section| section.value.map().unwrap_or_default());
     for entry in sections {
+        // pgBackRest still takes the names from before it had several repositories.
+        let old = if &*entry.key == "backup-host" { "host" } else { &*entry.key };
+        if old == "host" || old.starts_with("retention-") {
+            repositories.entry("1".to_owned()).or_default().insert(old, entry);
+        }
         let Some(rest) = entry.key.strip_prefix("repo") else { continue };
         let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
         let (number, option) = rest.split_at(digits);
