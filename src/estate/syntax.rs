@@ -107,12 +107,23 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && is_left_out(&lists, &source.name)
         {
             (Level::Warning, "the Kustomization beside the file does not list it")
+        } else if problem.id == "BP002" && is_lenient && is_export(&source.text) {
+            (Level::Warning, "the file is saved output of kubectl")
         } else {
+            if problem.id == "BP002" && !is_values && places.is_built(span.file) && problem.title.ends_with("twice") {
+                problem.why =
+                    Some("Kustomize refuses a file with a duplicate key, so the whole build fails".to_owned());
+            }
             continue;
         };
         problem.level = level;
         problem.why = Some(format!("lowered to {} because {reason}", level.name()));
     }
+}
+
+/// Whether a text is what `kubectl get -o yaml` prints for several objects.
+fn is_export(text: &str) -> bool {
+    text.lines().any(|line| line.trim_end() == "kind: List") && text.contains("  resourceVersion: ")
 }
 
 /// Whether a Kustomization in the directory of a manifest does not mention it outside comments. `lists` has them by directory.
