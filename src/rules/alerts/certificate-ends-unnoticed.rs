@@ -7,7 +7,7 @@
 //! not manage their certificates. AWS renews the certificates of an ALB. The rule also reports an override that disables one of
 //! the alerts. In files: there is a cert-manager Certificate or an Ingress with `tls` for a name that is not local, and there are
 //! alerting rules, but none monitors certificate expiry. Alerts in the values of a Helm chart count, and so do checks of Gatus.
-//! In a directory, the finding is an info if all names are in the domain `example.com`.
+//! In a directory, the finding is an info if all names are placeholders such as `example.com` or `your-domain.com`.
 //!
 //! # Why it matters
 //! Health checks do not validate certificates, so a region with an expired certificate stays in DNS. In a data store, an expired
@@ -51,6 +51,9 @@ pub static RULE: Rule = Rule {
 };
 
 const ALERTS: [&str; 3] = ["CertificateExpiresSoon", "KeptCertificateExpiresSoon", "StoreCertificateExpiresSoon"];
+
+/// Parts of a host name that the reader is to replace.
+const STAND_INS: [&str; 3] = ["example", "your-domain", "yourdomain"];
 
 fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(monitoring) = &blueprint.spec.monitoring else { return };
@@ -119,7 +122,7 @@ fn find_unmonitored_certificates_in_files(estate: &View<'_>, findings: &mut Vec<
     let is_template = of_kind(estate, "Ingress")
         .flat_map(|ingress| list_at(ingress.node, &["spec", "tls"]))
         .flat_map(|tls| list_at(tls, &["hosts"]))
-        .map(|host| text_at(host, &[]).is_some_and(|name| name == "example.com" || name.ends_with(".example.com")))
+        .map(|host| text_at(host, &[]).is_some_and(|name| name.split('.').any(|part| STAND_INS.contains(&part))))
         .min();
     let is_walked = matches!(place, Place::Span(span) if estate.was_walked(span.file));
     let mut found = RULE.finding(place, "no alert fires before a certificate expires")
@@ -128,7 +131,7 @@ fn find_unmonitored_certificates_in_files(estate: &View<'_>, findings: &mut Vec<
             .fix("add an alert on `probe_ssl_earliest_cert_expiry - time()` or `certmanager_certificate_expiration_timestamp_seconds - time()` below a fifth of the \
                   lifetime: 18 * 86400 for 90 days");
     if is_template == Some(true) && is_walked {
-        lower(&mut found, Level::Info, "all names are in `example.com`, so the files look like a template");
+        lower(&mut found, Level::Info, "all names are placeholders, so the files look like a template");
     }
     findings.push(found);
 }

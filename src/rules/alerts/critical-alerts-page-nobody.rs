@@ -106,7 +106,10 @@ fn critical<'a>(file: &'a Node, quiet: &impl Fn(&'a Node) -> Option<&'a Node>) -
     while let Some((route, inherited)) = open.pop() {
         let receiver = route.get("receiver").or(inherited);
         if is_critical(route) {
-            found.extend(receiver);
+            // The routes below it choose which critical alerts wake somebody.
+            if !list_at(route, &["routes"]).any(|below| wakes(below, receiver, quiet)) {
+                found.extend(receiver);
+            }
             continue;
         }
         let below: Vec<&Node> = list_at(route, &["routes"]).collect();

@@ -6,7 +6,7 @@
 //! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Alerts on all targets together are skipped,
 //! because some targets always exist. So are jobs whose targets are all static in a prometheus.yml among the files.
 //! The finding is an info if the configuration nearest to a rule file has only static targets, or if a ScrapeConfig
-//! or Probe lists those of the job.
+//! or Probe lists those of the job. If no scrape job among the files has the name that the alert selects, an info says so instead.
 //!
 //! # Why it matters
 //! `up` is 0 for a target that does not answer. When the target is removed, because its pods, its Service or a label are gone,
@@ -78,7 +78,14 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .label("returns nothing without the target")
             .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
             .fix(format!("add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"));
-        if is_beside_fixed(estate, &configurations, alert.node.span.file) {
+        if is_never_scraped(estate, &jobs, up) {
+            found.title = format!("`{}` may never fire: no scrape job has this name", alert.name);
+            found = found
+                .label("selects a job that the files do not configure")
+                .because("without a target there is no `up` series, so the comparison returns nothing (F-PR-03)")
+                .fix("select a job of `scrape_configs`, or add a job of this name");
+            lower(&mut found, Level::Info, "another Prometheus may load the rule");
+        } else if is_beside_fixed(estate, &configurations, alert.node.span.file) {
             lower(&mut found, Level::Info, "the nearest Prometheus configuration has only static targets");
         } else if job.is_some_and(|job| listed.iter().any(|(source, _)| source.text.contains(job))) {
             lower(&mut found, Level::Info, "a ScrapeConfig or Probe lists the targets of this job");
@@ -91,6 +98,19 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
 fn is_fixed(estate: &Estate) -> bool {
     let says = |word: &str| estate.mentions(&[word]);
     says("static_configs:") && !says("_sd_configs:") && estate.objects("Prometheus").next().is_none()
+}
+
+/// Whether the files have scrape jobs, none has the name that a series selects, and nothing else gives targets a `job`.
+fn is_never_scraped(estate: &Estate, jobs: &[(&str, bool)], up: &Series) -> bool {
+    let is_plain = |pattern: &str| {
+        pattern.trim_end_matches(".*").chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+    };
+    let is_missed = |pattern: &str| is_plain(pattern) && !jobs.iter().any(|(name, _)| fits(pattern, name));
+    let mut matchers = up.matchers.iter().filter(|one| one.label == "job" && matches!(one.operator, "=" | "=~"));
+    !jobs.is_empty()
+        && matchers.any(|one| one.value.split('|').all(is_missed))
+        && ["PodMonitor", "ServiceMonitor"].iter().all(|kind| estate.objects(kind).next().is_none())
+        && !estate.mentions(&["target_label: job", "file_sd_configs:"])
 }
 
 /// Whether the configuration nearest to a plain rule file discovers no targets. Each one is a file and whether it discovers any.
