@@ -173,6 +173,12 @@ fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> O
     {
         lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
     }
+    // A patch for an autoscaler names no target, and its base may be missing from the files.
+    let mut patches =
+        of_kind(estate, "HorizontalPodAutoscaler").filter(|own| at(own.node, &["spec", "scaleTargetRef"]).is_none());
+    if patches.any(|patch| picked.iter().any(|own| own.scaler.is_none() && own.object.name() == patch.name())) {
+        lower(&mut found, Level::Info, "a patch suggests an autoscaler that is not among the files");
+    }
     Some(found)
 }
 

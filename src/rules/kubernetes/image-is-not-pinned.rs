@@ -13,8 +13,8 @@
 //! service: a namespace or Kustomization, resources, a probe, several pods. Images that Argo CD Image Updater lists are skipped.
 //! An image from a private registry is a sufficient sign. A workload with one pod needs all three other signs, unless its path or
 //! metadata mentions production. The finding is always an info with `replicas: 0` and no autoscaler, or with `suspend: true`.
-//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image`, `sed`
-//! or `azure/k8s-deploy`, or if a kustomize patch may replace the image.
+//! It is also an info if a script in the files, a GitHub workflow or `.gitlab-ci.yml` sets the tag with `kubectl set image`,
+//! `kustomize edit set image`, `sed` or `azure/k8s-deploy`, or if a kustomize patch may replace the image.
 //!
 //! # Why it matters
 //! A node that starts the pod next week, or a cluster rebuilt after a disaster, may pull a different image. A rollback to the
@@ -128,8 +128,9 @@ fn is_set_by(estate: &Estate, commands: &[String], object: Object<'_>, image: &N
             && !OFFICIAL.contains(&name)
             && estate.deploying_texts().iter().any(|text| text.contains(name))
     };
-    let (image, workload) = (format!("/{name}:"), format!("/{} ", object.name()));
-    commands.iter().any(|line| line.contains(&image) || line.contains(&workload))
+    // `kustomize edit set image` writes the old name before `=`.
+    let names = [format!("/{name}:"), format!("/{name}="), format!("/{} ", object.name())];
+    commands.iter().any(|line| names.iter().any(|own| line.contains(own)))
         || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }
 

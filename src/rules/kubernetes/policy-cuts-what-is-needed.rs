@@ -12,8 +12,9 @@
 //!
 //! Traffic counts as allowed if the files cannot decide it. This applies to labels of namespaces outside the files, address
 //! ranges, network rules of other APIs, NetworkPolicies that Kyverno generates, and a mesh in ambient mode.
-//! A blocked call is an info if several workloads get the address from one ConfigMap. A pod that may reach only port 6443, the
-//! API server, needs no DNS.
+//! A blocked call is an info if several workloads get the address from one ConfigMap, or if Kustomize builds the policy
+//! without one of the workloads. Variables for a browser (`VITE_…`, `NEXT_PUBLIC_…`, `REACT_APP_…`) are no calls.
+//! A pod that may reach only port 6443, the API server, needs no DNS.
 //! An unmatched selector is an info if a chart, a template or a sibling directory may define its pods.
 //!
 //! # Why it matters
@@ -230,7 +231,7 @@ fn may_scrape(cluster: &Cluster<'_>, policy: Object<'_>, peer: &Node) -> bool {
     picked.is_empty() || picked.iter().any(scrapes)
 }
 
-fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
+fn peers_of_its_own(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policies<'_>, findings: &mut Vec<Diagnostic>) {
     let mut callers = Callers::default();
     let calls = calls(estate, cluster);
     let origin = |node: &Node| (node.span.file, node.span.start);
@@ -280,6 +281,11 @@ fn peers_of_its_own(estate: &Estate, cluster: &Cluster<'_>, policies: &Policies<
         .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods"));
         if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
             lower(&mut found, Level::Info, "several workloads get this address, and this one may not use it");
+        } else if [call.at, caller.object.node, pods.object.node]
+            .iter()
+            .any(|node| estate.places().is_built_without(policy.node.span.file, node.span.file))
+        {
+            lower(&mut found, Level::Info, "no Kustomization builds the NetworkPolicy together with both workloads");
         }
         findings.push(found);
     }

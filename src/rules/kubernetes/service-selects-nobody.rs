@@ -9,7 +9,8 @@
 //! operator's custom resource, a patch without its base). It skips `kube-system` and similar namespaces, where the cluster runs
 //! its own pods. The finding is an error if a workload shares the Service's file or name. Otherwise it is a warning, or skipped
 //! if a template or a sibling directory has pods with these labels. It is a warning if the pods are in another namespace and one
-//! of the two objects names none. It is an info if a script with `kubectl label pod` sets a label that no template has.
+//! of the two objects names none, or if the Service is headless and has no port.
+//! It is an info if a script with `kubectl label pod` sets a label that no template has.
 //!
 //! # Why it matters
 //! The Service has no endpoints, and Kubernetes reports no error. Callers time out or get 503 although every pod is healthy.
@@ -30,7 +31,7 @@
 //! R-K8-37: Kubernetes, Service, "Services with selectors".
 
 use super::objects::{at, may_share, of_kind, text_at};
-use super::services::{Picked, Pods, Selector, has_pods_elsewhere, selector};
+use super::services::{Picked, Pods, Selector, has_pods_elsewhere, ports, selector};
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -92,6 +93,10 @@ fn find_services_without_pods(estate: &View<'_>, findings: &mut Vec<Diagnostic>)
                 continue;
             }
             lower(&mut finding, Level::Warning, "the workload may be defined elsewhere");
+        }
+        let is_headless = text_at(service.node, &["spec", "clusterIP"]) == Some("None");
+        if !estate.is_whole() && is_headless && ports(service).next().is_none() {
+            lower(&mut finding, Level::Warning, "the Service has no port, so it may have no callers");
         }
         if !estate.is_whole() && is_set_by_a_script(estate, selector, cluster.pods(service.namespace())) {
             lower(&mut finding, Level::Info, "a script labels running pods");
