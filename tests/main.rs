@@ -26,6 +26,7 @@ mod invariants;
 mod language;
 mod lookalikes;
 mod machines;
+mod neighbours;
 mod overlays;
 mod pages;
 mod past;

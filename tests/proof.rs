@@ -9,9 +9,11 @@ use crate::brownfield::{levels, web};
 fn objects_conflict_only_if_they_are_applied_together() {
     let scaler = "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web}\n\
                   spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}\n";
-    for (list, level) in [("resources: [a.yaml]", Warning), ("resources: [a.yaml, b.yaml]", Error)] {
+    for (list, expected) in
+        [("resources: [a.yaml]", [[Info], [Warning]]), ("resources: [a.yaml, b.yaml]", [[Error]; 2])]
+    {
         let files = [("a.yaml", &*web(3, "", "")), ("b.yaml", scaler), ("kustomization.yaml", list)];
-        assert_eq!(["K8010", "K8011"].map(|id| levels(id, &files)), [[level]; 2]);
+        assert_eq!(["K8010", "K8011"].map(|id| levels(id, &files)), expected);
     }
 }
 

@@ -231,7 +231,7 @@ fn old_files_and_copies_of_other_projects_block_nothing() {
         ("legacy-api/a.yaml", "legacy-api/kustomization.yaml", [Warning, Error]),
         ("prod/legacy-api/a.yaml", "notes", [Warning, Error]),
         ("gold/a.yaml", "notes", [Warning, Error]),
-        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Warning]),
+        ("tool-0.8/deploy/a.yaml", "tool-0.8/LICENSE", [Info, Info]),
         ("tool-0.8/deploy/a.yaml", "LICENSE", [Info, Error]),
         ("patches/a.yaml", "notes", [Info, Error]),
         ("dispatch/a.yaml", "notes", [Warning, Error]),

@@ -25,6 +25,7 @@ pub(crate) mod prometheus;
 pub(crate) mod promql;
 pub(crate) mod purpose;
 mod recognise;
+pub(crate) mod releases;
 pub(crate) mod scalers;
 pub(crate) mod scripts;
 mod search;

@@ -48,8 +48,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         let below = if found.level == Level::Error { Level::Warning } else { Level::Info };
         let needs_sign = needs_service(&found.id, found.level) && !leaks.contains(&span.file);
         if let Some(purpose) = purposes.get(span.file) {
-            // Nobody applies the examples that come with another project.
-            let is_unused = purpose == Purpose::Copied && places.is_sample(span.file);
+            // Nobody edits the copy of another project. It matters only where a Kustomization uses it.
+            let is_unused = purpose == Purpose::Copied && (places.is_sample(span.file) || !places.is_built(span.file));
             // An old file may still run, unless Kubernetes no longer accepts it. A course keeps the versions of its time.
             let is_lesson = found.id == "K8109" && purposes.is_exercise(span.file);
             let is_dead =

@@ -328,9 +328,10 @@ fn level_of_one(text: &str) -> Level {
         "1234567890".starts_with(end) || "987654321".ends_with(end) || end.len() == 1 && end.parse::<u8>().is_ok();
     let mixed = stem.contains(char::is_uppercase) && stem.contains(char::is_lowercase);
     let plain = is_plain(&stem.get(counted..).unwrap_or(stem).to_ascii_lowercase());
+    let is_user = text.split_whitespace().any(|part| part.strip_prefix("user=") == Some(own));
     match () {
         () if own.len() < 4 || plain && counts && !mixed => Level::Info,
-        () if plain && !stem.is_empty() || own.len() < 8 => Level::Warning,
+        () if plain && !stem.is_empty() || own.len() < 8 || is_user => Level::Warning,
         () if counts
             && (1..=if end.len() < 3 { 12 } else { 24 }).contains(&stem.len())
             && stem.bytes().all(|b| b.is_ascii_lowercase()) =>

@@ -9,8 +9,8 @@
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
-//! In a directory, a manifest's value in angle brackets is an info: published manifests leave such gaps on purpose. So is a
-//! credential that is hidden by `xxx`.
+//! In a directory, the value of a manifest or a record in angle brackets is an info: published files leave such gaps on purpose.
+//! So are CHANGE_ME in an object that does not say production, and a credential that is hidden by `xxx`.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
 //! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
@@ -31,6 +31,7 @@
 //! R-RD-03 (good practice).
 
 use crate::document::{Node, NodeKind};
+use crate::estate::purpose::is_production;
 use crate::estate::{File, is_pattern};
 use crate::rules::kubernetes::objects::{Object, list_at, of_kind, text_at};
 use crate::rules::prelude::*;
@@ -84,7 +85,8 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 found.len() >= 3 || is_secret || file.kind == Kind::Alertmanager || is_called_a_template(estate, file);
             for (key, node, mut found) in found {
                 let text = text_at(node, &[]).unwrap_or_default();
-                let is_gap = file.kind == Kind::Kubernetes && text.starts_with('<') || is_redacted(key, text);
+                let is_gap = matches!(file.kind, Kind::Kubernetes | Kind::Route53Changes) && text.starts_with('<')
+                    || is_redacted(key, text);
                 if is_form || is_gap && estate.was_walked(file.index) || addresses_the_reader(estate, node) {
                     lower(&mut found, Level::Info, "the value looks meant to be filled in at installation");
                 } else if text_at(node, &[]).is_some_and(|text| text.trim().contains('\n')) {
@@ -93,11 +95,23 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                     && estate.workloads().patches.may_write(Object { node: document }, &[key])
                 {
                     lower(&mut found, Level::Info, "a patch may replace the value");
+                } else if file.kind == Kind::Kubernetes
+                    && estate.was_walked(file.index)
+                    && is_instruction(text)
+                    && !is_production(estate, Object { node: document })
+                {
+                    lower(&mut found, Level::Info, "the value asks the reader to replace it at installation");
                 }
                 findings.push(found);
             }
         }
     }
+}
+
+/// Whether a value has one of the words that ask to be replaced.
+fn is_instruction(text: &str) -> bool {
+    let text = text.to_ascii_lowercase();
+    WORDS.iter().any(|word| text.contains(word))
 }
 
 /// Whether letters `x` stand in for a credential, which must not be in the file.
