@@ -7,13 +7,14 @@ use crate::cli::Shell;
 
 #[test]
 fn only_the_latest_release_of_a_manifest_is_maintained() {
-    let of = |old, new| levels("K8109", &[(old, OLD), (new, "")]);
+    let of = |old, new| levels("K8109", &[(old, OLD), (new, &web(1, "", "")), ("README.md", "")]);
     assert_eq!(of("deploy/driver-v0.9.1.yaml", "deploy/driver-v0.10.0.yaml"), [Info]);
     assert_eq!(of("deploy/5.0/crd.yaml", "deploy/5.1/all.yaml"), [Info]);
     for (old, other) in [
         ("deploy/driver-v0.10.0.yaml", "deploy/driver-v0.9.1.yaml"),
         ("deploy/driver-v0.9.yaml", "deploy/agent-v1.0.yaml"),
         ("deploy/1.1-web.yaml", "deploy/1.2-db.yaml"),
+        ("prod/app-v1.2.yaml", "prod/app-v1.3.yaml"),
         ("hosts/10.0.0.1/a.yaml", "hosts/10.0.0.2/a.yaml"),
     ] {
         assert_eq!(of(old, other), [Error], "{old}");
@@ -39,15 +40,18 @@ fn kustomize_may_pin_the_image_in_a_script() {
 
 #[test]
 fn a_route_below_the_critical_one_may_page() {
-    let of = |below| {
+    let of = |label, below| {
         let text = format!(
             "route:\n  receiver: chat\n  routes:\n    - match: {{severity: critical}}\n      \
-             routes: [{{match: {{team: a}}, receiver: {below}}}]\nreceivers:\n  - {{name: chat, slack_configs: [{{}}]}}\n  \
+             routes: [{{match: {{{label}: a}}, receiver: {below}}}]\nreceivers:\n  - {{name: chat, slack_configs: [{{}}]}}\n  \
              - {{name: pager, pagerduty_configs: [{{}}]}}\n"
         );
         levels("AL018", &[("alertmanager.yml", &text)]).len()
     };
-    assert_eq!([of("pager"), of("chat")], [0, 1]);
+    assert_eq!(
+        [of("team", "pager"), of("team", "chat"), of("alertname", "pager"), of("severity", "pager")],
+        [0, 1, 1, 1]
+    );
 }
 
 #[test]
@@ -103,13 +107,13 @@ fn a_service_without_a_port_does_not_block() {
 fn a_patch_may_show_an_autoscaler_that_the_files_lack() {
     let budget = "apiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: web}\n\
                   spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}\n";
-    let of = |name| {
+    let of = |name, least| {
         let patch = format!(
-            "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: {name}}}\nspec: {{minReplicas: 3}}\n"
+            "apiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {{name: {name}}}\nspec: {{minReplicas: {least}}}\n"
         );
         levels("K8008", &[("a.yaml", &web(2, "", "")), ("b.yaml", budget), ("c.yaml", &patch)])
     };
-    assert_eq!([of("web"), of("db")], [[Info], [Error]]);
+    assert_eq!([of("web", 3), of("web", 2), of("db", 3)], [[Info], [Error], [Error]]);
 }
 
 #[test]

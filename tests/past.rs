@@ -163,7 +163,7 @@ fn piped_manifests_are_checked_and_have_a_baseline() {
 }
 
 #[test]
-fn broken_yaml_without_an_ending_is_reported_at_its_line() {
+fn broken_yaml_without_an_extension_is_reported_at_its_line() {
     let shell = Shell::new();
     shell.write("k8s/built", "apiVersion: v1\nkind: Service\nspec: [a\nb: 1\n");
     shell.write("k8s/account.yaml", "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: a}\n");
@@ -172,6 +172,8 @@ fn broken_yaml_without_an_ending_is_reported_at_its_line() {
     Ran::of(line, shell.command(line).stdin(input).output().unwrap()).ends(1).says("error[BP001]").says("--> -:4:");
     shell.run("check --files k8s/built k8s/account.yaml").ends(1).says("--> k8s/built:4:");
     shell.run("check --files k8s --verbose").ends(0).says("info[BP001]").says("may be a note");
+    shell.write("k8s/kustomization.yaml", "resources: [built]\n");
+    shell.run("check --files k8s").ends(1).says("error[BP001]");
 }
 
 #[cfg(unix)]

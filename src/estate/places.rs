@@ -143,11 +143,6 @@ impl Places {
         self.built.get(&file).into_iter().flatten().copied()
     }
 
-    /// Whether Kustomize builds a file, and never together with another one.
-    pub fn is_built_without(&self, file: u32, other: u32) -> bool {
-        self.built.get(&file).is_some_and(|own| self.built.get(&other).is_none_or(|other| own.is_disjoint(other)))
-    }
-
     /// Whether a file is in a base that no overlay uses, although overlays use other bases.
     pub fn is_spare(&self, file: u32) -> bool {
         self.spare.contains(&file)

@@ -64,20 +64,17 @@ pub(crate) fn meant_for(source: &Source) -> Option<&'static str> {
     is_list.is_some_and(|line| !line.starts_with('-')).then_some(program)
 }
 
-/// Whether a name has no ending that says what the file is. The name of standard input, `-`, has none.
-pub(super) fn has_no_ending(name: &str) -> bool {
-    let name = base(name);
-    !name.contains('.') && name != "kustomization"
-}
-
 /// Whether it is a finding that a text is not YAML, although none of its documents could be read.
 pub(super) fn must_parse(source: &Source) -> bool {
-    is_meant(&source.name) && may_be_known(source)
-        || has_no_ending(&source.name) && looks_like_tree(&source.text) && has_known_keys(&source.text)
+    if is_meant(&source.name) {
+        may_be_known(source)
+    } else {
+        looks_like_tree(&source.text) && has_known_keys(&source.text)
+    }
 }
 
 /// Whether a name says YAML or JSON.
-fn is_meant(name: &str) -> bool {
+pub(super) fn is_meant(name: &str) -> bool {
     let name = base(name);
     let name = made(&name).unwrap_or(&name);
     [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
@@ -120,25 +117,30 @@ pub(super) fn of(source: &Source) -> Form {
         !has_other_syntax(*kind, &source.text)
             && (!matches!(kind, Kind::Redis | Kind::Sentinel) || may_be_of_redis(&source.text))
     };
-    let (told, words) = by_lines(&source.text).unzip();
-    // No list has the endings of all languages, and two lines of a program may begin like settings.
-    let is_proven = |kind: &Kind| {
-        has_ending_of_settings(made(&name).unwrap_or(&name))
-            || told == Some(*kind)
-                && (named == told || words.unwrap_or_default() * SHARE >= content(&source.text).count())
-    };
-    match named.into_iter().chain(told.filter(|_| !quotes)).find(|kind| fits(kind) && is_proven(kind)) {
+    // No list has the extensions of all languages, and two lines of a program may begin like settings.
+    let are_settings = || has_extension_of_settings(made(&name).unwrap_or(&name)) || is_plain(&source.text);
+    match named
+        .filter(fits)
+        .or_else(|| by_lines(&source.text).filter(|kind| !quotes && fits(kind)))
+        .filter(|_| are_settings())
+    {
         Some(kind) => Form::Lines(kind),
         None if looks_like_tree(&source.text) => Form::Yaml,
         None => Form::Unknown,
     }
 }
 
-/// With an unknown ending, one of so many lines must begin with a word of the kind.
-const SHARE: usize = 5;
+/// Whether three of four lines lack the punctuation of a program, outside quotes and comments.
+fn is_plain(text: &str) -> bool {
+    let is_code = |line: &&str| {
+        let code = line.split(['\'', '"', '#']).next().unwrap_or(line).trim_end();
+        !code.contains("{{") && code.contains(['(', '{', '}']) || line.ends_with([':', ',', ')', ';'])
+    };
+    content(text).filter(is_code).count() * 4 <= content(text).count()
+}
 
-/// Whether a name has no ending, or one that people give to settings or to their copies: `redis.conf.prod`, `server.txt`.
-fn has_ending_of_settings(name: &str) -> bool {
+/// Whether a name has no extension, or one that people give to settings or to their copies: `redis.conf.prod`, `server.txt`.
+fn has_extension_of_settings(name: &str) -> bool {
     const ENDS: [&str; 8] = ["cfg", "cnf", "conf", "config", "in", "ini", "properties", "txt"];
     name.split_once('.').is_none_or(|(_, ends)| ends.split(['.', '-', '_', '~']).any(|end| ENDS.contains(&end)))
 }
@@ -245,8 +247,8 @@ fn is_rule(line: &str) -> bool {
     words.any(|word| METHODS.contains(&word) || word.contains("{{"))
 }
 
-/// The kind whose words most of the lines begin with, and how many do; two of them must be there.
-fn by_lines(text: &str) -> Option<(Kind, usize)> {
+/// The kind whose words most of the lines begin with; two of them must be there.
+fn by_lines(text: &str) -> Option<Kind> {
     const WORDS: [(Kind, &[&str]); 7] = [
         (
             Kind::Redis,
@@ -305,7 +307,7 @@ fn by_lines(text: &str) -> Option<(Kind, usize)> {
     counted
         .filter(|(count, _)| *count >= 2)
         .max_by_key(|(count, kind)| (*count, std::cmp::Reverse(*kind)))
-        .map(|(count, kind)| (kind, count))
+        .map(|(_, kind)| kind)
 }
 
 /// Whether a line is an option of one repository or server of pgBackRest: `repo3-path=…`.
@@ -336,7 +338,7 @@ fn is_tree(text: &str) -> bool {
 fn looks_like_tree(text: &str) -> bool {
     content(text).next().is_some_and(|line| {
         line.starts_with('{')
-            || line == "---"
+            || line.split_whitespace().next() == Some("---")
             || line.split_once(':').is_some_and(|(key, rest)| {
                 (rest.is_empty() || rest.starts_with(' ')) && !key.contains(char::is_whitespace)
             })
@@ -449,11 +451,16 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_ending_needs_more_than_two_lines_that_look_like_settings() {
+    fn a_program_with_an_unknown_extension_is_not_read_as_settings() {
         let settings = "max_connections = 10\nwal_level = replica\n";
-        let program = "import os\n".repeat(9) + settings;
-        assert_eq!([kinds("parse.v", &program), kinds("haproxy.v", "import os\n")], [[]; 2]);
-        for (name, text) in [("main.settings", settings), ("main.conf.live", &program), ("main", &program)] {
+        let program = "read(file)\n".repeat(2) + settings;
+        assert_eq!([kinds("parse.v", &program), kinds("haproxy.v", "read(file)\n")], [[]; 2]);
+        for (name, text) in [
+            ("main.settings", settings),
+            ("postgresql.auto", "fsync = off\n"),
+            ("main.conf.live", &program),
+            ("main", &program),
+        ] {
             assert_eq!(kinds(name, text), [Kind::Postgres], "{name}");
         }
     }

@@ -1,39 +1,34 @@
 //! Manifests that a project keeps for each of its releases, such as `deploy/driver-v1.2.0.yaml`. Only the latest is maintained.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::Estate;
+use super::places::{Places, split};
+use super::{Estate, Kind};
 
-/// The latest version of each series of paths, by the text before the version.
-pub(crate) struct Releases<'a>(BTreeMap<&'a str, Vec<u32>>);
-
-impl<'a> Releases<'a> {
-    pub fn of(estate: &'a Estate) -> Self {
-        let mut latest: BTreeMap<&str, Vec<u32>> = BTreeMap::new();
-        for (series, version) in estate.sources.iter().flat_map(|source| versions(&source.name)) {
-            let known = latest.entry(series).or_default();
-            *known = version.max(std::mem::take(known));
-        }
-        Self(latest)
+/// The manifests whose path has a version, while another manifest has the same text before a later version.
+pub(crate) fn superseded(estate: &Estate, places: &Places) -> BTreeSet<u32> {
+    let mut all = Vec::new();
+    for file in estate.files.iter().filter(|file| file.kind == Kind::Kubernetes) {
+        let Some(source) = estate.sources.get(file.index as usize) else { continue };
+        // The directories that somebody named say nothing of the file.
+        let own: usize = places.own(file.index).iter().map(|directory| directory.len() + 1).sum();
+        let named = split(&source.name).0.len().saturating_sub(own);
+        all.extend(versions(&source.name).filter(|(series, _)| series.len() >= named).map(|found| (file.index, found)));
     }
-
-    /// Whether a path has a version, and another path that begins alike has a later one.
-    pub fn is_superseded(&self, path: &str) -> bool {
-        versions(path).any(|(series, version)| self.0.get(series).is_some_and(|latest| *latest > version))
+    let mut latest: BTreeMap<&str, &Vec<u32>> = BTreeMap::new();
+    for (_, (series, version)) in &all {
+        latest.entry(series).and_modify(|known| *known = version.max(known)).or_insert(version);
     }
+    all.iter().filter(|(_, (series, version))| latest[series] > version).map(|(file, _)| *file).collect()
 }
 
-/// Each version in a path, with the text before it. A version has two or three numbers; four are an address.
+/// Each version that ends the name of a directory or file, with the text before it. It has two or three numbers; four are an address.
 fn versions(path: &str) -> impl Iterator<Item = (&str, Vec<u32>)> {
-    let is_part = |c: char| c.is_ascii_digit() || c == '.';
-    let starts =
-        path.match_indices(|c: char| c.is_ascii_digit()).filter(move |(at, _)| !path[..*at].ends_with(is_part));
-    starts.filter_map(move |(at, _)| {
-        let (series, rest) = path.split_at(at);
-        let (text, after) = rest.split_at(rest.find(|c| !is_part(c)).unwrap_or(rest.len()));
-        let numbers: Vec<u32> = text.split('.').map_while(|number| number.parse().ok()).collect();
-        // `1.2-web.yaml` is the second step of the first part.
-        let is_step = series.ends_with('/') && !after.starts_with('/');
-        ((2..=3).contains(&numbers.len()) && !is_step).then_some((series, numbers))
+    let stem = path.rsplit_once('.').map_or(path, |(stem, _)| stem);
+    let ends = stem.match_indices('/').map(|(at, _)| at).chain([stem.len()]);
+    ends.filter_map(move |end| {
+        let series = stem[..end].trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let numbers = stem[series.len()..end].split('.').map(|number| number.parse().ok());
+        numbers.collect::<Option<Vec<u32>>>().filter(|all| (2..=3).contains(&all.len())).map(|all| (series, all))
     })
 }

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use super::kustomize::Kustomize;
 use super::places::{Places, SPARE_BASE, split};
 use super::purpose::{LEGACY_FILE, Purpose, Purposes, RAW_TEXT, is_raw_text, names_production};
-use super::recognise::{has_known_keys, has_no_ending, meant_for};
+use super::recognise::{has_known_keys, is_meant, meant_for};
 use super::{Estate, Kind, is_pattern};
 use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::Source;
@@ -31,8 +32,6 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     let lists =
         estate.sources.iter().filter_map(|source| Some((source.name.rsplit_once("kustomization.y")?.0, source)));
     let lists: BTreeMap<&str, &Source> = lists.collect();
-    let has_branch = |line: &str| line.trim_start().starts_with("#@ if");
-    let of_ytt = estate.matching("ytt templates", |source| source.text.lines().any(has_branch));
     let manifests = estate.matching("manifests", |source| source.text.contains("apiVersion"));
     let broken: BTreeSet<u32> = problems
         .iter()
@@ -46,21 +45,10 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
     for problem in problems.iter_mut().filter(|problem| problem.level == Level::Error) {
         let Place::Span(span) = problem.primary.place else { continue };
         let Some(source) = estate.sources.get(span.file as usize) else { continue };
-        // Kustomize does not read the values of a chart, even if it lists them.
-        let is_values =
-            split(&source.name).1.starts_with("values") && !source.text.lines().any(|line| line.starts_with("kind:"));
-        let is_lenient = is_values || !strict.contains(&span.file) && !places.is_built(span.file);
+        let is_lenient = is_values(source) || !strict.contains(&span.file) && !places.is_built(span.file);
         let is_served = names_production(&source.name) || purposes.says_production(span.file);
-        let (level, reason) = if purposes.get(span.file) == Some(Purpose::Retired) {
-            (Level::Info, "the path marks the file as no longer used")
-        } else if places.is_input(span.file) {
-            (Level::Info, "the file is test data")
-        } else if of_ytt.binary_search(&span.file).is_ok() {
-            (Level::Info, "the file is a ytt template, whose branches may exclude each other")
-        } else if is_raw_text(&source.name) {
-            (Level::Info, RAW_TEXT)
-        } else if problem.id == "BP001" && has_no_ending(&source.name) && estate.was_walked(span.file) {
-            (Level::Info, "the file has no ending, so it may be a note")
+        let (level, reason) = if let Some(reason) = why_unused(estate, &places, &purposes, span.file) {
+            (Level::Info, reason)
         } else if problem.id == "BP001"
             && source.text.lines().nth(source.position(span.start).line.saturating_sub(1)).is_some_and(is_redacted)
         {
@@ -107,18 +95,57 @@ pub(super) fn weigh(estate: &Estate, problems: &mut [Diagnostic]) {
             && is_left_out(&lists, &source.name)
         {
             (Level::Warning, "the Kustomization beside the file does not list it")
-        } else if problem.id == "BP002" && is_lenient && is_export(&source.text) {
-            (Level::Warning, "the file is saved output of kubectl")
+        } else if problem.id == "BP002"
+            && is_lenient
+            && source.position(span.start).column == 1
+            && is_export(&source.text)
+        {
+            (Level::Warning, "the file joins several outputs of kubectl")
         } else {
-            if problem.id == "BP002" && !is_values && places.is_built(span.file) && problem.title.ends_with("twice") {
-                problem.why =
-                    Some("Kustomize refuses a file with a duplicate key, so the whole build fails".to_owned());
-            }
             continue;
         };
         problem.level = level;
         problem.why = Some(format!("lowered to {} because {reason}", level.name()));
     }
+    name_kustomize(estate, &places, problems);
+}
+
+/// Why no program reads a file as it is.
+fn why_unused(estate: &Estate, places: &Places, purposes: &Purposes<'_>, file: u32) -> Option<&'static str> {
+    let name = &estate.sources.get(file as usize)?.name;
+    let has_branch = |line: &str| line.trim_start().starts_with("#@ if");
+    let of_ytt = estate.matching("ytt templates", |source| source.text.lines().any(has_branch));
+    let is_stray = estate.was_walked(file) && !places.is_built(file) && estate.unknown.binary_search(&file).is_ok();
+    match () {
+        () if purposes.get(file) == Some(Purpose::Retired) => Some("the path marks the file as no longer used"),
+        () if places.is_input(file) => Some("the file is test data"),
+        () if of_ytt.binary_search(&file).is_ok() => {
+            Some("the file is a ytt template, whose branches may exclude each other")
+        }
+        () if is_raw_text(name) => Some(RAW_TEXT),
+        () if is_stray && !is_meant(name) => Some("the name does not say YAML, so the file may be a note"),
+        () => None,
+    }
+}
+
+/// Says that a duplicate key in a resource stops the build. Kustomize accepts one in its own file, in a patch and in chart values.
+fn name_kustomize(estate: &Estate, places: &Places, problems: &mut [Diagnostic]) {
+    let patches = Kustomize::of(estate).patching();
+    for problem in
+        problems.iter_mut().filter(|problem| problem.level == Level::Error && problem.title.ends_with("twice"))
+    {
+        let Place::Span(span) = problem.primary.place else { continue };
+        let Some(source) = estate.sources.get(span.file as usize) else { continue };
+        let is_resource = places.is_built(span.file) && !patches.contains(&span.file) && !is_values(source);
+        if is_resource && !source.name.contains("kustomization.y") {
+            problem.why = Some("Kustomize refuses a file with a duplicate key, so the whole build fails".to_owned());
+        }
+    }
+}
+
+/// Whether a file holds the values of a chart. Kustomize does not read them, even if it lists them.
+fn is_values(source: &Source) -> bool {
+    split(&source.name).1.starts_with("values") && !source.text.lines().any(|line| line.starts_with("kind:"))
 }
 
 /// Whether a text is what `kubectl get -o yaml` prints for several objects.

@@ -12,9 +12,8 @@ use crate::estate::objects::{at, list_at};
 use crate::estate::placeholders::{conditions, is_placeholder};
 use crate::estate::places::{Places, SPARE_BASE};
 use crate::estate::purpose::{RAW_TEXT, is_deliberate, is_raw_text, names_production};
-use crate::estate::releases::Releases;
 use crate::estate::twins::Twins;
-use crate::estate::{Estate, compose};
+use crate::estate::{Estate, compose, releases};
 
 /// Rules that rest on an assumption, on an absence or on a target, each with the reason why it gives no error.
 const UNPROVEN: [(&str, &str); 17] = [
@@ -47,7 +46,7 @@ const ABSENT: [&str; 4] = ["K8037", "K8038", "K8039", "K8040"];
 pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, findings: &mut [Diagnostic]) {
     let (derived, mut branches) = (derived(estate), BTreeMap::new());
     let unmounted = LazyCell::new(|| compose::unmounted_files(estate));
-    let releases = LazyCell::new(|| Releases::of(estate));
+    let superseded = LazyCell::new(|| releases::superseded(estate, places));
     let name = |span: Span| estate.sources.get(span.file as usize).map_or("", |source| source.name.as_str());
     let text = |span: Span| estate.sources.get(span.file as usize)?.text.get(span.start as usize..span.end as usize);
     let is_gap = |span: Span| text(span).is_some_and(is_placeholder);
@@ -84,7 +83,8 @@ pub(super) fn weigh(estate: &Estate, places: &Places, twins: &Twins<'_>, finding
         } else if COMBINED.contains(&&*found.id) && found.related.iter().any(|label| is_apart(&label.place)) {
             let level = if found.id == "K8010" { Level::Info } else { Level::Warning };
             lower(found, level, "a Kustomization lists only some of these objects");
-        } else if found.id == "K8109" && releases.is_superseded(name(span)) {
+        } else if may_be_spare && found.id == "K8109" && !places.is_built(span.file) && superseded.contains(&span.file)
+        {
             lower(found, Level::Info, "the path names a release, and the files have a later one");
         } else if may_be_spare
             && COMBINED.contains(&&*found.id)

@@ -48,8 +48,9 @@ pub(super) fn weigh(estate: &Estate, places: &Places, findings: &mut [Diagnostic
         let below = if found.level == Level::Error { Level::Warning } else { Level::Info };
         let needs_sign = needs_service(&found.id, found.level) && !leaks.contains(&span.file);
         if let Some(purpose) = purposes.get(span.file) {
-            // Nobody edits the copy of another project. It matters only where a Kustomization uses it.
-            let is_unused = purpose == Purpose::Copied && (places.is_sample(span.file) || !places.is_built(span.file));
+            // Nobody edits the manifests in the copy of another project. They matter only where a Kustomization uses them.
+            let is_unlisted = found.id.starts_with("K8") && !places.is_built(span.file);
+            let is_unused = purpose == Purpose::Copied && (places.is_sample(span.file) || is_unlisted);
             // An old file may still run, unless Kubernetes no longer accepts it. A course keeps the versions of its time.
             let is_lesson = found.id == "K8109" && purposes.is_exercise(span.file);
             let is_dead =

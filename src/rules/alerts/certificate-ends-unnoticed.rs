@@ -52,7 +52,7 @@ pub static RULE: Rule = Rule {
 
 const ALERTS: [&str; 3] = ["CertificateExpiresSoon", "KeptCertificateExpiresSoon", "StoreCertificateExpiresSoon"];
 
-/// Parts of a host name that the reader is to replace.
+/// Domains that the reader is to replace.
 const STAND_INS: [&str; 3] = ["example", "your-domain", "yourdomain"];
 
 fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
@@ -122,7 +122,9 @@ fn find_unmonitored_certificates_in_files(estate: &View<'_>, findings: &mut Vec<
     let is_template = of_kind(estate, "Ingress")
         .flat_map(|ingress| list_at(ingress.node, &["spec", "tls"]))
         .flat_map(|tls| list_at(tls, &["hosts"]))
-        .map(|host| text_at(host, &[]).is_some_and(|name| name.split('.').any(|part| STAND_INS.contains(&part))))
+        .map(|host| {
+            text_at(host, &[]).is_some_and(|name| name.rsplit('.').take(2).any(|part| STAND_INS.contains(&part)))
+        })
         .min();
     let is_walked = matches!(place, Place::Span(span) if estate.was_walked(span.file));
     let mut found = RULE.finding(place, "no alert fires before a certificate expires")

@@ -5,6 +5,7 @@
 //! mail and chat are missing too, BP221 reports it. In Alertmanager's configuration: the route for `severity` critical or page,
 //! or the only route, has a receiver with only mail or chat, or with nothing. A webhook is accepted, because it may lead to a
 //! pager. If no receiver sends anything yet, the level is info.
+//! A route is accepted if one below it pages for a group of critical alerts.
 //! A warning needs a sign that somebody is to be woken: a pager in another receiver, or routes with a word such as `page`, `on-call`
 //! or `P1`. Without one, or if all addresses are placeholders, the finding is an info.
 //!
@@ -107,7 +108,9 @@ fn critical<'a>(file: &'a Node, quiet: &impl Fn(&'a Node) -> Option<&'a Node>) -
         let receiver = route.get("receiver").or(inherited);
         if is_critical(route) {
             // The routes below it choose which critical alerts wake somebody.
-            if !list_at(route, &["routes"]).any(|below| wakes(below, receiver, quiet)) {
+            if !list_at(route, &["routes"])
+                .any(|below| takes_critical(below) && !names_an_alert(below) && wakes(below, receiver, quiet))
+            {
                 found.extend(receiver);
             }
             continue;
@@ -137,6 +140,13 @@ fn takes_critical(route: &Node) -> bool {
         .filter_map(Node::scalar)
         .any(|matcher| matcher.text.trim().starts_with("severity"));
     is_critical(route) || !by_map && !by_list
+}
+
+/// Whether a route is for single alerts, such as a heartbeat.
+fn names_an_alert(route: &Node) -> bool {
+    let mut matchers = list_at(route, &["matchers"]).filter_map(|matcher| text_at(matcher, &[]));
+    ["match", "match_re"].into_iter().any(|key| text_at(route, &[key, "alertname"]).is_some())
+        || matchers.any(|text| text.trim().starts_with("alertname"))
 }
 
 /// Whether a receiver of a route or of one below it can wake somebody.

@@ -6,7 +6,8 @@
 //! PrometheusRule objects; `vector(0)` in the expression itself counts as well. Alerts on all targets together are skipped,
 //! because some targets always exist. So are jobs whose targets are all static in a prometheus.yml among the files.
 //! The finding is an info if the configuration nearest to a rule file has only static targets, or if a ScrapeConfig
-//! or Probe lists those of the job. If no scrape job among the files has the name that the alert selects, an info says so instead.
+//! or Probe lists those of the job. If the configuration discovers targets but never names the alert's job,
+//! `absent()` would fire all the time. The rule then reports the unknown job, as an info.
 //!
 //! # Why it matters
 //! `up` is 0 for a target that does not answer. When the target is removed, because its pods, its Service or a label are gone,
@@ -24,6 +25,8 @@
 //!
 //! # Source
 //! F-PR-03, F-PR-04 (tried with promtool).
+
+use std::collections::BTreeSet;
 
 use crate::estate::promql::{Expression, Series};
 use crate::rules::prelude::*;
@@ -50,6 +53,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
     let scraping = estate.containing("scrape_configs:").into_iter().filter(|(source, _)| !source.name.ends_with(".md"));
     let configurations: Vec<_> = scraping.map(|(source, file)| (file, discovers(&source.text))).collect();
     let (jobs, listed) = (jobs(estate), estate.containing(" staticConfig"));
+    let words = job_words(estate, &configurations);
     for alert in alerts {
         let Some(up) = compared(&alert.expression) else { continue };
         let fixed = up.matchers.iter().any(|one| {
@@ -78,7 +82,7 @@ fn find_up_alerts_without_absent(estate: &View<'_>, findings: &mut Vec<Diagnosti
             .label("returns nothing without the target")
             .because("a removed target has no `up` series, so the comparison returns nothing (F-PR-03, F-PR-04)")
             .fix(format!("add `or absent({selector})`, or count: `count({selector} == 1) < N or absent({selector})`"));
-        if is_never_scraped(estate, &jobs, up) {
+        if is_never_scraped(&words, up) {
             found.title = format!("`{}` may never fire: no scrape job has this name", alert.name);
             found = found
                 .label("selects a job that the files do not configure")
@@ -100,17 +104,33 @@ fn is_fixed(estate: &Estate) -> bool {
     says("static_configs:") && !says("_sd_configs:") && estate.objects("Prometheus").next().is_none()
 }
 
-/// Whether the files have scrape jobs, none has the name that a series selects, and nothing else gives targets a `job`.
-fn is_never_scraped(estate: &Estate, jobs: &[(&str, bool)], up: &Series) -> bool {
-    let is_plain = |pattern: &str| {
-        pattern.trim_end_matches(".*").chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+/// The words on the lines that name scrape jobs. There are none if targets can get their `job` elsewhere.
+fn job_words<'a>(estate: &'a Estate, configurations: &[(u32, bool)]) -> BTreeSet<&'a str> {
+    let sources = configurations.iter().filter_map(|(file, _)| estate.sources.get(*file as usize));
+    let lines = sources.flat_map(|source| source.text.lines()).filter(|line| !line.trim_start().starts_with('#'));
+    let names_others = |line: &str| {
+        ["file_sd_configs", "http_sd_configs", "job:", "scrape_config_files"].iter().any(|word| line.contains(word))
+            || line.contains("target_label") && line.contains("job")
     };
-    let is_missed = |pattern: &str| is_plain(pattern) && !jobs.iter().any(|(name, _)| fits(pattern, name));
+    let has_monitors = ["PodMonitor", "ServiceMonitor"].iter().any(|kind| estate.objects(kind).next().is_some());
+    if has_monitors || lines.clone().any(names_others) {
+        return BTreeSet::new();
+    }
+    lines.filter(|line| line.contains("job_name")).flat_map(|line| line.split(|c| !is_in_name(c))).collect()
+}
+
+const fn is_in_name(c: char) -> bool {
+    c.is_ascii_alphanumeric() || matches!(c, '-' | '_')
+}
+
+/// Whether a series selects jobs by name, and none of the names is among these words.
+fn is_never_scraped(words: &BTreeSet<&str>, up: &Series) -> bool {
+    let is_missed = |pattern: &str| {
+        let start = pattern.trim_end_matches(".*");
+        start.chars().all(is_in_name) && !words.range(start..).next().is_some_and(|word| fits(pattern, word))
+    };
     let mut matchers = up.matchers.iter().filter(|one| one.label == "job" && matches!(one.operator, "=" | "=~"));
-    !jobs.is_empty()
-        && matchers.any(|one| one.value.split('|').all(is_missed))
-        && ["PodMonitor", "ServiceMonitor"].iter().all(|kind| estate.objects(kind).next().is_none())
-        && !estate.mentions(&["target_label: job", "file_sd_configs:"])
+    !words.is_empty() && matchers.any(|one| one.value.split('|').all(is_missed))
 }
 
 /// Whether the configuration nearest to a plain rule file discovers no targets. Each one is a file and whether it discovers any.

@@ -14,8 +14,8 @@ pub fn repositories(file: &Node) -> BTreeMap<String, Repository<'_>> {
     let sections = file.map().unwrap_or_default().iter().flat_map(|section| section.value.map().unwrap_or_default());
     for entry in sections {
         // pgBackRest still takes the names from before it had several repositories.
-        let old = if &*entry.key == "backup-host" { "host" } else { &*entry.key };
-        if old == "host" || old.starts_with("retention-") {
+        if &*entry.key == "backup-host" || entry.key.starts_with("retention-") {
+            let old = entry.key.trim_start_matches("backup-");
             repositories.entry("1".to_owned()).or_default().insert(old, entry);
         }
         let Some(rest) = entry.key.strip_prefix("repo") else { continue };

@@ -3,7 +3,7 @@
 //! # What it finds
 //! In pgbackrest.conf a repository (`repoN-path`, `repoN-type`, `repoN-s3-bucket` …) without `repoN-retention-full`; and
 //! `repoN-retention-archive` below `repoN-retention-full`, where both count full backups. A repository on another host
-//! (`repoN-host`) is skipped, because its retention is configured there.
+//! (`repoN-host`) is skipped, because its retention is configured there. The old names `retention-full` and `backup-host` count too.
 //!
 //! # Why it matters
 //! Without a limit, backups and WAL grow until the disk is full and archiving stops. If WAL expires first, the older backups can

@@ -8,7 +8,7 @@
 //! therefore served it. The same holds if the newest release that the files ask an installer for (`kubernetesVersion: 1.15.4`)
 //! serves the version, and the object does not say production.
 //! It is also a warning in examples and development setups, because no system waits for them, and an
-//! info in the lessons of a course.
+//! info in the lessons of a course and in the manifests of earlier releases (`driver-v1.2.yaml` beside `driver-v1.3.yaml`).
 //!
 //! # Why it matters
 //! The API server rejects the object with `no matches for kind`. A running cluster has already converted it, so you notice only

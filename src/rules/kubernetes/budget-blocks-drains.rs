@@ -10,6 +10,7 @@
 //! an autoscaler. It is an info if an Argo Rollout runs such pods too, if its workloads are scaled to zero, or if two budgets may
 //! get different namespaces, labels or clusters. The finding is also a warning in a vendored file, if a comment in the budget
 //! calls it deliberate or intentional, or if `maxUnavailable: 0` guards a single pod.
+//! It is an info if a patch raises the minimum of an autoscaler with the workload's name, and the files lack that autoscaler.
 //!
 //! # Why it matters
 //! Cluster upgrades and node autoscalers drain one node at a time. With such a budget the drain never ends. The upgrade stalls,
@@ -32,7 +33,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::objects::{Object, at, may_share, of_kind, text_at, texts};
+use super::objects::{Object, at, int_at, may_share, of_kind, text_at, texts};
 use super::selector::{BySelector, Selector};
 use super::workloads::{Replicas, Share, Workload, shown, workloads};
 use crate::document::Node;
@@ -59,6 +60,7 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
     let may_be_idle = of_kind(estate, "Rollout").next().is_none();
     let budgets: Vec<Object<'_>> = of_kind(estate, "PodDisruptionBudget").collect();
     let covering = covering(&budgets, all);
+    let patches = scaler_patches(estate);
     let mut picked = vec![Vec::new(); budgets.len()];
     for (workload, numbers) in all.iter().zip(&covering) {
         numbers.iter().for_each(|number| picked[*number].push(workload));
@@ -70,6 +72,8 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
         };
         if may_be_idle && !picked.is_empty() && picked.iter().all(|own| own.is_stopped()) {
             lower(&mut found, Level::Info, "its workloads run no pods");
+        } else if never(*budget).is_none() && picked.iter().any(|own| is_raised(estate, &patches, *budget, own)) {
+            lower(&mut found, Level::Info, "a patch raises the minimum of an autoscaler that is not among the files");
         } else if !estate.is_whole() && guards_one_pod(*budget, &picked) {
             lower(
                 &mut found,
@@ -80,6 +84,32 @@ fn find_budgets_that_block_drains(estate: &View<'_>, findings: &mut Vec<Diagnost
         findings.push(found);
     }
     twice(estate, &budgets, &covering, findings);
+}
+
+/// The autoscalers without a target, by their names. They are patches.
+fn scaler_patches(estate: &Estate) -> BTreeMap<&str, Vec<Object<'_>>> {
+    let mut patches: BTreeMap<&str, Vec<Object<'_>>> = BTreeMap::new();
+    for own in
+        of_kind(estate, "HorizontalPodAutoscaler").filter(|own| at(own.node, &["spec", "scaleTargetRef"]).is_none())
+    {
+        patches.entry(own.name()).or_default().push(own);
+    }
+    patches
+}
+
+/// Whether a workload has no known autoscaler, and a patch of its name asks for more pods than it has.
+fn is_raised(
+    estate: &View<'_>,
+    patches: &BTreeMap<&str, Vec<Object<'_>>>,
+    budget: Object<'_>,
+    own: &Workload<'_>,
+) -> bool {
+    let raises = |patch: &Object<'_>| {
+        may_share(*patch, budget)
+            && !estate.places().are_apart(patch.node.span.file, budget.node.span.file)
+            && int_at(patch.node, &["spec", "minReplicas"]) > own.least().map(|least| least.count)
+    };
+    own.scaler.is_none() && patches.get(own.object.name()).is_some_and(|all| all.iter().any(raises))
 }
 
 /// Whether a budget has `maxUnavailable: 0` and covers one pod.
@@ -172,12 +202,6 @@ fn none_left(estate: &Estate, budget: Object<'_>, picked: &[&Workload<'_>]) -> O
         && picked.iter().any(|own| own.scaler.is_none() && at(own.object.node, &["spec", "replicas"]).is_none())
     {
         lower(&mut found, Level::Warning, "without `replicas`, something else may set the number of pods");
-    }
-    // A patch for an autoscaler names no target, and its base may be missing from the files.
-    let mut patches =
-        of_kind(estate, "HorizontalPodAutoscaler").filter(|own| at(own.node, &["spec", "scaleTargetRef"]).is_none());
-    if patches.any(|patch| picked.iter().any(|own| own.scaler.is_none() && own.object.name() == patch.name())) {
-        lower(&mut found, Level::Info, "a patch suggests an autoscaler that is not among the files");
     }
     Some(found)
 }

@@ -93,7 +93,7 @@ fn image_commands(estate: &Estate) -> Vec<String> {
     };
     // The variable may follow a word: `api:main-$COMMIT`.
     let has_variable_tag = |line: &str| {
-        line.split(':')
+        line.split([':', '@'])
             .skip(1)
             .any(|tag| tag.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-').starts_with('$'))
     };
@@ -121,16 +121,20 @@ fn names_by_variable(line: &str) -> bool {
 
 /// Whether one of these commands may name the workload or its image.
 fn is_set_by(estate: &Estate, commands: &[String], object: Object<'_>, image: &Node) -> bool {
-    let name = text_at(image, &[]).and_then(|text| text.rsplit('/').next()?.split(':').next()).unwrap_or_default();
+    let whole = text_at(image, &[]).unwrap_or_default();
+    let name = whole.rsplit('/').next().and_then(|last| last.split(':').next()).unwrap_or_default();
     // A pipeline deploys the images that it builds, and not the official ones.
     let may_be_built = || {
         object.kind() == "Deployment"
             && !OFFICIAL.contains(&name)
             && estate.deploying_texts().iter().any(|text| text.contains(name))
     };
+    let (image, workload) = (format!("/{name}:"), format!("/{} ", object.name()));
     // `kustomize edit set image` writes the old name before `=`.
-    let names = [format!("/{name}:"), format!("/{name}="), format!("/{} ", object.name())];
-    commands.iter().any(|line| names.iter().any(|own| line.contains(own)))
+    let old =
+        format!(" {}=", whole.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(whole, |(old, _)| old));
+    let edits = |line: &str| line.contains("edit set image") && line.contains(&old);
+    commands.iter().any(|line| line.contains(&image) || line.contains(&workload) || edits(line))
         || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }
 

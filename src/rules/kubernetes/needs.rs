@@ -190,7 +190,7 @@ pub struct Address<'a> {
 /// The addresses in the value of a variable.
 pub fn addresses<'a>(variable: &str, text: &'a str) -> Vec<Address<'a>> {
     // Bundlers copy these into the page, so the browser makes the call.
-    if ["NEXT_PUBLIC_", "REACT_APP_", "VITE_", "VUE_APP_"].iter().any(|start| variable.starts_with(start)) {
+    if ["REACT_APP_", "VITE_", "VUE_APP_"].iter().any(|start| variable.starts_with(start)) {
         return Vec::new();
     }
     let is_host = variable.to_ascii_uppercase().ends_with("HOST");

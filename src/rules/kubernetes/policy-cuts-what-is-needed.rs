@@ -12,8 +12,8 @@
 //!
 //! Traffic counts as allowed if the files cannot decide it. This applies to labels of namespaces outside the files, address
 //! ranges, network rules of other APIs, NetworkPolicies that Kyverno generates, and a mesh in ambient mode.
-//! A blocked call is an info if several workloads get the address from one ConfigMap, or if Kustomize builds the policy
-//! without one of the workloads. Variables for a browser (`VITE_…`, `NEXT_PUBLIC_…`, `REACT_APP_…`) are no calls.
+//! A blocked call is an info if several workloads get the address from one ConfigMap, or if a Kustomization lists the
+//! policy and none lists one of the workloads. Variables for a browser (`VITE_…`, `REACT_APP_…`, `VUE_APP_…`) are not calls.
 //! A pod that may reach only port 6443, the API server, needs no DNS.
 //! An unmatched selector is an info if a chart, a template or a sibling directory may define its pods.
 //!
@@ -235,6 +235,7 @@ fn peers_of_its_own(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policie
     let mut callers = Callers::default();
     let calls = calls(estate, cluster);
     let origin = |node: &Node| (node.span.file, node.span.start);
+    let is_built = |node: &Node| estate.places().is_built(node.span.file);
     let mut shared: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     for call in &calls {
         shared.entry(origin(call.at)).or_default().insert(call.caller.object.name());
@@ -281,11 +282,12 @@ fn peers_of_its_own(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policie
         .fix(format!("allow TCP {number} as egress from the caller and as ingress to the called pods"));
         if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
             lower(&mut found, Level::Info, "several workloads get this address, and this one may not use it");
-        } else if [call.at, caller.object.node, pods.object.node]
-            .iter()
-            .any(|node| estate.places().is_built_without(policy.node.span.file, node.span.file))
-        {
-            lower(&mut found, Level::Info, "no Kustomization builds the NetworkPolicy together with both workloads");
+        } else if is_built(policy.node) && ![call.at, caller.object.node, pods.object.node].into_iter().all(is_built) {
+            lower(
+                &mut found,
+                Level::Info,
+                "a Kustomization lists the NetworkPolicy, and none lists one of the workloads",
+            );
         }
         findings.push(found);
     }

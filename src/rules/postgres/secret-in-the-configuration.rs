@@ -10,7 +10,7 @@
 //! The same applies to one that only names its purpose (`cache_password_1`). With mixed case, a symbol or a year
 //! (`MyPassword2024`), or beside another word (`shop@admin1`), it may be in use, so the finding is a warning.
 //! A short word in lower case, with or without `123`, is a warning too: no generator makes it. So is a trivial password in Base64,
-//! and any password of fewer than eight characters.
+//! and any password of fewer than eight characters, or one that equals the `user` of its connection string.
 //! A webhook URL without any `/` is a placeholder, in whatever language it is written.
 //! An S3 access key ID is an info, and so is a guide's sample key.
 //! So is a provider's token, key or webhook URL without a run of random characters.

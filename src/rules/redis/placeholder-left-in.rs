@@ -9,8 +9,9 @@
 //! or more, and never in the data of a ConfigMap, which may be documentation. For an image that a Kustomization renames, only the
 //! new name is checked. A Secret or ConfigMap that every overlay replaces by a generated one is not checked,
 //! and neither is an object that argocd-vault-plugin fills in.
-//! In a directory, the value of a manifest or a record in angle brackets is an info: published files leave such gaps on purpose.
-//! So are CHANGE_ME in an object that does not say production, and a credential that is hidden by `xxx`.
+//! In a directory, angle brackets in a manifest or a Route 53 record give an info: published files leave such gaps on purpose.
+//! So does a credential that is hidden by `xxx`. CHANGE_ME gives an info in a Secret and in an object that no Kustomization lists,
+//! unless the object says production.
 //! The finding is an info if the placeholder looks intended: it addresses the reader (`<your-bucket>`), a comment on its line
 //! asks to replace it, the document has three or more, or it replaces a credential in Alertmanager or in a Secret that no
 //! Kustomization applies. It is also an info if a patch writes its key, if the file's first comments call it a template, or if it
@@ -98,6 +99,7 @@ fn find_placeholders(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 } else if file.kind == Kind::Kubernetes
                     && estate.was_walked(file.index)
                     && is_instruction(text)
+                    && (text_at(document, &["kind"]) == Some("Secret") || !estate.places().is_built(file.index))
                     && !is_production(estate, Object { node: document })
                 {
                     lower(&mut found, Level::Info, "the value asks the reader to replace it at installation");
