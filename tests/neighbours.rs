@@ -135,3 +135,73 @@ fn a_request_to_replace_a_value_is_a_warning_in_production_or_in_a_named_file() 
     shell.run("check --files k8s/a.yaml").says("warning[RD003]");
     shell.run("check --files prod").says("warning[RD003]");
 }
+
+#[test]
+fn a_condition_of_ytt_decides_whether_an_object_is_there() {
+    let of = |head: &str, tail: &str| levels("K8109", &[("a.yaml", &format!("{head}{OLD}{tail}"))]);
+    assert_eq!(of("#@ if count > 1:\n---\n", "#@ end\n"), [Warning]);
+    assert_eq!(of("#@ if count > 1:\n#@ end\n#@ for/end a in b:\n---\n", ""), [Error]);
+}
+
+#[test]
+fn a_loop_writes_any_number_of_etcd_members() {
+    let of = |members| levels("PG005", &[("etcd.yml.j2", &format!("name: a\ninitial-cluster: '{members}'\n"))]).len();
+    assert_eq!([of("{% for h in all %}{{ h }},{% endfor %}"), of("a=http://a:2380,b=http://b:2380")], [0, 1]);
+}
+
+#[test]
+fn sed_may_pin_the_images_of_one_file() {
+    let pods = web(2, "resources: {limits: {cpu: 1}}", "").replace("web:1", "web:latest");
+    let of =
+        |file| levels("K8002", &[("a.yaml", &pods), ("deploy.sh", &format!("sed -i \"s/latest/$TAG/\" {file}\n"))]);
+    assert_eq!([of("./a.yaml"), of("data.yaml")], [[Info], [Warning]]);
+}
+
+#[test]
+fn a_directory_with_a_new_backup_is_not_old() {
+    let of = |lines| {
+        let script = format!(
+            "#!/bin/sh\nset -e\nDAY=$(date +%F)\n{lines}\nfind /backup -type d -mtime +7 -exec rm -rf {{}} +\n"
+        );
+        levels("BK005", &[("backup.sh", &script)])
+    };
+    assert_eq!(of("pg_dump -Fd -f /backup/$DAY shop"), [Info]);
+    assert_eq!(of("pg_dump -Fd -f /tmp/$DAY shop\ncp -r /tmp/$DAY /backup/"), [Info]);
+    assert_eq!(of("pg_dump -Fd -f /backup/shop/$DAY shop"), [Warning]);
+}
+
+#[test]
+fn a_backup_job_gets_advice_about_jobs_unless_a_chart_watches_it() {
+    let shell = Shell::new();
+    shell.write("job.yaml", "apiVersion: batch/v1\nkind: CronJob\nmetadata: {name: backup, namespace: prod}\n");
+    shell.write("rules.yml", "groups: [{name: a, rules: [{alert: Slow, expr: 'latency_seconds > 1'}]}]\n");
+    shell.write("prometheus.yml", "rule_files: [rules.yml]\n");
+    shell.run("check --files .").says("warning[AL009]").says("kube_cronjob_status_last_successful_time");
+    shell.write("chart.yaml", "chart: kube-prometheus-stack\n");
+    shell.run("check --files .").says("info[AL009]");
+}
+
+#[test]
+fn a_policy_for_the_pods_of_an_operator_isolates_no_others() {
+    let caller = web(1, "env: [{name: API_URL, value: 'http://api'}]", "");
+    let pods = format!("{caller}---\n{}", web(1, "", "").replace("web", "api"));
+    let of = |label| {
+        let spec = format!("spec: {{podSelector: {{matchLabels: {{{label}}}}}, policyTypes: [Ingress]}}");
+        let policy = format!("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: a}}\n{spec}\n");
+        levels("K8039", &[("a.yaml", &pods), ("b.yaml", &policy)]).len()
+    };
+    assert_eq!([of("strimzi.io/kind: Kafka"), of("app: api")], [0, 1]);
+}
+
+#[test]
+fn a_route_is_told_that_its_service_is_in_another_namespace() {
+    let shell = Shell::new();
+    shell.write("k8s/a.yaml", &web(1, "", ""));
+    shell.write(
+        "k8s/b.yaml",
+        "apiVersion: v1\nkind: Service\nmetadata: {name: front, namespace: shop}\n---\n\
+         apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: a}\n\
+         spec: {defaultBackend: {service: {name: front}}}\n",
+    );
+    shell.run("check --files k8s").says("[K8040]").says("the same `metadata.namespace`");
+}

@@ -70,17 +70,18 @@ pub(crate) fn is_in_tag(text: &str, offset: usize) -> bool {
         .any(|(open, close)| last(before, open) > last(before, close) && last(behind, close).is_some())
 }
 
-/// The outermost conditions of Jinja, ERB or Go in a text, in their order.
+/// The outermost conditions of Jinja, ERB, Go or ytt in a text, in their order. ytt's `if/end` opens no block.
 pub(crate) fn conditions(text: &str) -> Vec<Range<usize>> {
-    static TAG: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r"(?:\{%|\{\{|<%)[-+]?\s*(@?\w+)(?:[^%\n]{0,200}\s(do)\b[^%\n]{0,200}%>)?").ok());
+    static TAG: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r"(?:\{%|\{\{|<%|#@)[-+]?\s*(@?\w+(?:/end)?)(?:[^%\n]{0,200}\s(do)\b[^%\n]{0,200}%>)?").ok()
+    });
     // For each open block, its start if it is a condition.
     let (mut open, mut found) = (Vec::new(), Vec::<Range<usize>>::new());
     for tag in TAG.iter().flat_map(|tag| tag.captures_iter(text)) {
         let Some(word) = tag.get(1) else { continue };
         match word.as_str() {
             "if" | "unless" | "case" => open.push(Some(word.start())),
-            "for" | "range" | "with" | "define" => open.push(None),
+            "for" | "range" | "with" | "def" | "define" => open.push(None),
             "end" | "endif" | "endfor" | "endwith" => {
                 let Some(start) = open.pop().flatten() else { continue };
                 found.truncate(found.partition_point(|inner| inner.start < start));

@@ -230,7 +230,7 @@ fn spare_bases(estate: &Estate, builds: &[BTreeSet<u32>], directories: &[Vec<Str
 }
 
 /// The directory of a file with its final `/`, and its name.
-pub(super) fn split(path: &str) -> (&str, &str) {
+pub(crate) fn split(path: &str) -> (&str, &str) {
     path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
 }
 

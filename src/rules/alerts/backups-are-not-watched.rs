@@ -5,7 +5,7 @@
 //! to receive the job's result. PostgreSQL reports backup age through pgbackrest_exporter, which may run without being declared.
 //! The rule skips a blueprint without `monitoring`. In files: WAL is archived (`archive_mode` in postgresql.conf or Patroni's
 //! parameters), pgBackRest has a repository, or a CronJob's name indicates a backup. The files contain alerting rules, but none
-//! monitors an archive, a backup or the last success of a CronJob.
+//! monitors an archive, a backup or the last success of a CronJob. For a CronJob beside kube-prometheus-stack, the finding is an info.
 //!
 //! # Why it matters
 //! Backups fail silently when a key expires, a bucket is full or a job is suspended. You notice only when you need to restore.
@@ -88,18 +88,27 @@ fn find_unmonitored_backups_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
     if !says_nothing_of(estate, &words) {
         return;
     }
-    let jobs =
-        of_kind(estate, "CronJob").find(|job| job.name().contains("backup")).map(|job| (job.place(), "a backup"));
-    let jobs = jobs.filter(|_| says_nothing_of(estate, &["kube_cronjob_status_last_successful_time", "kube_job_"]));
-    let archived = archive_mode(estate).map(|entry| (Place::Span(entry.value.span), "WAL is archived"));
-    let stored = repository(estate).map(|entry| (Place::Span(entry.key_span), "a backup repository"));
-    for (place, what) in [archived, stored, jobs].into_iter().flatten() {
-        findings.push(
-            RULE.finding(place, "no alert fires when backups fail or stop")
-                .label(what)
-                .because("no alerting rule in these files monitors backup age or archiving failures (R-AL-09)")
-                .fix("add alerts on `pg_stat_archiver_failed_count`, on the age of the last archived WAL and on the age of the last backup"),
-        );
+    let of_wal = "add alerts on `pg_stat_archiver_failed_count`, on the age of the last archived WAL and on the age of the last backup";
+    let of_job = "add an alert on the age of `kube_cronjob_status_last_successful_time`";
+    let job = of_kind(estate, "CronJob").find(|job| job.name().contains("backup"));
+    let job = job.filter(|_| says_nothing_of(estate, &["kube_cronjob_status_last_successful_time", "kube_job_"]));
+    let job = job.map(|job| (job.place(), "a backup", of_job));
+    let archived = archive_mode(estate).map(|entry| (Place::Span(entry.value.span), "WAL is archived", of_wal));
+    let stored = repository(estate).map(|entry| (Place::Span(entry.key_span), "a backup repository", of_wal));
+    for (place, what, fix) in [archived, stored, job].into_iter().flatten() {
+        let mut found = RULE
+            .finding(place, "no alert fires when backups fail or stop")
+            .label(what)
+            .because("no alerting rule in these files monitors backup age or archiving failures (R-AL-09)")
+            .fix(fix);
+        if fix == of_job && estate.mentions(&["kube-prometheus-stack"]) {
+            lower(
+                &mut found,
+                Level::Info,
+                "kube-prometheus-stack alerts on a failed job, but not on one that never starts",
+            );
+        }
+        findings.push(found);
     }
 }
 

@@ -7,7 +7,8 @@
 //! - by age alone, before the dump of the same script, or in a script that makes no backup.
 //!
 //! The rule also reports `find … -mtime … -exec rm -r` without `-mindepth` or a name, which may delete the whole backup
-//! directory. Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
+//! directory, unless the script has just put a dated entry into it.
+//! Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
 //! stay. The rule skips conditional removals (`if`, `&&`), removals from a job's `emptyDir`, and scripts that copy their backups
 //! elsewhere.
 //!
@@ -37,6 +38,7 @@
 use super::advice::{stop, unnoticed};
 use super::backup_dies_with_its_pod::volume;
 use super::dumps::{Dump, Removal, carries, dumps, is_local, is_verified, removals};
+use crate::estate::places::split;
 use crate::estate::scripts::Script;
 use crate::estate::shell::Run;
 use crate::rules::prelude::*;
@@ -110,6 +112,18 @@ fn aged(script: &Script<'_>, removal: &Removal<'_>, place: Place, dumped: bool) 
     ))
 }
 
+/// Whether an earlier command puts a dated entry directly into the directory of a removal, which makes the directory new.
+fn is_renewed(script: &Script<'_>, runs: &[Run<'_>], removal: &Removal<'_>) -> bool {
+    let root = format!("{}/", script.filled(removal.path).trim_end_matches('/'));
+    let mut earlier = runs.iter().filter(|run| run.start < removal.run.start);
+    earlier.any(|run| {
+        let words: Vec<String> = run.words.iter().map(|word| script.filled(&word.text)).collect();
+        let is_dated = |text: &str| text.split('/').next().is_some_and(|first| first.contains('$'));
+        let is_copied = words.last() == Some(&root) && words.iter().any(|word| is_dated(split(word).1));
+        is_copied || words.iter().any(|word| word.split_once(&root).is_some_and(|(_, below)| is_dated(below)))
+    })
+}
+
 /// A removal by age behind a dump that went well: no least number is kept, and the root may go as well.
 fn uncounted(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
     let dumps = dumps(runs);
@@ -119,7 +133,7 @@ fn uncounted(script: &Script<'_>, runs: &[Run<'_>]) -> Option<Diagnostic> {
     let has = |wanted: &[&str]| removal.run.words.iter().any(|word| wanted.contains(&word.text.as_str()));
     let place = script.place(removal.run.start, removal.run.end);
     let narrowed = has(&["-mindepth", "-name", "-iname", "-path", "-regex", "f"]) || removal.path.contains('*');
-    if has(&["-r", "-rf", "-fr", "-Rf"]) && !narrowed {
+    if has(&["-r", "-rf", "-fr", "-Rf"]) && !narrowed && !is_renewed(script, runs, &removal) {
         return Some(
             RULE.finding(place, "the whole backup directory may be removed because of its age")
                 .because("`find` also tests its starting directory, and uses the age of the directory, not of the files in it (R-BK-05)")

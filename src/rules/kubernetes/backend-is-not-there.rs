@@ -102,6 +102,12 @@ fn find_missing_backends(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 let is_released = releases.iter().any(|release| backend.name.starts_with(release));
                 if is_typo || known && !is_released || estate.is_whole() {
                     let mut found = missing(&backend, near);
+                    let mut elsewhere = namespaces.values().filter_map(|other| other.get(backend.name)?.first());
+                    if let Some(service) = elsewhere.find(|service| service.node.span.file == file) {
+                        found = found
+                            .also(service.place(), format!("in namespace `{}`", service.namespace().escape_debug()))
+                            .fix("give the route and the Service the same `metadata.namespace`");
+                    }
                     if !is_typo && !estate.is_whole() {
                         lower(&mut found, Level::Warning, "the Service may be defined elsewhere");
                     }

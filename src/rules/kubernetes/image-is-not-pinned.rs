@@ -39,6 +39,7 @@ use super::objects::{Object, at, list_at, objects, of_kind, text_at, texts};
 use super::volumes::{is_console, keeps_data};
 use super::workloads::{Workload, containers, shown, workloads};
 use crate::document::Node;
+use crate::estate::places::split;
 use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
@@ -89,6 +90,7 @@ fn find_unpinned_images(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn image_commands(estate: &Estate) -> Vec<String> {
     let sets = |line: &&str| {
         line.contains("set image ")
+            || replaces_latest(line)
             || line.contains("sed ") && ["image:", ":latest"].iter().any(|word| line.contains(word))
     };
     // The variable may follow a word: `api:main-$COMMIT`.
@@ -102,7 +104,7 @@ fn image_commands(estate: &Estate) -> Vec<String> {
         image.is_some_and(|image| image.trim_start_matches(['"', '\\']).starts_with('$') && !image.contains(':'))
     };
     let pins = |line: &&str| {
-        (has_variable_tag(line) || has_variable_image(line) || names_by_variable(line))
+        (has_variable_tag(line) || replaces_latest(line) || has_variable_image(line) || names_by_variable(line))
             && !line.trim_start().starts_with('#')
     };
     let commands = |text: &str| -> Vec<String> {
@@ -112,6 +114,11 @@ fn image_commands(estate: &Estate) -> Vec<String> {
         joined.lines().filter(pins).filter(|line| deploys || sets(line)).map(str::to_owned).collect()
     };
     estate.deploying_texts().into_iter().filter(|text| text.contains('$')).flat_map(commands).collect()
+}
+
+/// Whether `sed` puts a variable in place of the word `latest`.
+fn replaces_latest(line: &str) -> bool {
+    line.contains("sed ") && ["s/latest/$", "s|latest|$", "s#latest#$"].iter().any(|script| line.contains(script))
 }
 
 /// Whether a command sets the image of a Deployment whose name is a variable.
@@ -133,7 +140,11 @@ fn is_set_by(estate: &Estate, commands: &[String], object: Object<'_>, image: &N
     // `kustomize edit set image` writes the old name before `=`.
     let old =
         format!(" {}=", whole.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(whole, |(old, _)| old));
-    let edits = |line: &str| line.contains("edit set image") && line.contains(&old);
+    let file = estate.sources.get(object.node.span.file as usize).map_or("", |source| split(&source.name).1);
+    let edits = |line: &str| {
+        line.contains("edit set image") && line.contains(&old)
+            || replaces_latest(line) && line.split([' ', '/', '"', '\'']).any(|word| word == file)
+    };
     commands.iter().any(|line| line.contains(&image) || line.contains(&workload) || edits(line))
         || commands.iter().any(|line| names_by_variable(line)) && may_be_built()
 }

@@ -100,7 +100,13 @@ impl<'a> Policies<'a> {
         };
         let selects = |policy: &Object<'_>| selected(*policy).is_none_or(|selector| selector.fits(&pods.labels));
         let numbers = known.selecting.fitting(&pods.labels).into_iter();
-        numbers.filter_map(|number| known.all.get(number)).copied().filter(selects).collect()
+        let all: Vec<_> = numbers.filter_map(|number| known.all.get(number)).copied().filter(selects).collect();
+        // A policy that asks only for the labels of an operator may open a way, but does not prove that these pods are isolated.
+        let is_sure = |policy: &Object<'_>| {
+            let asked = selected(*policy).map(Selector::requirements).unwrap_or_default();
+            asked.is_empty() || asked.iter().any(|one| one.holds(&pods.labels))
+        };
+        if all.iter().any(is_sure) { all } else { Vec::new() }
     }
 }
 

@@ -157,7 +157,8 @@ fn find_fragile_etcd_quorums_in_files(estate: &View<'_>, findings: &mut Vec<Diag
         };
         let n = members.split(',').filter(|member| !member.trim().is_empty()).count();
         let majority = majority(n);
-        if n == 0 || (n >= 3 && !n.is_multiple_of(2)) {
+        // A loop of a template writes any number of members.
+        if n == 0 || members.contains("{%") || members.contains("range ") || (n >= 3 && !n.is_multiple_of(2)) {
             continue;
         }
         findings.push(
