@@ -205,3 +205,24 @@ fn a_route_is_told_that_its_service_is_in_another_namespace() {
     );
     shell.run("check --files k8s").says("[K8040]").says("the same `metadata.namespace`");
 }
+
+#[test]
+fn a_mirror_keeps_no_backup_that_the_script_removes() {
+    let of = |option| {
+        let script = format!(
+            "#!/bin/sh\nset -e\nfind /backup -name '*.sql' -mtime +7 -delete\npg_dump -f /backup/$(date +%F).sql shop\n\
+             aws s3 sync {option} /backup s3://vault\n"
+        );
+        levels("BK005", &[("backup.sh", &script)])
+    };
+    assert_eq!([of("--delete"), of("--quiet")], [vec![Warning], vec![]]);
+}
+
+#[test]
+fn a_sleep_before_the_stop_must_fit_into_the_grace_period() {
+    let of = |grace| {
+        let hook = "lifecycle: {preStop: {exec: {command: [sleep, '60']}}}";
+        levels("K8021", &[("a.yaml", &web(2, hook, grace))])
+    };
+    assert_eq!([of(""), of("terminationGracePeriodSeconds: 90")], [vec![Warning], vec![]]);
+}

@@ -106,3 +106,16 @@ fn a_higher_layer_may_use_the_name_that_a_lower_one_made() {
     };
     assert_eq!([of("namePrefix: eu-\n"), of("")], [0, 1]);
 }
+
+#[test]
+fn an_overlay_may_put_several_pods_on_a_volume_for_one_node() {
+    let pods = web(1, "", "volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]");
+    let claim = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: a}, \
+                 spec: {accessModes: [ReadWriteOnce], storageClassName: gp3}}";
+    let of = |count| {
+        let overlay = format!("resources: [../base]\nreplicas: [{{name: web, count: {count}}}]");
+        let base = ("base/kustomization.yaml", "resources: [a.yaml, b.yaml]");
+        levels("K8102", &[("base/a.yaml", &pods), ("base/b.yaml", claim), base, ("prod/kustomization.yaml", &overlay)])
+    };
+    assert_eq!([of(3), of(1)], [vec![Level::Warning], vec![]]);
+}

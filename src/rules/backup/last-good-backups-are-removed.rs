@@ -10,7 +10,7 @@
 //! directory, unless the script has just put a dated entry into it.
 //! Removal by age after a dump whose failure stops the script has the level info: only the newest backup is sure to
 //! stay. The rule skips conditional removals (`if`, `&&`), removals from a job's `emptyDir`, and scripts that copy their backups
-//! elsewhere.
+//! elsewhere. A mirror (`--delete`) does not count as a copy.
 //!
 //! # Why it matters
 //! Failing dumps and stopped jobs are noticed late. Until then, the script deletes one good backup every day. After the retention
@@ -56,8 +56,8 @@ pub static RULE: Rule = Rule {
 fn find_unsafe_backup_removal(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts() {
         let runs = script.runs();
-        // What is here may go when it lies elsewhere, too.
-        if !runs.iter().any(|run| carries(run.words)) {
+        // What is here may go when it lies elsewhere, too. A mirror loses it as well.
+        if !runs.iter().any(|run| carries(run.words) && !run.words.iter().any(|word| word.text == "--delete")) {
             findings.extend(found(script, &runs).or_else(|| uncounted(script, &runs)));
         }
     }

@@ -8,6 +8,7 @@
 //! In files: `terminationGracePeriodSeconds` (default 30 s) is shorter than the `preStop` sleep plus the longest timeout of a
 //! route to the workload. That is `proxy-read-timeout` of an nginx Ingress, `timeout` of a VirtualService or `timeouts.request`
 //! of an HTTPRoute. If a route's Service is not in the files, the rule uses the workload with the same name and namespace.
+//! Without such a timeout, the rule reports a sleep that is longer than the grace period.
 //!
 //! The rule ignores nginx's default of one minute. It also ignores timeouts above ten minutes: those are for streams, which
 //! clients reopen. The finding is a warning, because few requests use the full timeout. The rule skips fields that a kustomize
@@ -111,16 +112,25 @@ fn find_short_grace_periods_in_files(estate: &View<'_>, findings: &mut Vec<Diagn
     for workload in settled(estate, &["lifecycle", "terminationGracePeriodSeconds"]) {
         let chosen = |timeout: i64, kind: &str| timeout <= STREAM && (timeout != NGINX || kind != "Ingress");
         let timed = traffic.routes(workload).filter_map(|route| Some((route, route.timeout.clone()?)));
-        let Some((route, (longest, place))) = timed
+        let slowest = timed
             .filter(|(route, (timeout, _))| chosen(*timeout, route.object.kind()))
-            .max_by_key(|(_, (timeout, _))| *timeout)
-        else {
-            continue;
-        };
+            .max_by_key(|(_, (timeout, _))| *timeout);
         let path = ["spec", "terminationGracePeriodSeconds"];
         let Some(grace) = number(workload.template, &path, 30) else { continue };
         let hooks = pre_stops(workload.template);
         let slept = hooks.iter().filter_map(|hook| Some((hook.sleeps?, hook))).max_by_key(|(seconds, _)| *seconds);
+        let Some((route, (longest, place))) = slowest else {
+            findings.extend(slept.filter(|(seconds, _)| *seconds > grace).map(|(seconds, hook)| {
+                let title = format!("`{}` is killed before its `preStop` hook has ended", shown(workload.object));
+                RULE.finding(Place::Span(hook.node.span), title)
+                    .label(format!("sleeps for {seconds} s"))
+                    .because(format!(
+                        "the grace period of {grace} s includes the hook, so no time is left to shut down (X-K8-9)"
+                    ))
+                    .fix(format!("write `terminationGracePeriodSeconds: {}` or more", seconds + 30))
+            }));
+            continue;
+        };
         let drain = slept.map_or(0, |(seconds, _)| seconds);
         let needed = drain + longest;
         if grace >= needed {

@@ -12,7 +12,7 @@
 //! With any other claim without a class, the finding is at most a warning, unless the workload says production.
 //!
 //! Claims that are not in the files, or whose volumes are directories of one node, are exempt. The rule skips examples, tests and
-//! fields that a kustomize patch in the files may change.
+//! fields that a kustomize patch in the files may change. If an overlay sets `replicas` above one, the finding is a warning.
 //!
 //! # Why it matters
 //! A pod on another node waits as long as the first pod holds the volume. A rollout then never ends, because the old pod stays
@@ -38,8 +38,9 @@
 use super::bound_to_one_node::host;
 use super::objects::{at, list_at, text_at, texts};
 use super::volumes::{Single, is_store, single};
-use super::workloads::{Share, Workload, settled, shown};
+use super::workloads::{Replicas, Share, Workload, settled, shown};
 use crate::document::Node;
+use crate::estate::overlays::sizes;
 use crate::estate::purpose::is_production;
 use crate::rules::prelude::*;
 
@@ -54,12 +55,14 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for workload in settled(estate, &["volumes", "replicas", "strategy"]).filter(|workload| workload.is_counted()) {
+    for workload in settled(estate, &["volumes", "strategy"]).filter(|workload| workload.is_counted()) {
         if estate.places().is_sample(workload.object.node.span.file) {
             continue;
         }
-        let Some(most) = workload.most().filter(|most| most.count > 0) else { continue };
         let Some(single) = single(estate, workload) else { continue };
+        let is_patched = estate.workloads().patches.may_write(workload.object, &["replicas"]);
+        let most = if is_patched { most_in_overlays(estate, workload, &single) } else { workload.most() };
+        let Some(most) = most.filter(|most| most.count > 0) else { continue };
         let store = is_store(workload);
         let by_node = single.mode.scalar().is_some_and(|mode| &*mode.text == "ReadWriteOnce");
         if by_node && !store && (host(workload.template).is_some() || stays_together(workload)) {
@@ -84,6 +87,8 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
                 });
             if by_node && !store && !single.has_class && !estate.is_whole() && !is_production(estate, workload.object) {
                 lower(&mut found, Level::Warning, "the default storage class may keep all pods on one node");
+            } else if is_patched {
+                lower(&mut found, Level::Warning, "only an overlay runs that many pods");
             }
             findings.push(found);
         } else if surges(workload) == Some(true) {
@@ -92,6 +97,17 @@ fn find_shared_single_node_volumes(estate: &View<'_>, findings: &mut Vec<Diagnos
             findings.push(found);
         }
     }
+}
+
+/// The largest count above one that an overlay sets, of those that also have the claim.
+fn most_in_overlays(estate: &View<'_>, workload: &Workload<'_>, single: &Single<'_>) -> Option<Replicas> {
+    let counts = sizes(estate.workloads(), estate.places(), workload).into_iter().map(|size| size.replicas);
+    let most = counts.filter(|count| count.files.contains(&single.mode.span.file)).max_by_key(|count| count.value)?;
+    (most.value > 1).then_some(Replicas {
+        count: most.value,
+        place: Place::Span(most.span),
+        what: "the overlay's replica count",
+    })
 }
 
 /// Whether a required affinity puts each pod on the node of the others.
