@@ -176,6 +176,23 @@ fn broken_yaml_without_an_extension_is_reported_at_its_line() {
     shell.run("check --files k8s").ends(1).says("error[BP001]");
 }
 
+#[test]
+fn a_piped_manifest_in_a_markdown_fence_is_reported_at_its_line() {
+    let shell = Shell::new();
+    shell.write("copied", &format!("```yaml\n{}```\n", ingress("a", NOW)));
+    let (line, input) = ("check --files -", std::fs::File::open(shell.path().join("copied")).unwrap());
+    Ran::of(line, shell.command(line).stdin(input).output().unwrap()).ends(1).says("error[BP001]").says("--> -:1:");
+}
+
+#[test]
+fn a_fix_is_noticed_beside_a_note_that_is_not_yaml() {
+    let shell = shell();
+    shell.write("k8s/note", "apiVersion: v1\nkind: Service\nspec: [a\nb: 1\n");
+    shell.run(&format!("{CHECK} --write-baseline")).ends(0);
+    shell.write("k8s/a.yaml", &ingress("a", NOW));
+    shell.run(CHECK).ends(0).says("1 line no longer applies");
+}
+
 #[cfg(unix)]
 #[test]
 fn a_baseline_without_an_end_is_refused() {

@@ -69,7 +69,7 @@ pub(super) fn must_parse(source: &Source) -> bool {
     if is_meant(&source.name) {
         may_be_known(source)
     } else {
-        looks_like_tree(&source.text) && has_known_keys(&source.text)
+        (source.name == "-" || looks_like_tree(&source.text)) && has_known_keys(&source.text)
     }
 }
 

@@ -125,6 +125,10 @@ fn judge(
         output.note(&format!("{files} skipped: templates are not YAML ({such}); render them first"));
     }
     let is_nothing = estate.files.is_empty() && found.is_empty();
+    // A note or test data that is not YAML hides no object of the system.
+    let is_idle = |file: &u32| estate.unknown.binary_search(file).is_ok();
+    let infos = found.iter().filter(|problem| problem.level == Level::Info).filter_map(span);
+    let idle: BTreeSet<u32> = infos.map(|span| span.file).filter(is_idle).collect();
     // Of templates and of files with problems something is said already.
     let mut said = templates.clone();
     said.extend(found.iter().filter_map(span).map(|span| span.file));
@@ -135,7 +139,8 @@ fn judge(
             None => output.detail(&format!("{}: not a supported kind of file", source.name)),
         }
     }
-    let is_readable = !found.iter().any(|problem| baseline::is_unreadable(&problem.id));
+    let mut unreadable = found.iter().filter(|problem| baseline::is_unreadable(&problem.id));
+    let is_readable = unreadable.all(|problem| span(problem).is_some_and(|span| idle.contains(&span.file)));
     found.extend(marked);
     let blueprints = mistaken::blueprints(&estate, output);
     let said = how_much(estate.sources.len() - templates.len(), estate.unknown.len(), blueprints);
@@ -152,7 +157,10 @@ fn judge(
     // A blueprint among them is checked by itself, and may have its findings in the same baseline. Beside a file that cannot be read
     // nobody knows what the others lack.
     let judged = |at: usize, source: &Source| {
-        is_readable && !templates.contains(&(at as u32)) && !source.text.contains("hagen.dev/")
+        is_readable
+            && !templates.contains(&(at as u32))
+            && !idle.contains(&(at as u32))
+            && !source.text.contains("hagen.dev/")
     };
     let read = sources.iter().enumerate().filter(|(at, source)| judged(*at, source));
     let read = read.map(|(_, source)| source.name.clone()).collect();

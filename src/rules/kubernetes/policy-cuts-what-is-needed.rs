@@ -283,11 +283,7 @@ fn peers_of_its_own(estate: &View<'_>, cluster: &Cluster<'_>, policies: &Policie
         if shared.get(&origin(call.at)).is_some_and(|callers| callers.len() > 1) {
             lower(&mut found, Level::Info, "several workloads get this address, and this one may not use it");
         } else if is_built(policy.node) && ![call.at, caller.object.node, pods.object.node].into_iter().all(is_built) {
-            lower(
-                &mut found,
-                Level::Info,
-                "a Kustomization lists the NetworkPolicy, and none lists one of the workloads",
-            );
+            lower(&mut found, Level::Info, "Kustomize builds the NetworkPolicy, but not both workloads");
         }
         findings.push(found);
     }
