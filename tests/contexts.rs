@@ -17,8 +17,8 @@ const OF_ALL: [&str; 7] =
 const INSIDE: [&str; 3] = ["column", "purpose", "replication"];
 
 /// Read by templates of earlier releases only: whoever copied one still renders with it.
-const EARLIER: [&str; 8] =
-    ["listeners", "fellows", "fence", "fenced", "fence_undo", "new_endpoint", "drop_endpoint", "old_slot"];
+const EARLIER: [&str; 9] =
+    ["listeners", "fellows", "fence", "fenced", "fence_undo", "new_endpoint", "drop_endpoint", "old_slot", "release"];
 
 type Words = BTreeSet<String>;
 

@@ -18,6 +18,7 @@ mod drills;
 mod environments;
 mod examples;
 mod fixes;
+mod gitops;
 mod graph;
 mod hostile;
 mod import;

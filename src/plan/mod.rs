@@ -19,6 +19,7 @@ pub(crate) mod platform;
 pub(crate) mod pods;
 pub(crate) mod ports;
 pub(crate) mod promised;
+pub(crate) mod release;
 pub(crate) mod router;
 pub(crate) mod workloads;
 

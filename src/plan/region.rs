@@ -1,11 +1,11 @@
 //! What will exist in one region.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rayon::prelude::*;
 
 use super::builder::{Builder, Entries};
-use super::component::{Component, Kind, Maker, Traffic};
+use super::component::{Component, Kind, Maker, Runs, Traffic};
 use super::connections::Client;
 use super::secrets::{self, Key};
 use super::{calls, hosts, platform, pods, serving};
@@ -58,6 +58,17 @@ impl<'a> RegionPlan<'a> {
     /// The components that come from an item of the blueprint, such as `postgres.main`.
     pub fn components_of(&self, item: &Path) -> impl Iterator<Item = &Component> {
         self.components.iter().filter(move |component| component.origin.starts_with(item))
+    }
+
+    /// The data stores whose members are pods here, such as `postgres.main`.
+    pub(crate) fn stores_in_pods(&self) -> BTreeSet<Path> {
+        let members = self.components.iter().filter(|part| matches!(part.id.kind, Kind::Member | Kind::RedisNode));
+        members.filter(|part| matches!(part.runs, Runs::Pods(_))).map(|part| part.origin.clone()).collect()
+    }
+
+    /// The names of the Secrets that the chosen items of the blueprint read.
+    pub(crate) fn secrets_read_by(&self, is_chosen: impl Fn(&Path) -> bool) -> BTreeSet<&str> {
+        self.keys.iter().filter(|key| is_chosen(&key.user)).map(|key| key.secret.as_str()).collect()
     }
 
     /// The traffic of one part of a data store. All components of one kind in a store have the same.

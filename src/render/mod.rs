@@ -18,10 +18,12 @@ mod docs;
 mod epoch;
 mod expected;
 mod exports;
+mod gitops;
 mod hcl;
 mod jobs;
 mod kubernetes;
 mod machines;
+mod manifest;
 mod patroni;
 pub(crate) mod recovery;
 mod redis;
@@ -90,7 +92,11 @@ pub(crate) fn render_assessed(
     docs::readme(plan, renderer, &mut jobs);
     let (mut set, mut errors) = (ArtifactSet::new(), Vec::new());
     let mut results: Vec<_> = jobs.into_iter().filter_map(Job::artifact).collect();
-    results.par_iter_mut().flatten().for_each(|artifact| epoch::stamp(blueprint, artifact));
+    let sync_rules: Vec<_> = plan.regions.iter().map(|here| gitops::SyncRules::new(blueprint, here)).collect();
+    results.par_iter_mut().flatten().for_each(|artifact| {
+        sync_rules.iter().for_each(|rules| rules.stamp(artifact));
+        epoch::stamp(blueprint, artifact);
+    });
     for result in results {
         match result {
             Ok(artifact) => {

@@ -157,7 +157,7 @@ fn directories(jobs: &[Job]) -> Vec<Directory> {
             "dns" => "Route 53: health checks, change batches in order, the script that applies them",
             "alerts" if first == "global" => "Alertmanager, the dead-man's switch, cross-region rules",
             "alerts" => "this region's Prometheus rules with their unit tests, and its scrape configuration",
-            "release.sh" => "applies a release: first its jobs, then the services that wait for them",
+            "release.sh" => "applies a release: first what its jobs need, then the jobs, then everything else",
             _ => "",
         };
         let end = if parts.next().is_some() { "/" } else { "" };

@@ -259,7 +259,7 @@ pub(super) fn kubernetes(plan: &Plan<'_>, here: &RegionPlan<'_>, jobs: &[Job]) -
         commands: vec![
             tools.apply(&format!(" --validate=strict -f {}/kubernetes/00-namespace.yaml", region.name)),
             tools.apply(&format!(" --dry-run=server --validate=strict {all}")),
-            crate::render::kubernetes::release_script(blueprint, region)
+            crate::render::kubernetes::release_script(here)
                 .map_or_else(|| tools.apply(&format!(" --validate=strict {all}")), |script| format!("./{script}")),
         ],
         waits: tools.waits(here),

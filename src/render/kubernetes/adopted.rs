@@ -7,7 +7,6 @@ use serde_json::{Map, Value, json};
 
 use super::common::{self, Identity, Labels, drop_empty};
 use super::connections::Settings;
-use super::release::Release;
 use super::{connections, workload};
 use crate::blueprint::cron;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
@@ -60,31 +59,30 @@ fn prepend(map: &mut Value, key: &str, items: Vec<Value>) {
 
 impl Kept<'_> {
     /// The workload, its Service and its autoscaler.
-    pub(super) fn objects(&self, labels: &Labels, release: &Release) -> Vec<Object> {
+    pub(super) fn objects(&self, labels: &Labels) -> Vec<Object> {
         let (service, rest) = (self.service, self.rest);
-        let metadata = |name: &str, labels: &Labels, mut annotations: Labels| {
-            annotations.insert(names::ADOPTED.to_owned(), "true".to_owned());
+        let metadata = |name: &str| {
+            let annotations = json!({(names::ADOPTED): "true"});
             json!({"name": name, "namespace": self.blueprint.namespace, "labels": labels, "annotations": annotations})
         };
         let (version, kind, spec) = self.workload();
-        let released = |name: &str| metadata(name, &release.labels, release.annotations.clone());
         let mut all = vec![Object {
             version,
             kind,
-            metadata: merged(released(&service.name), &rest.metadata.0),
+            metadata: merged(metadata(&service.name), &rest.metadata.0),
             spec: merged(spec, &rest.spec.0),
         }];
         all.extend(rest.service.as_ref().map(|own| Object {
             version: "v1",
             kind: "Service",
-            metadata: merged(metadata(service.address().0, labels, Labels::new()), &rest.service_metadata.0),
+            metadata: merged(metadata(service.address().0), &rest.service_metadata.0),
             spec: self.service(&own.0),
         }));
         all.extend(self.autoscaler(kind).map(|spec| Object {
             version: "autoscaling/v2",
             kind: "HorizontalPodAutoscaler",
             metadata: merged(
-                released(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
+                metadata(rest.autoscaler.as_ref().map_or(&service.name, |name| name.as_str())),
                 &rest.autoscaler_metadata.0,
             ),
             spec,

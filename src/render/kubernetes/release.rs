@@ -1,48 +1,30 @@
-//! The order of a release: first the jobs that services wait for, then those services.
-//!
-//! Kubernetes knows no such order. Argo CD takes it from annotations, and the rendered script from a label.
+//! `REGION/release.sh`, which applies the phases of a release with kubectl.
 
 use serde::Serialize;
 
 use super::common::Labels;
 use super::{connections, job, workload};
-use crate::blueprint::{Blueprint, Region, Service};
+use crate::blueprint::raw::WorkloadKind;
+use crate::blueprint::{Blueprint, names};
 use crate::path;
-use crate::plan::RegionPlan;
 use crate::plan::connections::Client;
-use crate::render::{ArtifactKind, File, Jobs};
+use crate::plan::release::{Phase, ReleaseOrder, is_awaited};
+use crate::plan::{Component, Kind, RegionPlan};
+use crate::render::{ArtifactKind, File, Jobs, gitops};
 
-/// The label of the objects that are applied after the jobs.
-const WAITS: &str = "hagen.dev/after-jobs";
-const WAVE: &str = "argocd.argoproj.io/sync-wave";
+/// Seconds that the prerequisites get to become ready. On a first installation they need volumes and images.
+const START_TIMEOUT: u64 = 900;
 
-/// The labels and annotations of the objects whose change releases a service or runs a job.
+/// Templates of 0.2.0 read this. `gitops` adds the phase to whatever they render.
 #[derive(Serialize)]
 pub(super) struct Release {
     pub(super) labels: Labels,
     pub(super) annotations: Labels,
 }
 
-fn is_awaited(job: &Service) -> bool {
-    job.spec.job.as_ref().is_some_and(|settings| !settings.before.is_empty())
-}
-
-/// The place of a service or a job in a release. Only the primary region runs jobs.
-pub(super) fn of(blueprint: &Blueprint, region: &Region, service: &Service, labels: &Labels) -> Release {
-    let mut release = Release { labels: labels.clone(), annotations: Labels::new() };
-    let mut awaited = blueprint.jobs.iter().flat_map(|job| &job.spec.job).flat_map(|settings| &settings.before);
-    if region.is_primary() && is_awaited(service) {
-        release.annotations.insert(WAVE.to_owned(), "1".to_owned());
-    } else if region.is_primary() && awaited.any(|waiting| waiting.parts().1 == service.name) {
-        release.labels.insert(WAITS.to_owned(), "true".to_owned());
-        release.annotations.insert(WAVE.to_owned(), "2".to_owned());
-    }
-    release
-}
-
-/// Where the region's script lies, if it has one.
-pub(in crate::render) fn script_path(blueprint: &Blueprint, region: &Region) -> Option<String> {
-    (region.is_primary() && blueprint.jobs.iter().any(is_awaited)).then(|| format!("{}/release.sh", region.name))
+/// The path of the region's script, if it has one.
+pub(in crate::render) fn script_path(here: &RegionPlan<'_>) -> Option<String> {
+    ReleaseOrder::new(here).map(|_| format!("{}/release.sh", here.region.name))
 }
 
 #[derive(Serialize)]
@@ -52,6 +34,9 @@ struct Context<'a> {
     namespace: &'a str,
     context: Option<&'a str>,
     label: &'static str,
+    phase_label: &'static str,
+    start_timeout: u64,
+    prerequisites: Vec<Readiness>,
     jobs: Vec<Awaited<'a>>,
 }
 
@@ -62,10 +47,45 @@ struct Awaited<'a> {
     deadline: u64,
 }
 
-/// `REGION/release.sh`.
+/// A query of kubectl that prints how many pods are ready and how many are wanted.
+#[derive(Serialize)]
+struct Readiness {
+    kind: &'static str,
+    /// A name, or the flag of a selector.
+    object: String,
+    counts: &'static str,
+}
+
+fn readiness(blueprint: &Blueprint, order: &ReleaseOrder, part: &Component) -> Option<Readiness> {
+    const DEPLOYMENT: (&str, &str) = ("deployment", "{.status.readyReplicas}/{.spec.replicas}");
+    const STATEFUL_SET: (&str, &str) = ("statefulset", DEPLOYMENT.1);
+    let (name, mut object) = (part.item(), part.id.name.clone());
+    let (section, (kind, counts)) = match part.id.kind {
+        Kind::Member if blueprint.postgres(name)?.is_operated() => {
+            ("postgres", ("clusters.postgresql.cnpg.io", "{.status.readyInstances}/{.spec.instances}"))
+        }
+        Kind::Member => ("postgres", STATEFUL_SET),
+        Kind::Router | Kind::Pool => ("postgres", DEPLOYMENT),
+        // Ready nodes are no store before a Job has joined them. That of any release will do.
+        Kind::Bootstrap => {
+            object = format!("--selector={}={},{}", names::INSTANCE, names::redis(name), gitops::PHASE);
+            ("redis", ("job", "{range .items[*]}{.status.succeeded}{end}/1"))
+        }
+        Kind::Service => match blueprint.service(name)?.spec.adopted.as_ref().map(|adopted| adopted.kind) {
+            None | Some(WorkloadKind::Deployment) => ("services", DEPLOYMENT),
+            Some(WorkloadKind::StatefulSet) => ("services", STATEFUL_SET),
+            Some(WorkloadKind::DaemonSet) => {
+                ("services", ("daemonset", "{.status.numberReady}/{.status.desiredNumberScheduled}"))
+            }
+        },
+        _ => return None,
+    };
+    (order.phase(&path![section, name]) == Phase::Prerequisites).then_some(Readiness { kind, object, counts })
+}
+
 pub(super) fn script<'a>(blueprint: &Blueprint, here: &RegionPlan<'a>, jobs: &mut Jobs<'_>) {
     let region = here.region;
-    let Some(path) = script_path(blueprint, region) else { return };
+    let Some((path, order)) = script_path(here).zip(ReleaseOrder::new(here)) else { return };
     let awaited = |client: &Client<'a>| {
         let service = client.service;
         let name = match service.spec.adopted {
@@ -78,13 +98,17 @@ pub(super) fn script<'a>(blueprint: &Blueprint, here: &RegionPlan<'a>, jobs: &mu
         Awaited { service: &service.name, name, deadline: service.deadline().secs() }
     };
     let all: Vec<_> = here.jobs.iter().filter(|client| is_awaited(client.service)).map(awaited).collect();
-    let origins = all.iter().map(|job| path!["services", job.service, "job"]).collect();
+    let release_jobs = blueprint.jobs.iter().filter(|job| job.spec.schedule.is_none());
+    let origins = release_jobs.map(|job| path!["services", &job.name, "job"]).collect();
     let context = Context {
         system: &blueprint.name,
         region: &region.name,
         namespace: &blueprint.namespace,
         context: region.spec.kube_context.as_deref(),
-        label: WAITS,
+        label: gitops::AFTER_JOBS,
+        phase_label: gitops::PHASE,
+        start_timeout: START_TIMEOUT,
+        prerequisites: here.components.iter().filter_map(|part| readiness(blueprint, &order, part)).collect(),
         jobs: all,
     };
     let template = "kubernetes/release.sh.tera";

@@ -11,7 +11,7 @@ use super::job::{self, Job};
 use super::mesh::{self, Mesh};
 use super::mounts;
 use super::network::{self, Policy};
-use super::release::{self, Release};
+use super::release::Release;
 use super::workload::{self, Workload};
 use crate::blueprint::{Blueprint, Region, Service, raw};
 use crate::path;
@@ -112,9 +112,9 @@ fn context(blueprint: &Blueprint, region: &Region, client: &Client<'_>) -> Conte
     let labels = common::labels(blueprint, region, identity);
     let settings: Settings = connections::settings(blueprint, client);
     let workload = workload::workload(blueprint, region, client, &settings);
-    let release = release::of(blueprint, region, service, &labels);
+    let release = Release { labels: labels.clone(), annotations: Labels::new() };
     let kept = spec.adopted.as_ref().map(|rest| Kept { blueprint, region, service, rest, settings: &settings });
-    let adopted = kept.map(|kept| kept.objects(&labels, &release)).unwrap_or_default();
+    let adopted = kept.map(|kept| kept.objects(&labels)).unwrap_or_default();
     let config = Config { data: settings.data, notes: settings.notes };
     let has_config = !config.data.is_empty() || !config.notes.is_empty();
     Context {

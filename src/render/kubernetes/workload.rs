@@ -162,6 +162,11 @@ fn pod_annotations(blueprint: &Blueprint, service: &Service, settings: &Settings
     let mut annotations = Labels::new();
     annotations
         .insert("hagen.dev/config-checksum".to_owned(), checksum(settings.data.iter().chain(&mounts::files(service))));
+    if service.spec.is_job() {
+        // A node autoscaler would otherwise end a run halfway to save a node. The deadline bounds its wait.
+        annotations.insert("karpenter.sh/do-not-disrupt".to_owned(), "true".to_owned());
+        annotations.insert("cluster-autoscaler.kubernetes.io/safe-to-evict".to_owned(), "false".to_owned());
+    }
     if mesh::has_sidecars(blueprint) {
         // The sidecar is there before the container and serves as long as it does.
         let config = json!({

@@ -1,0 +1,87 @@
+//! The order of a release: the prerequisites of its jobs, then the jobs, then everything else.
+//!
+//! Only what a job depends on comes before it. So nothing else can hold a release up, and a failed job leaves the
+//! rest as it was.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::component::Peer;
+use super::connections::Client;
+use super::region::RegionPlan;
+use crate::blueprint::{NeedTarget, Service};
+use crate::document::Path;
+use crate::path;
+
+/// A phase of a release. Each begins when the one before it is ready.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Prerequisites,
+    Jobs,
+    Rollout,
+}
+
+/// The phases of a region's services and stores, by paths such as `postgres.main`.
+#[derive(Debug)]
+pub(crate) struct ReleaseOrder {
+    awaited_jobs: BTreeSet<Path>,
+    /// Everything that a job connects to, directly or through a prerequisite.
+    reached: BTreeMap<Path, Phase>,
+}
+
+/// Whether a service waits for this job.
+pub(crate) fn is_awaited(job: &Service) -> bool {
+    job.spec.job.as_ref().is_some_and(|settings| !settings.before.is_empty())
+}
+
+impl ReleaseOrder {
+    /// `None` if everything may be applied at once. Only the primary region runs jobs.
+    pub(crate) fn new(here: &RegionPlan<'_>) -> Option<Self> {
+        let mut pending: Vec<&Client<'_>> =
+            here.jobs.iter().filter(|job| job.service.spec.schedule.is_none()).collect();
+        if pending.is_empty() || !here.region.is_primary() {
+            return None;
+        }
+        let jobs = || pending.iter().map(|job| job.service);
+        let awaited_jobs: BTreeSet<Path> =
+            jobs().filter(|job| is_awaited(job)).map(|job| path!["services", &job.name]).collect();
+        let waiting: BTreeSet<&str> =
+            jobs().flat_map(|job| &job.spec.job).flat_map(|job| &job.before).map(|it| it.parts().1).collect();
+        let mut unvisited: BTreeMap<&str, &Client<'_>> =
+            here.clients.iter().map(|client| (client.service.name.as_str(), client)).collect();
+        let (stores, mut reached) = (here.stores_in_pods(), BTreeMap::new());
+        while let Some(client) = pending.pop() {
+            for connection in &client.connections {
+                let name = connection.need.name.as_str();
+                if matches!(connection.peer, Peer::Service(_)) {
+                    // A service that waits for a job answers it with its former release.
+                    let phase = if waiting.contains(name) { Phase::Rollout } else { Phase::Prerequisites };
+                    pending.extend(unvisited.remove(name).filter(|_| phase == Phase::Prerequisites));
+                    reached.extend([(path!["services", name], phase), (path!["edge", "mesh"], Phase::Prerequisites)]);
+                }
+                let store = match connection.need.target {
+                    NeedTarget::Postgres => path!["postgres", name],
+                    NeedTarget::Redis => path!["redis", name],
+                    NeedTarget::Service | NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => continue,
+                };
+                if stores.contains(&store) {
+                    reached.insert(store, Phase::Prerequisites);
+                }
+            }
+        }
+        let is_ordered = !awaited_jobs.is_empty() || stores.iter().any(|store| reached.contains_key(store));
+        is_ordered.then_some(Self { awaited_jobs, reached })
+    }
+
+    /// The phase in which the pods of an item change.
+    pub(crate) fn phase(&self, item: &Path) -> Phase {
+        if self.awaited_jobs.contains(item) {
+            return Phase::Jobs;
+        }
+        self.reached.get(item).copied().unwrap_or(Phase::Rollout)
+    }
+
+    /// Whether an item must take the connections of the new release before the rollout.
+    pub(crate) fn is_reached_by_jobs(&self, item: &Path) -> bool {
+        self.reached.contains_key(item)
+    }
+}

@@ -1,0 +1,187 @@
+//! Tells Flux, Argo CD and `release.sh` when to apply each object, and which objects a prune must keep.
+
+use std::collections::BTreeSet;
+
+use super::jobs::fitted;
+use super::manifest::{self, Manifest};
+use super::{Artifact, ArtifactKind, yaml};
+use crate::blueprint::{Blueprint, names};
+use crate::document::Path;
+use crate::path;
+use crate::plan::RegionPlan;
+use crate::plan::release::{Phase, ReleaseOrder};
+
+/// The label of the objects that are applied before the rollout.
+pub(super) const PHASE: &str = "hagen.dev/release-phase";
+/// The label of all other objects of an ordered release.
+pub(super) const AFTER_JOBS: &str = "hagen.dev/after-jobs";
+/// The label of the early copy of a NetworkPolicy.
+const NEXT_RELEASE: &str = "hagen.dev/next-release";
+
+const ARGO_WAVE: &str = "argocd.argoproj.io/sync-wave";
+const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
+const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
+const FLUX_SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
+
+/// The part of the blueprint that a file is rendered for.
+#[derive(Clone, Copy)]
+enum Owner<'a> {
+    Namespace,
+    Secrets,
+    Store(&'a Path),
+    Other(&'a Path),
+}
+
+/// The rules for the objects of one region.
+pub(super) struct SyncRules<'a> {
+    region: &'a str,
+    order: Option<ReleaseOrder>,
+    stores: BTreeSet<Path>,
+    store_secrets: BTreeSet<&'a str>,
+    store_priorities: BTreeSet<String>,
+    early_secrets: BTreeSet<&'a str>,
+}
+
+impl<'a> SyncRules<'a> {
+    pub(super) fn new(blueprint: &Blueprint, here: &'a RegionPlan<'_>) -> Self {
+        let (order, stores) = (ReleaseOrder::new(here), here.stores_in_pods());
+        let postgres = blueprint.postgres.iter().map(|it| (path!["postgres", &it.name], &it.spec.tier));
+        let redis = blueprint.redis.iter().map(|it| (path!["redis", &it.name], &it.spec.tier));
+        let tiers = postgres.chain(redis).filter(|(store, _)| stores.contains(store)).flat_map(|(_, tier)| tier);
+        let is_early = |item: &Path| order.as_ref().is_some_and(|order| order.phase(item) != Phase::Rollout);
+        Self {
+            region: &here.region.name,
+            store_secrets: here.secrets_read_by(|item| stores.contains(item)),
+            store_priorities: tiers.map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())).collect(),
+            early_secrets: here.secrets_read_by(is_early),
+            order,
+            stores,
+        }
+    }
+
+    /// Marks the objects of a file, if this region deploys it.
+    pub(super) fn stamp(&self, artifact: &mut Artifact) {
+        if artifact.kind != ArtifactKind::Kubernetes || artifact.region.as_deref() != Some(self.region) {
+            return;
+        }
+        let Some(item) = artifact.origins.first() else { return };
+        let (owner, mut text) = (self.owner(item), String::new());
+        for mut object in manifest::split(&artifact.text) {
+            // With `postBuild`, Flux expands `${NAME}` and turns `$$` into `$`, in scripts and users' text alike.
+            if object.text().contains("${") || object.text().contains("$$") {
+                object.annotate(FLUX_SUBSTITUTE, "disabled");
+            }
+            // These cannot change in place and hold no state, so Flux may replace them.
+            if matches!(object.kind(), "PriorityClass" | "Job") {
+                object.annotate(FLUX_FORCE, "enabled");
+            }
+            if self.survives_prune(owner, &object) {
+                object.annotate(FLUX_PRUNE, "disabled");
+                object.annotate(ARGO_OPTIONS, "'Prune=false,Delete=false'");
+            }
+            let mut copy = None;
+            if let Some(order) = &self.order {
+                mark_phase(self.phase(order, owner, &object), &mut object);
+                if object.kind() == "NetworkPolicy" && order.is_reached_by_jobs(item) {
+                    copy = early_copy(&object);
+                }
+            }
+            text.push_str(object.text());
+            text.extend(copy);
+        }
+        artifact.text = fitted(&text);
+    }
+
+    fn owner<'p>(&self, item: &'p Path) -> Owner<'p> {
+        if *item == path!["platform", "namespace"] {
+            Owner::Namespace
+        } else if *item == path!["platform", "secrets"] {
+            Owner::Secrets
+        } else if self.stores.contains(item) {
+            Owner::Store(item)
+        } else {
+            Owner::Other(item)
+        }
+    }
+
+    /// Whether the members of a store need the object to restart, replicate and archive.
+    fn survives_prune(&self, owner: Owner<'_>, object: &Manifest<'_>) -> bool {
+        match (owner, object.kind()) {
+            (Owner::Namespace, "PriorityClass") => self.store_priorities.contains(object.name()),
+            (Owner::Namespace, "NetworkPolicy") => !self.stores.is_empty() && object.name() == "namespace.allow-dns",
+            (Owner::Secrets, _) => self.store_secrets.contains(object.name()),
+            // They lie beside the backup jobs, but the members mount the certificate too.
+            (Owner::Store(_), "Issuer" | "Certificate") => true,
+            (Owner::Store(_), _) if !is_auxiliary(object) && !is_load_balancer(object) => {
+                let component = object.value()["metadata"]["labels"][names::COMPONENT].as_str();
+                matches!(component, Some("database" | "consensus" | "cache"))
+            }
+            _ => false,
+        }
+    }
+
+    fn phase(&self, order: &ReleaseOrder, owner: Owner<'_>, object: &Manifest<'_>) -> Phase {
+        match owner {
+            Owner::Namespace => Phase::Prerequisites,
+            Owner::Secrets if self.early_secrets.contains(object.name()) => Phase::Prerequisites,
+            Owner::Secrets => Phase::Rollout,
+            Owner::Store(_) if is_load_balancer(object) => Phase::Rollout,
+            Owner::Store(item) | Owner::Other(item) => match order.phase(item) {
+                Phase::Prerequisites if is_auxiliary(object) || object.kind() == "NetworkPolicy" => Phase::Rollout,
+                phase => phase,
+            },
+        }
+    }
+}
+
+/// Whether pods serve without the object. Several of these kinds have a health that would stop a sync.
+fn is_auxiliary(object: &Manifest<'_>) -> bool {
+    const KINDS: [&str; 6] = [
+        "CronJob",
+        "HorizontalPodAutoscaler",
+        "PodDisruptionBudget",
+        "PodMonitor",
+        "ScheduledBackup",
+        "ServiceMonitor",
+    ];
+    KINDS.contains(&object.kind())
+}
+
+fn is_load_balancer(object: &Manifest<'_>) -> bool {
+    object.kind() == "Service" && object.value()["spec"]["type"] == "LoadBalancer"
+}
+
+fn mark_phase(phase: Phase, object: &mut Manifest<'_>) {
+    match phase {
+        Phase::Prerequisites => object.label(PHASE, "prerequisites"),
+        Phase::Jobs => {
+            object.label(PHASE, "jobs");
+            object.annotate(ARGO_WAVE, "'1'");
+        }
+        Phase::Rollout => {
+            object.label(AFTER_JOBS, "'true'");
+            object.annotate(ARGO_WAVE, "'2'");
+        }
+    }
+    // Argo CD prunes in the reverse order of waves. It would delete what the old pods use before the jobs have run.
+    if phase != Phase::Jobs && object.kind() != "Job" {
+        object.annotate(ARGO_OPTIONS, "PruneLast=true");
+    }
+}
+
+/// Policies add up. With the copy applied before the jobs and the original after them, both releases can connect.
+fn early_copy(policy: &Manifest<'_>) -> Option<String> {
+    let mut copy = policy.value().clone();
+    let metadata = copy.get_mut("metadata")?.as_object_mut()?;
+    metadata.insert("name".to_owned(), format!("{}.next", policy.name()).into());
+    let text = format!(
+        "---\n# A copy that is applied before the jobs of a release. Until they succeed, the original still admits \
+         the old pods.\n{}",
+        yaml::document(&copy)
+    );
+    let mut copy = Manifest::new(&text);
+    copy.label(NEXT_RELEASE, "'true'");
+    mark_phase(Phase::Prerequisites, &mut copy);
+    Some(copy.text().to_owned())
+}
