@@ -11,6 +11,21 @@ use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::raw::{SpreadMode, kept_apart};
 
+/// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
+const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what you apply. Helm deletes whatever leaves \
+    a release, including Secrets and claims. Annotate the objects with `helm.sh/resource-policy=keep` before such an \
+    upgrade, and do not run `helm uninstall`, which ignores an annotation that the chart lacks. Follow \"Taking over \
+    from Helm\" in hagen's docs/import.md.";
+
+/// Helm marks live objects itself. The output of `helm template` has only the labels that the chart sets.
+fn is_managed_by_helm(object: &Value) -> bool {
+    let (labels, annotations) = (&object["metadata"]["labels"], &object["metadata"]["annotations"]);
+    labels["app.kubernetes.io/managed-by"] == "Helm"
+        || labels["heritage"] == "Helm"
+        || labels["helm.sh/chart"].is_string()
+        || annotations["meta.helm.sh/release-name"].is_string()
+}
+
 /// Programs that keep data, by a word in the name of their image.
 const STORES: [&str; 9] =
     ["postgres", "redis", "valkey", "mysql", "mariadb", "mongo", "rabbitmq", "kafka", "elasticsearch"];
@@ -159,11 +174,8 @@ impl Workload {
         own.public(taken);
         if !hook.is_empty() {
             own.notes.push(format!("Helm runs it as a hook ({hook}). Applied with the tree, it runs at once and in no order. Leave it to Helm, or use `job.before`."));
-        } else if object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "Helm" {
-            own.notes.push(
-                "Helm manages it. Its next upgrade undoes what you apply, so take it out of the release first."
-                    .to_owned(),
-            );
+        } else if is_managed_by_helm(object) {
+            own.notes.push(HELM_HANDOVER.to_owned());
         }
         Ok(own)
     }
