@@ -143,6 +143,16 @@ impl Duration {
     pub const fn days(self) -> u64 {
         self.0.div_ceil(86_400_000)
     }
+    /// The days of a period in minutes that was probably meant in months, up to ten years.
+    pub(crate) fn days_if_months(self) -> Option<u64> {
+        let count = self.minutes();
+        // Whole hours were more likely written as hours.
+        (self.0.is_multiple_of(60_000) && count < 120 && !count.is_multiple_of(60)).then(|| days_of_months(count))
+    }
+    /// The help for such a period.
+    pub(crate) fn months_help(self) -> Option<String> {
+        self.days_if_months().map(|days| format!("write `{days}d` if you mean months: `m` stands for minutes"))
+    }
     /// In the form of Prometheus, Istio and Go, largest units first, without days: `1h30m`, `24h`, `500ms`.
     pub fn go(self) -> String {
         self.format(&DURATION_UNITS[1..])
@@ -179,6 +189,13 @@ impl std::str::FromStr for Duration {
         if let Some(meant) = near_duration(text) {
             return error(format!("`{text}` is not a valid duration"), format!("write `{meant}`"));
         }
+        if let Some(days) = calendar_days(text) {
+            let fix = match text.strip_suffix('M') {
+                Some(count) => format!("write `{}m` for minutes, or `{days}d` for months", count.trim()),
+                None => format!("write `{days}d`: days are the largest unit"),
+            };
+            return error(format!("`{text}` is not a valid duration"), fix);
+        }
         let (mut rest, mut total, mut last) = (text, 0u64, u64::MAX);
         while !rest.is_empty() {
             let (digits, tail) = split(rest);
@@ -201,6 +218,22 @@ impl std::str::FromStr for Duration {
         }
         if text.is_empty() { error("the duration is empty", FIX) } else { Ok(Self(total)) }
     }
+}
+
+const fn days_of_months(months: u64) -> u64 {
+    months / 12 * 365 + months % 12 * 30
+}
+
+/// Converts months or years to days: `6M`, `6 months`, `1y`.
+pub(super) fn calendar_days(text: &str) -> Option<u64> {
+    let (digits, unit) = split(text.trim());
+    let months = match unit.trim().to_ascii_lowercase().as_str() {
+        "m" if unit.trim() == "M" => 1,
+        "mo" | "mos" | "mon" | "month" | "months" => 1,
+        "y" | "yr" | "yrs" | "year" | "years" => 12,
+        _ => return None,
+    };
+    digits.parse::<u64>().ok()?.checked_mul(months).filter(|months| *months <= 1200).map(days_of_months)
 }
 
 /// The duration that a near miss means: `5 minutes`, `5min`, `1.5h`, `2H`.

@@ -99,9 +99,10 @@ impl Resolver<'_> {
             let fix = "write `arn:aws:iam::ACCOUNT:role/NAME`, with a name of at most 64 characters";
             self.problems.push(refused(at.key("workloadIdentity"), "this is no ARN of a role", fix));
         }
-        if destination.immutable.is_some_and(|time| time.millis() == 0 || time.millis() % 86_400_000 != 0) {
+        if let Some(time) = destination.immutable.filter(|time| time.millis() == 0 || time.millis() % 86_400_000 != 0) {
             let title = "S3 locks versions for whole days";
-            self.problems.push(refused(at.key("immutable"), title, "write something like `30d`"));
+            let fix = time.months_help().unwrap_or_else(|| "write something like `30d`".to_owned());
+            self.problems.push(refused(at.key("immutable"), title, &fix));
         }
     }
 

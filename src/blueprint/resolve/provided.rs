@@ -192,6 +192,7 @@ impl Resolver<'_> {
         }
         let (Some(written), offer) = (store.written_retention(), store.vendor.offer()) else { return };
         let days = written.millis().is_multiple_of(DAY * 1000).then_some(written.secs() / DAY);
+        let wanted = written.days_if_months().unwrap_or(written.days());
         let (sold, fix) = match offer.backups {
             Days::Any if written.millis() > 0 => return,
             Days::UpTo(most) if days.is_some_and(|days| (1..=most).contains(&days)) => return,
@@ -203,10 +204,10 @@ impl Resolver<'_> {
             ),
             Days::UpTo(most) => (
                 format!("it keeps them for 1 to {most} whole days ({})", offer.backups_fact),
-                format!("write `{}d`", written.secs().div_ceil(DAY).clamp(1, most)),
+                format!("write `{}d`", wanted.clamp(1, most)),
             ),
             Days::OneOf(all) => {
-                let near = all.iter().find(|days| **days * DAY >= written.secs()).or(all.last()).unwrap_or(&0);
+                let near = all.iter().find(|days| **days >= wanted).or(all.last()).unwrap_or(&0);
                 let all: Vec<String> = all.iter().map(|days| format!("{days}d")).collect();
                 (format!("it sells {} ({})", all.join(", "), offer.backups_fact), format!("write `{near}d`"))
             }

@@ -110,7 +110,7 @@ impl Resolver<'_> {
     /// Lifecycle rules count in days.
     fn whole_days(&mut self, at: Path, time: Option<Duration>) {
         if let Some(time) = time.filter(|time| time.millis() == 0 || time.millis() % DAY != 0) {
-            let fix = format!("write `{}d`", time.millis().div_ceil(DAY).max(1));
+            let fix = time.months_help().unwrap_or_else(|| format!("write `{}d`", time.days().max(1)));
             self.impossible_bucket(at, "this is no whole number of days", "a bucket expires versions by the day", fix);
         }
     }

@@ -9,7 +9,7 @@ use super::{Walker, first_sentence};
 use crate::blueprint::credential;
 use crate::blueprint::cron::{Schedule, in_numbers};
 use crate::blueprint::schema::follow;
-use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, UnitError};
+use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, UnitError, calendar_days};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::node::{Entry, Node, Scalar, ScalarType};
 use crate::document::{Path, Step};
@@ -400,10 +400,16 @@ fn runs(text: &str) -> Result<(), String> {
 
 /// A bare number with the unit that fits its field: a timeout of 500 is half a second, and data is kept for days.
 fn suggestion(unit: &str, text: &str, path: &Path) -> Option<String> {
-    let number: u64 = text.parse().ok().filter(|_| unit == "duration")?;
-    let Some(Step::Key(field)) = path.steps().last() else { return None };
+    const IN_DAYS: [&str; 7] =
+        ["retention", "window", "immutable", "versions", "pointInTime", "snapshots", "noticeCorruption"];
+    let Some(Step::Key(field)) = path.steps().last().filter(|_| unit == "duration") else { return None };
+    let in_days = IN_DAYS.contains(&field.as_str());
+    if let Some(days) = calendar_days(text).filter(|_| in_days) {
+        return Some(format!("write `{days}d`: days are the largest unit, and `m` stands for minutes"));
+    }
+    let number: u64 = text.parse().ok()?;
     let (first, second) = match field.as_str() {
-        "retention" | "window" | "immutable" => ("d", "h"),
+        _ if in_days => ("d", "h"),
         "timeout" | "perTry" | "nodeTimeout" if number >= 100 => ("ms", "s"),
         "rto" | "rpo" | "respondWithin" | "regionFailover" | "restore" => ("m", "s"),
         _ => ("s", "m"),
