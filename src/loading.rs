@@ -5,7 +5,8 @@
 use std::collections::HashMap;
 
 use crate::assess;
-use crate::blueprint::load::{self, Files, Loaded, shared};
+use crate::blueprint::load::shared::{Footprint, conflicts};
+use crate::blueprint::load::{self, Files, Loaded};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 use crate::plan;
@@ -19,13 +20,15 @@ pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
     if let Some(problem) = too_many(files, base) {
         return refused(loaded, problem);
     }
-    let mut problems = shared::between(&loaded, &files.load(base, None));
+    let first = files.load(base, None);
+    let (of_base, ours) = (footprint(&first), footprint(&loaded));
+    let mut problems = conflicts((&loaded, &ours), (&first, &of_base), Some(&of_base));
     for other in files.environments(base).iter().filter(|other| *other != name) {
         let other = files.load(base, Some(other));
-        // Of two environments the later one is told, whichever was asked for.
-        let (former, later) =
-            if other.environment < loaded.environment { (&other, &loaded) } else { (&loaded, &other) };
-        problems.extend(shared::between(later, former));
+        let (own, rival) = ((&loaded, &ours), (&other, &footprint(&other)));
+        // The finding stands at the later of two environments, whichever was asked for.
+        let (former, later) = if other.environment < loaded.environment { (rival, own) } else { (own, rival) };
+        problems.extend(conflicts(later, former, Some(&of_base)));
     }
     loaded.problems.extend(problems);
     load::sort(&loaded.document, &mut loaded.problems);
@@ -35,6 +38,10 @@ pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
 /// The same without a look at other environments.
 fn alone(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
     finished(files.load(base, environment))
+}
+
+fn footprint(loaded: &Loaded) -> Footprint {
+    Footprint::new(loaded, plan::claims::all)
 }
 
 /// What was loaded, with the problems that the plan shows.
@@ -89,13 +96,18 @@ pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Lo
         return vec![refused(first, problem)];
     }
     let mut runs: Vec<Loaded> = Vec::new();
-    if files.is_readable() {
+    let names = files.environments(base);
+    if files.is_readable() && !names.is_empty() {
+        let mut footprints = vec![footprint(&first)];
         let mut known: HashMap<_, Vec<&Diagnostic>> = HashMap::new();
         first.problems.iter().for_each(|problem| known.entry(problem.key()).or_default().push(problem));
-        for name in files.environments(base) {
+        for name in names {
             let mut run = finished(files.load_beside(base, &name));
-            let former = std::iter::once(&first).chain(&runs);
-            let taken: Vec<Diagnostic> = former.flat_map(|former| shared::between(&run, former)).collect();
+            let ours = footprint(&run);
+            let former = std::iter::once(&first).chain(&runs).zip(&footprints);
+            let taken: Vec<_> =
+                former.flat_map(|former| conflicts((&run, &ours), former, footprints.first())).collect();
+            footprints.push(ours);
             run.problems.retain(|problem| !known.get(&problem.key()).is_some_and(|same| same.contains(&problem)));
             run.problems.extend(taken);
             load::sort(&run.document, &mut run.problems);

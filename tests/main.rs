@@ -27,6 +27,7 @@ mod invariants;
 mod language;
 mod lookalikes;
 mod machines;
+mod managers;
 mod neighbours;
 mod overlays;
 mod pages;

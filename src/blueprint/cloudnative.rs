@@ -100,6 +100,12 @@ impl Postgres {
         server_name(region, self.spec.backup.as_ref().map_or(0, |backup| backup.generation))
     }
 
+    /// The path in a bucket below which every region and generation has its directory.
+    pub(crate) fn archive_path(&self, system: &str, destination: &raw::Destination) -> String {
+        let base = destination.path.as_ref().map_or("", |path| path.as_str()).trim_end_matches('/');
+        format!("{base}/{system}/cloudnative-pg/{}", self.object())
+    }
+
     /// Where other regions reach the pool of this region.
     pub fn pool_endpoint(&self, region: &str) -> Option<String> {
         let cross = self.spec.cross_region.as_ref().filter(|_| self.has_pool())?;

@@ -1,5 +1,6 @@
 //! From the texts of files to the resolved blueprint: parse, merge, validate, resolve. All problems at once.
 
+pub(crate) mod claims;
 pub mod environment;
 pub mod shared;
 

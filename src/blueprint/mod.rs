@@ -5,6 +5,7 @@
 //! [`Blueprint::derived`] with its reason. Nothing here reads a file or renders anything.
 
 mod addresses;
+pub(crate) mod backup_sets;
 pub mod budget;
 pub(crate) mod cloudnative;
 pub(crate) mod code;

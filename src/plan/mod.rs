@@ -6,8 +6,10 @@
 pub(crate) mod address;
 pub(crate) mod alerts;
 pub(crate) mod aws;
+pub(crate) mod backups;
 pub(crate) mod calls;
 pub(crate) mod chaos;
+pub(crate) mod claims;
 pub(crate) mod cloudnative;
 pub(crate) mod connections;
 pub(crate) mod edge;

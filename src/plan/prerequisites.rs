@@ -414,8 +414,7 @@ fn destinations(blueprint: &Blueprint) -> Vec<Entry> {
             wants.push("it is encrypted with a managed key".to_owned());
         }
         if let Some(time) = &destination.immutable {
-            let only_copies =
-                !super::exports::all(blueprint).is_empty() && !blueprint.postgres.iter().any(Postgres::is_rendered);
+            let only_copies = !blueprint.postgres.iter().any(Postgres::is_rendered);
             let why = match only_copies {
                 true => "the jobs replace and delete old copies",
                 false => "pgBackRest rewrites its index files with every backup, so the second backup would fail",

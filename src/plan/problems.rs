@@ -16,6 +16,7 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         super::connections::composed::problems(blueprint),
         super::hosted::problems(blueprint),
         super::exports::problems(blueprint),
+        super::backups::problems(blueprint),
     ]
     .concat()
 }

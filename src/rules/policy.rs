@@ -44,7 +44,7 @@ impl From<PolicyLevel> for Option<Level> {
 }
 
 /// Checks that only warn where a blueprint is used, and that `check` fails on unless somebody answers for them.
-const ANSWERED_FOR: [&str; 1] = ["BP285"];
+const ANSWERED_FOR: [&str; 4] = ["BP285", "BP288", "BP289", "BP479"];
 
 /// Whether a finding means that the blueprint cannot be used: no waiver or rule level changes that.
 pub fn is_fixed(finding: &Diagnostic) -> bool {

@@ -93,9 +93,7 @@ impl Target {
 
 /// A warning where an environment would be applied over the base: one namespace, and nothing that tells the clusters apart.
 pub fn shared(blueprint: &Blueprint, name: &str, base: &Target, own: &Target) -> Option<Diagnostic> {
-    let on_kubernetes = blueprint.services.iter().any(|service| service.on_kubernetes())
-        || blueprint.postgres.iter().any(|cluster| cluster.is_rendered() && cluster.on_kubernetes())
-        || blueprint.redis.iter().any(|cluster| cluster.on_kubernetes());
+    let on_kubernetes = super::claims::has_pods(blueprint);
     let same_cluster = |context: &Option<String>| context.is_none() || base.contexts.contains(context);
     if !on_kubernetes || own.namespace != base.namespace || !own.contexts.iter().any(same_cluster) {
         return None;

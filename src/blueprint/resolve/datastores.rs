@@ -35,6 +35,8 @@ impl Resolver<'_> {
             }
             self.failover_times(&at, spec);
             self.stream_is_encrypted(&at, spec);
+        }
+        if spec.is_own() {
             self.stores_outlive_a_region(&at, spec);
         }
         self.cross_region(&at, spec);
@@ -268,7 +270,14 @@ impl Resolver<'_> {
         let regions = self.regions.clone();
         let Some(first) = regions.first() else { return };
         let primary = &first.name;
-        for (index, reference) in backup.to.iter().enumerate() {
+        let (used, why) = if spec.is_operated() {
+            (1, "PostgreSQL keeps a WAL segment until it is archived, so pg_wal fills the volume of the new primary")
+        } else {
+            let why = "pgBackRest keeps a WAL segment until all repositories have it, so an unreachable repository \
+                       makes pg_wal fill the volume";
+            (backup.to.len(), why)
+        };
+        for (index, reference) in backup.to.iter().enumerate().take(used) {
             let Some(destination) = self.spec.backup.get(reference.parts().1) else { continue };
             let lost = |to: &&String| {
                 let here = regions.iter().find(|region| region.name == **to);
@@ -288,8 +297,11 @@ impl Resolver<'_> {
                         Place::Value(at.key("backup").key("to").index(index)),
                         format!("standby region `{to}` loses its archive if `{primary}` fails"),
                     )
-                    .also(Place::Value(path!["backup", reference.parts().1, "region"]), "the destination is in this region")
-                    .because("pgBackRest keeps a WAL segment until all repositories have it, so an unreachable repository makes pg_wal fill the volume")
+                    .also(
+                        Place::Value(path!["backup", reference.parts().1, "region"]),
+                        "the destination is in this region",
+                    )
+                    .because(why)
                     .fix(fix),
                 );
             }

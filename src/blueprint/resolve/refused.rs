@@ -67,6 +67,32 @@ impl Resolver<'_> {
         }
         self.machines(postgres, redis);
         self.object_names(postgres, redis);
+        self.file_names_across_managers(postgres);
+    }
+
+    /// A CloudNativePG cluster called `main-pool` would get the file of the pool of a Patroni cluster `main`.
+    fn file_names_across_managers(&mut self, postgres: &[Postgres]) {
+        for cluster in postgres.iter().filter(|cluster| cluster.is_rendered() && cluster.on_kubernetes()) {
+            let parts = [
+                ("pool", cluster.has_pool()),
+                ("router", cluster.has_router()),
+                ("etcd", cluster.spec.consensus.kind == raw::ConsensusKind::Etcd),
+                ("backup", cluster.spec.backup.is_some()),
+                ("look", cluster.spec.backup.is_some()),
+            ];
+            for (part, _) in parts.into_iter().filter(|(_, exists)| *exists) {
+                let name = format!("{}-{part}", cluster.name);
+                if self.spec.postgres.get(name.as_str()).is_some_and(raw::Postgres::is_operated) {
+                    let title = format!("the name `postgres-{name}` is already used in the same rendered directory");
+                    self.problems.push(
+                        Diagnostic::warning("BP246", Place::Key(path!["postgres", name]), title)
+                            .also(Place::Key(path!["postgres", cluster.name]), "this also renders a file of that name")
+                            .because("`render` and `check` stop at a file that is written twice")
+                            .fix("rename it"),
+                    );
+                }
+            }
+        }
     }
 
     /// Objects and files of one name on Kubernetes: `main` has a pool, and so would a cluster called `main-pool`.

@@ -168,6 +168,12 @@ impl<'a> Export<'a> {
         format!("{section}-{}", self.item)
     }
 
+    /// The prefix of its copies in a bucket. Environments with different namespaces stay apart.
+    pub fn directory(&self, blueprint: &Blueprint, to: &Destination) -> String {
+        let prefix = to.path.as_ref().map(|path| format!("{}/", path.as_str().trim_matches('/'))).unwrap_or_default();
+        format!("{prefix}{}/{}", blueprint.namespace, self.name())
+    }
+
     /// The path of its script in the tree.
     pub fn script(&self) -> String {
         format!("global/backups/{}.sh", self.name())

@@ -49,8 +49,7 @@ pub(super) fn url(site: &Site<'_>, store: &raw::Destination) -> String {
         }
         DestinationKind::S3 | DestinationKind::Directory => format!("s3://{bucket}"),
     };
-    let base = store.path.as_ref().map_or("", |path| path.as_str()).trim_end_matches('/');
-    format!("{root}{base}/{}/cloudnative-pg/{}", site.blueprint.name, site.cluster.object())
+    format!("{root}{}", site.cluster.archive_path(&site.blueprint.name, store))
 }
 
 /// The address and the login. The bucket's own default encrypts: asking for `aws:kms` would replace its key by Amazon's.

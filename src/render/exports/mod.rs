@@ -88,11 +88,7 @@ impl<'a> Readme<'a> {
                 runs.push(Job { name: run.name, title: run.title, schedule: run.schedule.to_string() });
             }
             let place = |(_, to): (_, &crate::blueprint::raw::Destination)| {
-                format!(
-                    "s3://{}/{}",
-                    to.bucket.as_deref().unwrap_or_default(),
-                    script::directory(blueprint, export, to)
-                )
+                format!("s3://{}/{}", to.bucket.as_deref().unwrap_or_default(), export.directory(blueprint, to))
             };
             let places = export.destinations(blueprint).map(place).collect();
             rows.push(Row { runs, retention: export.retention.to_string(), places });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use crate::blueprint::raw::{Destination, Manager};
+use crate::blueprint::raw::Manager;
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::plan::exports::{Export, Subject, passphrase};
 use crate::plan::hosted::variable;
@@ -87,12 +87,6 @@ pub(super) fn gateway(blueprint: &Blueprint) -> Option<&str> {
     blueprint.spec.monitoring.as_ref()?.exporters.pushgateway.as_deref()
 }
 
-/// Where the copies lie in a bucket. The namespace keeps the environments of one system apart.
-pub(super) fn directory(blueprint: &Blueprint, export: &Export<'_>, to: &Destination) -> String {
-    let prefix = to.path.as_ref().map(|path| format!("{}/", path.as_str().trim_matches('/'))).unwrap_or_default();
-    format!("{prefix}{}/{}", blueprint.namespace, export.name())
-}
-
 fn places(blueprint: &Blueprint, export: &Export<'_>) -> Vec<Place> {
     let mut places = Vec::new();
     for (name, to) in export.destinations(blueprint) {
@@ -111,7 +105,7 @@ fn places(blueprint: &Blueprint, export: &Export<'_>) -> Vec<Place> {
                 name,
                 settings: of_store.into_iter().chain([format!("REGION={region}")]).collect(),
                 keys: keys.into_iter().filter_map(|(key, secret)| Some((key, variable(secret.as_ref()?)))).collect(),
-                path: format!("{remote}:{bucket}/{}", directory(blueprint, export, to)),
+                path: format!("{remote}:{bucket}/{}", export.directory(blueprint, to)),
                 passphrase: passphrase(to).map(variable).unwrap_or_default(),
                 remote,
             });

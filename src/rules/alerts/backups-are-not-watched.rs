@@ -1,8 +1,9 @@
 //! No alert detects failed or overdue backups.
 //!
 //! # What it finds
-//! An override disables an alert on the WAL archive or on backup age. Or a Redis has a backup, but no Pushgateway is configured
-//! to receive the job's result. PostgreSQL reports backup age through pgbackrest_exporter, which may run without being declared.
+//! An override disables an alert on the WAL archive or on backup age. Or a job takes snapshots, dumps or copies, but no
+//! Pushgateway is configured to receive its result. Patroni's backup age comes from pgbackrest_exporter, which may run
+//! without being declared.
 //! The rule skips a blueprint without `monitoring`. In files: WAL is archived (`archive_mode` in postgresql.conf or Patroni's
 //! parameters), pgBackRest has a repository, or a CronJob's name indicates a backup. The files contain alerting rules, but none
 //! monitors an archive, a backup or the last success of a CronJob. For a CronJob beside kube-prometheus-stack, the finding is an info.
@@ -23,8 +24,10 @@
 //! # Source
 //! F-PG-12, F-PG-16.
 
+use crate::blueprint::backup_sets::Method;
 use crate::document::node::Entry;
 use crate::estate::prometheus::says_nothing_of;
+use crate::plan::backups;
 use crate::rules::kubernetes::objects::{at, of_kind};
 use crate::rules::prelude::*;
 
@@ -39,7 +42,7 @@ pub static RULE: Rule = Rule {
 };
 
 /// The alerts, and what is not noticed without each.
-const WATCHED: [(&str, &str); 8] = [
+const WATCHED: [(&str, &str); 9] = [
     ("BackupRepositoryStale", "that a repository no longer receives backups"),
     ("PostgresArchiveFailing", "that archiving fails"),
     ("PostgresArchiveStopped", "that archiving has stopped"),
@@ -48,6 +51,7 @@ const WATCHED: [(&str, &str); 8] = [
     ("PostgresFullBackupOverdue", "that backups are overdue"),
     ("PostgresIncrementalBackupOverdue", "that backups are overdue"),
     ("RedisSnapshotOverdue", "that snapshots are overdue"),
+    ("OwnBackupStale", "that dumps and copies are overdue"),
 ];
 
 fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
@@ -69,11 +73,18 @@ fn find_unmonitored_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
     if monitoring.exporters.pushgateway.is_some() {
         return;
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.spec.backup.is_some()) {
+    for set in backups::all(blueprint) {
+        let backups = match set.method {
+            Method::RedisSnapshot => "snapshots of Redis",
+            Method::Dump => "dumps of PostgreSQL",
+            Method::ObjectCopy | Method::SecretCopy => "copies of",
+            // These push no metrics.
+            Method::Pgbackrest | Method::Barman | Method::MemorystoreExport => continue,
+        };
         findings.push(
             RULE.finding(
-                Place::Key(path!["redis", redis.name, "backup"]),
-                format!("no alert reports that the snapshots of Redis `{}` are overdue", redis.name),
+                Place::Key(set.origin),
+                format!("no alert reports that the {backups} `{}` are overdue", set.name),
             )
             .label("its job cannot report its result")
             .also(Place::Key(path!["monitoring", "exporters", "pushgateway"]), "no Pushgateway is configured")

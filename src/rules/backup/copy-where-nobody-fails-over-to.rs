@@ -26,7 +26,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::blueprint::raw::{Destination, Reference};
+use crate::blueprint::raw::Destination;
+use crate::plan::backups;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -44,15 +45,12 @@ fn find_copies_outside_failover_regions(blueprint: &Blueprint, findings: &mut Ve
     if others.is_empty() {
         return;
     }
-    let postgres = blueprint.postgres.iter().filter(|c| c.is_own()).filter_map(|c| c.spec.backup.as_ref());
-    let redis = blueprint.redis.iter().filter(|r| r.is_rendered()).filter_map(|r| r.spec.backup.as_ref());
-    let lists: Vec<&[Reference]> = postgres.map(|b| b.to.as_slice()).chain(redis.map(|b| b.to.as_slice())).collect();
     let there =
         |region: Option<&String>| region.is_some_and(|region| others.iter().any(|other| other.is_called(region)));
     let serves =
         |destination: &Destination| there(destination.region.as_ref()) || there(destination.replicate_to.as_ref());
     let mut said = BTreeSet::new();
-    for list in lists {
+    for list in backups::all(blueprint).map(|set| set.to) {
         let stores: Vec<(&str, &Destination)> = list
             .iter()
             .filter_map(|reference| {

@@ -3,7 +3,8 @@
 //! # What it finds
 //! All backup destinations of a data store are buckets in its own region, and none is replicated. The rule checks a PostgreSQL
 //! cluster without a copy in another region, and a Redis for sessions or a queue in the primary region. It applies if the
-//! blueprint has several regions or an objective for `region-loss`.
+//! blueprint has several regions or an objective for `region-loss`. Dumps of RDS, Aurora and Supabase count as backups,
+//! and so do exports of Memorystore.
 //!
 //! A directory is lost with the site of its disk or file server, which its `region` names. If the destinations in the store's own
 //! region include a directory, the finding is a warning, because the storage may copy it elsewhere. If a directory has no
@@ -31,8 +32,8 @@
 //! # Source
 //! R-BK-04, F-MS-13.
 
-use crate::blueprint::Region;
-use crate::blueprint::raw::{Destination, DestinationKind, Reference, Scenario, Usage};
+use crate::blueprint::raw::{Destination, DestinationKind, Manager, Reference, Scenario, Usage};
+use crate::blueprint::{Postgres, Region};
 use crate::document::Path;
 use crate::plan::promised::{Item, Objective, Promise, promise};
 use crate::rules::prelude::*;
@@ -49,7 +50,7 @@ pub static RULE: Rule = Rule {
 
 fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_own()) {
+    for cluster in blueprint.postgres.iter().filter(|cluster| depends_on_destinations(blueprint, cluster)) {
         let Some(backup) = &cluster.spec.backup else { continue };
         let at = path!["postgres", cluster.name, "backup", "to"];
         if counts(blueprint, cluster) {
@@ -58,7 +59,8 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             findings.extend(of_directories(blueprint, &cluster.name, &at, &backup.to, copied).or_else(of_buckets));
         }
     }
-    for redis in blueprint.redis.iter().filter(|redis| redis.is_rendered() && redis.in_region(primary)) {
+    let stores = blueprint.redis.iter().filter(|redis| redis.is_rendered()).chain(blueprint.memorystores());
+    for redis in stores.filter(|redis| redis.in_region(primary)) {
         let kept = matches!(redis.spec.usage, Usage::Sessions | Usage::Queue);
         let Some(backup) = redis.spec.backup.as_ref().filter(|_| kept) else { continue };
         let at = path!["redis", redis.name, "backup", "to"];
@@ -66,6 +68,18 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             let of_buckets = || found(blueprint, &redis.name, &at, &backup.to, primary);
             findings.extend(of_directories(blueprint, &redis.name, &at, &backup.to, false).or_else(of_buckets));
         }
+    }
+}
+
+/// Whether only the destinations of its `backup` could hold backups outside the primary region.
+fn depends_on_destinations(blueprint: &Blueprint, cluster: &Postgres) -> bool {
+    let (has_dumps, project) = (cluster.spec.dumps().is_some(), blueprint.spec.platform.supabase.as_ref());
+    match cluster.spec.manager {
+        Manager::Patroni | Manager::CloudnativePg => cluster.is_own(),
+        Manager::Rds | Manager::Aurora => has_dumps,
+        Manager::Supabase => has_dumps && project.is_none_or(|it| blueprint.primary().is_called(&it.region)),
+        // The blueprint does not say where these providers keep their own backups.
+        Manager::CloudSql | Manager::Other => false,
     }
 }
 
@@ -137,16 +151,16 @@ fn found(blueprint: &Blueprint, name: &str, at: &Path, to: &[Reference], region:
         stores.push(store);
     }
     let first = stores.first()?;
-    // CloudNativePG has one destination.
+    // CloudNativePG and Memorystore have one destination.
     let has_one = blueprint.postgres_operated().any(|cluster| at.starts_with(&path!["postgres", cluster.name]));
-    let instead = if has_one { "use" } else { "add" };
+    let is_export = blueprint.memorystores().any(|store| at.starts_with(&path!["redis", store.name]));
+    let fields = if is_export { "`replicateTo`" } else { "`replicateTo` and `replicaBucket`" };
+    let instead = if has_one || is_export { "use" } else { "add" };
     let mut finding = RULE
         .finding(Place::Value(at.index(0)), format!("`{name}` and every backup of it are lost with `{}`", region.name))
         .label(format!("{} of {} in `{}`", stores.len(), stores.len(), region.name))
         .because("the buckets are lost with their region, and nothing is left to restore from (R-BK-04)")
-        .fix(format!(
-            "write `replicateTo` and `replicaBucket` in `backup.{first}`, or {instead} a destination elsewhere"
-        ));
+        .fix(format!("write {fields} in `backup.{first}`, or {instead} a destination elsewhere"));
     for store in &stores {
         finding = finding.also(Place::Value(path!["backup", store, "region"]), "the destination is in this region");
     }

@@ -30,6 +30,7 @@ family! {
     "shell-knows-no-pipefail.rs" => shell_knows_no_pipefail,
     "percent-ends-the-command-of-cron.rs" => percent_ends_the_command_of_cron,
     "snapshot-is-copied-too-early.rs" => snapshot_is_copied_too_early,
+    "retention-shorter-than-the-interval.rs" => retention_shorter_than_the_interval,
     "bucket-without-a-way-back.rs" => bucket_without_a_way_back,
     "bucket-lost-with-its-region.rs" => bucket_lost_with_its_region,
     "bucket-copy-misses-the-rpo.rs" => bucket_copy_misses_the_rpo,

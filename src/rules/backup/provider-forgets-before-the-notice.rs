@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A `pointInTime` of PostgreSQL, or `instance.snapshots` of Redis, that is not above `operations.noticeCorruption`. The rule
-//! skips caches and message channels, and stores that have a `backup` of their own.
+//! skips caches and message channels, and databases with dumps of their own, which BK015 judges.
 //!
 //! # Why it matters
 //! A restore must go back to a time before the mistake. If the provider's oldest backup is newer, every backup contains it.
@@ -38,7 +38,7 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
     let Some(notice) = blueprint.spec.operations.notice_corruption else { return };
     for store in vendor::all(&blueprint.spec) {
         let depends = match store.engine {
-            Engine::Postgres(own) => own.backup.is_none(),
+            Engine::Postgres(own) => own.dumps().is_none(),
             Engine::Redis(own) => !matches!(own.usage, Usage::Cache | Usage::Pubsub),
         };
         let Some(kept) = store.retention().filter(|kept| depends && *kept <= notice) else { continue };

@@ -1,8 +1,9 @@
 //! Backups expire before data corruption is noticed.
 //!
 //! # What it finds
-//! A `retention` of PostgreSQL or Redis that is not above `operations.noticeCorruption`, the longest time that wrong or deleted
-//! data may go unnoticed. The rule reports nothing if that field is not set.
+//! A `retention` of backups, dumps, exports or copies of a bucket that is not above `operations.noticeCorruption`, the
+//! longest time that wrong or deleted data may go unnoticed. The rule reports nothing if that field is not set, or if
+//! the provider's own backups reach back far enough.
 //!
 //! # Why it matters
 //! A restore must go back to a time before the mistake. Corruption is often found late, by a monthly report or a customer. If the
@@ -22,8 +23,11 @@
 //! # Source
 //! X-PG-4 (arithmetic).
 
+use crate::blueprint::backup_sets::Method;
 use crate::blueprint::units::Duration;
+use crate::blueprint::vendor::{DAY, Provided, Vendor};
 use crate::document::Path;
+use crate::plan::backups;
 use crate::rules::prelude::*;
 
 pub static RULE: Rule = Rule {
@@ -38,24 +42,34 @@ pub static RULE: Rule = Rule {
 
 fn find_short_retention(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let Some(notice) = blueprint.spec.operations.notice_corruption else { return };
-    let postgres = blueprint.postgres.iter().filter_map(|cluster| {
-        let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_own())?;
-        Some((&cluster.name, path!["postgres", cluster.name], backup.retention))
-    });
-    let redis = blueprint.redis.iter().filter_map(|redis| {
-        let backup = redis.spec.backup.as_ref().filter(|_| redis.is_rendered())?;
-        Some((&redis.name, path!["redis", redis.name], backup.retention))
-    });
-    for (name, at, retention) in postgres.chain(redis).filter(|(_, _, retention)| *retention <= notice) {
-        findings.push(found(name, &at, retention, notice));
+    for set in backups::all(blueprint).filter(|set| set.retention <= notice) {
+        let is_last_copy = match set.method {
+            Method::Dump => provider_retention(blueprint, set.name).is_none_or(|kept| kept <= notice),
+            // A wrong secret fails at once.
+            Method::SecretCopy => false,
+            Method::Pgbackrest
+            | Method::Barman
+            | Method::RedisSnapshot
+            | Method::MemorystoreExport
+            | Method::ObjectCopy => true,
+        };
+        if is_last_copy {
+            findings.push(found(set.name, &set.retention_field, set.retention, notice));
+        }
     }
+}
+
+fn provider_retention(blueprint: &Blueprint, database: &str) -> Option<Duration> {
+    let store = Provided::postgres(&blueprint.spec, database)?;
+    let project = blueprint.spec.platform.supabase.as_ref().filter(|_| store.vendor == Vendor::Supabase);
+    store.retention().or(project.map(|project| Duration::from_secs(project.plan.daily_backups() * DAY)))
 }
 
 fn found(name: &str, at: &Path, retention: Duration, notice: Duration) -> Diagnostic {
     // A week to decide and to restore.
     let enough = notice.days() + 7;
     RULE.finding(
-        Place::Value(at.key("backup").key("retention")),
+        Place::Value(at.clone()),
         format!("all good backups of `{name}` may expire before a mistake is noticed"),
     )
     .label(format!("kept for {retention}"))

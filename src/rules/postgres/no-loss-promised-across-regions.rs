@@ -22,7 +22,7 @@
 //! # Source
 //! F-PT-17: Patroni, docs/releases.rst 3.2.0 and docs/ha_multi_dc.rst.
 
-use crate::blueprint::raw::Scenario;
+use crate::blueprint::raw::{Manager, Scenario};
 use crate::blueprint::units::Duration;
 use crate::plan::promised::{Objective, promise};
 use crate::rules::prelude::*;
@@ -38,7 +38,16 @@ pub static RULE: Rule = Rule {
 };
 
 fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_own() && cluster.spec.cross_region.is_some()) {
+    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.spec.cross_region.is_some()) {
+        let why = match cluster.spec.manager {
+            Manager::Patroni => "Patroni ignores synchronous modes in a standby cluster (F-PT-17)",
+            Manager::CloudnativePg => "only the members of one Cluster confirm it (F-CN-126)",
+            Manager::Rds | Manager::Aurora | Manager::CloudSql | Manager::Supabase => {
+                "the provider replicates between regions asynchronously"
+            }
+            // An unknown provider may commit in several regions.
+            Manager::Other => continue,
+        };
         let promise = promise(blueprint, cluster, Objective::Rpo, Scenario::RegionLoss);
         let Some(promise) = promise.filter(|promise| promise.time == Duration::from_secs(0)) else { continue };
         findings.push(
@@ -52,11 +61,7 @@ fn find_zero_rpo_across_regions(blueprint: &Blueprint, findings: &mut Vec<Diagno
             )
             .label("always asynchronous")
             .also(Place::Value(promise.at), "the RPO for this loss is 0")
-            .because(if cluster.is_operated() {
-                "no commit waits for another region: only the members of one Cluster confirm it (F-CN-126)"
-            } else {
-                "no commit waits for another region: Patroni ignores synchronous modes in a standby cluster (F-PT-17)"
-            })
+            .because(format!("no commit waits for another region: {why}"))
             .fix("write `scenarios: {region-loss: {rpo: 1m}}`, or the loss that you can accept"),
         );
     }

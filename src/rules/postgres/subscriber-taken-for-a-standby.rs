@@ -24,6 +24,7 @@
 //! F-PG-07, F-PG-08 (measured); PostgreSQL, logical replication, restrictions.
 
 use crate::blueprint::raw::{CrossRegionMode, Scenario, Strategy};
+use crate::blueprint::vendor::Vendor;
 use crate::plan::promised::{Objective, promise};
 use crate::rules::prelude::*;
 
@@ -41,9 +42,11 @@ fn find_subscribers_used_as_standbys(blueprint: &Blueprint, findings: &mut Vec<D
     if blueprint.spec.strategy == Strategy::BackupAndRestore {
         return;
     }
-    for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_rendered()) {
+    for cluster in &blueprint.postgres {
+        // For other managers hagen renders no standby either, and BP286 reports the copy.
+        let can_stream = cluster.is_own() || Vendor::of_postgres(&cluster.spec).is_some_and(Vendor::has_commands);
         let logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
-        if !logical {
+        if !logical || !can_stream {
             continue;
         }
         let of = |objective| promise(blueprint, cluster, objective, Scenario::RegionLoss);

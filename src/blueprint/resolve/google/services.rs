@@ -18,12 +18,38 @@ const SIZES: [(u64, u64, u64); 5] = [
     (8, 4 * GIB, 32 * GIB),
 ];
 
+/// The registry of an image, if Cloud Run cannot pull from it (F-MS-159).
+fn unsupported_registry(image: &str) -> Option<&str> {
+    // A first part that is no host is an account at Docker Hub.
+    let (registry, _) =
+        image.split_once('/').filter(|(first, _)| first.contains(['.', ':']) || *first == "localhost")?;
+    let host = format!(".{}", registry.to_ascii_lowercase());
+    let supported = ["-docker.pkg.dev", ".docker.pkg.dev", ".gcr.io", ".docker.io", ".ghcr.io"];
+    (!supported.iter().any(|suffix| host.ends_with(suffix))).then_some(registry)
+}
+
 impl Resolver<'_> {
+    fn image_registry(&mut self, at: &Path, spec: &raw::Service) {
+        let Some(registry) = spec.image.as_ref().and_then(|image| unsupported_registry(image.as_str())) else { return };
+        let title = format!("Cloud Run cannot deploy an image from `{registry}`");
+        self.problems.push(
+            Diagnostic::warning("BP479", Place::Value(at.key("image")), title)
+                .because(
+                    "it pulls only from Artifact Registry, and public images from Docker Hub or ghcr.io (F-MS-159)",
+                )
+                .fix(
+                    "push the image to Artifact Registry, or create a remote repository there for this registry; then \
+                     write `LOCATION-docker.pkg.dev/PROJECT/REPOSITORY/NAME:TAG@sha256:DIGEST`",
+                ),
+        );
+    }
+
     pub(super) fn cloud_run(&mut self, service: &Service) {
         let (at, spec) = (path!["services", &service.name], &service.spec);
         if spec.image.is_none() {
             self.missing(&at, "image", "REGISTRY/NAME:TAG@sha256:DIGEST", "Cloud Run starts it", at.key("platform"));
         }
+        self.image_registry(&at, spec);
         let name = google::service_name(self.spec, &service.name);
         if name.len() > 49 {
             self.problems.push(

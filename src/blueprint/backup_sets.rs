@@ -1,0 +1,142 @@
+//! One view of scheduled backups, whichever tool takes them, so that a check needs no list of managers.
+
+use super::raw::{Cron, Destination, DestinationKind, Manager, Reference};
+use super::units::Duration;
+use super::{Blueprint, Postgres, Region};
+use crate::document::Path;
+use crate::path;
+
+/// The program that takes and expires a set of backups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Method {
+    Pgbackrest,
+    Barman,
+    Dump,
+    RedisSnapshot,
+    MemorystoreExport,
+    ObjectCopy,
+    SecretCopy,
+}
+
+/// The backups of one store, bucket or source.
+pub(crate) struct BackupSet<'a> {
+    /// The name of its entry in the blueprint.
+    pub name: &'a str,
+    pub method: Method,
+    /// The field that has `to`.
+    pub origin: Path,
+    pub to: &'a [Reference],
+    /// The schedule of complete backups.
+    pub schedule: &'a Cron,
+    pub retention: Duration,
+    pub retention_field: Path,
+    pub directories: Vec<Directory<'a>>,
+}
+
+impl BackupSet<'_> {
+    pub(crate) fn schedule_field(&self) -> Path {
+        self.origin.key(match self.method {
+            Method::Pgbackrest | Method::Barman | Method::Dump => "full",
+            Method::RedisSnapshot | Method::MemorystoreExport => "snapshot",
+            Method::ObjectCopy | Method::SecretCopy => "copy",
+        })
+    }
+}
+
+/// A prefix in a bucket that one tool writes and expires.
+pub(crate) struct Directory<'a> {
+    /// The name of the entry under `backup`.
+    pub destination: &'a str,
+    /// The object store, in one spelling.
+    pub service: String,
+    /// `BUCKET/PREFIX`.
+    pub path: String,
+}
+
+/// Names an object store so that its default address equals no address.
+fn service(destination: &Destination) -> Option<String> {
+    const AWS: &str = "amazonaws.com";
+    let default = match destination.kind {
+        DestinationKind::S3 => AWS,
+        DestinationKind::Gcs => "storage.googleapis.com",
+        DestinationKind::AzureBlob => "blob.core.windows.net",
+        // Only the machines know whether two directories of one name are one file system.
+        DestinationKind::Directory => return None,
+    };
+    let host = destination.endpoint.as_ref().map_or(default, |host| host.as_str()).to_ascii_lowercase();
+    // Regional, dual-stack and private endpoints reach the same buckets.
+    let is_s3 = host.ends_with(".amazonaws.com") && host.split('.').any(|it| it == "s3" || it.starts_with("s3-"));
+    let account = destination.account.as_deref().filter(|_| destination.kind == DestinationKind::AzureBlob);
+    Some(format!("{} {}", if is_s3 { AWS } else { host.trim_end_matches(":443") }, account.unwrap_or_default()))
+}
+
+/// The directories that these regions write to, and their replicas.
+pub(crate) fn directories<'a>(
+    blueprint: &'a Blueprint,
+    to: &'a [Reference],
+    runs_in: impl Fn(&Region) -> bool,
+    prefix: impl Fn(&Region, &Destination) -> String,
+) -> Vec<Directory<'a>> {
+    let mut all = Vec::new();
+    for name in to.iter().map(|reference| reference.parts().1) {
+        let Some(destination) = blueprint.spec.backup.get(name) else { continue };
+        let Some(service) = service(destination) else { continue };
+        for region in blueprint.regions.iter().filter(|region| runs_in(region)) {
+            for bucket in region.near(destination).bucket.into_iter().chain(destination.replica_bucket.as_deref()) {
+                let path = format!("{bucket}/{}", prefix(region, destination).trim_matches('/'));
+                all.push(Directory { destination: name, service: service.clone(), path });
+            }
+        }
+    }
+    all
+}
+
+fn of_postgres<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Option<BackupSet<'a>> {
+    let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_own())?;
+    let (system, runs_in) = (&blueprint.name, |region: &Region| cluster.role(region).is_some());
+    let (method, directories) = match cluster.spec.manager {
+        Manager::Patroni => (
+            Method::Pgbackrest,
+            directories(blueprint, &backup.to, runs_in, |region, to| {
+                format!("{}/{}", cluster.repository(system, region, to), cluster.scope())
+            }),
+        ),
+        Manager::CloudnativePg => (
+            Method::Barman,
+            directories(blueprint, &backup.to, runs_in, |region, to| {
+                format!("{}/{}", cluster.archive_path(system, to), cluster.server_name(&region.name))
+            }),
+        ),
+        Manager::Rds | Manager::Aurora | Manager::CloudSql | Manager::Supabase | Manager::Other => return None,
+    };
+    let origin = path!["postgres", cluster.name, "backup"];
+    Some(BackupSet {
+        name: &cluster.name,
+        method,
+        to: &backup.to,
+        schedule: &backup.full,
+        retention: backup.retention,
+        retention_field: origin.key("retention"),
+        origin,
+        directories,
+    })
+}
+
+/// The backups of self-hosted stores. `plan::backups` adds the copies of what providers run.
+pub(crate) fn self_hosted(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
+    let redis = blueprint.redis.iter().filter(|store| store.is_rendered()).filter_map(|store| {
+        let (backup, origin) = (store.spec.backup.as_ref()?, path!["redis", store.name, "backup"]);
+        let prefix = |region: &Region, to: &Destination| store.snapshots(&blueprint.name, region, to);
+        Some(BackupSet {
+            name: &store.name,
+            method: Method::RedisSnapshot,
+            to: &backup.to,
+            schedule: &backup.snapshot,
+            retention: backup.retention,
+            retention_field: origin.key("retention"),
+            origin,
+            directories: directories(blueprint, &backup.to, |region| store.in_region(region), prefix),
+        })
+    });
+    blueprint.postgres.iter().filter_map(|cluster| of_postgres(blueprint, cluster)).chain(redis)
+}

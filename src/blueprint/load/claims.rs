@@ -1,0 +1,321 @@
+//! Lists the resources that an environment needs for itself: public names, machines, backups, stores and projects.
+
+use std::collections::BTreeMap;
+
+use crate::blueprint::backup_sets::{self, BackupSet};
+use crate::blueprint::units::Duration;
+use crate::blueprint::vendor::{self, Vendor};
+use crate::blueprint::{Blueprint, Need, NeedTarget, Service, addresses, names, raw};
+use crate::document::{Path, Step};
+use crate::path;
+
+/// A kind of resource that two environments must not share.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    /// A record of the public zone.
+    Record,
+    /// A public host, where not both make its records.
+    Host,
+    /// An address and port that a data store listens at.
+    Machine,
+    Backup,
+    /// The address of a data store.
+    Database,
+    /// The identifier of a store at its provider.
+    Instance,
+    /// A project in which the names of resources do not tell environments apart.
+    GoogleProject,
+    SupabaseProject,
+    VercelProject,
+    /// A bucket with data.
+    Bucket,
+    TerraformResource,
+    /// An entry of a ClusterSecretStore.
+    StoreEntry,
+    /// A secret in Google's Secret Manager.
+    ProjectSecret,
+    Namespace,
+}
+
+/// One resource that an environment uses.
+pub(crate) struct Claim {
+    /// The resource, as messages name it.
+    pub name: String,
+    /// The field that it comes from.
+    pub at: Path,
+    /// The YAML that would give the environment a resource of its own.
+    pub patch: String,
+    /// The age at which the environment deletes backups there.
+    pub retention: Option<Duration>,
+}
+
+impl Claim {
+    /// A claim that another value of its field resolves.
+    pub(crate) fn new(name: impl Into<String>, at: Path, other_value: &str) -> Self {
+        let keys = at.steps().iter().filter_map(|step| if let Step::Key(key) = step { Some(key) } else { None });
+        let keys: Vec<&str> = keys.map(String::as_str).collect();
+        let patch = format!("{}: {other_value}{}", keys.join(": {"), "}".repeat(keys.len().saturating_sub(1)));
+        Self { name: name.into(), at, patch, retention: None }
+    }
+}
+
+/// An environment's claims, by kind and identity.
+#[derive(Default)]
+pub(crate) struct Claims(pub(super) BTreeMap<(Kind, String), Claim>);
+
+impl Claims {
+    /// The claims that the blueprint shows without its plan.
+    pub(crate) fn of(blueprint: &Blueprint) -> Self {
+        let mut claims = Self::default();
+        backup_sets::self_hosted(blueprint).for_each(|set| claims.add_backups(blueprint, &set));
+        for collect in [public_names, machines, buckets, databases, secret_addresses, instances, projects, namespaces] {
+            collect(blueprint, &mut claims);
+        }
+        claims
+    }
+
+    /// Adds a claim whose name is unique within a scope, such as an account.
+    pub(crate) fn add(&mut self, kind: Kind, scope: &str, claim: Claim) {
+        self.0.entry((kind, format!("{scope} {}", claim.name))).or_insert(claim);
+    }
+
+    pub(crate) fn add_backups(&mut self, blueprint: &Blueprint, set: &BackupSet<'_>) {
+        for directory in &set.directories {
+            let at = path!["backup", directory.destination];
+            let base = blueprint.spec.backup.get(directory.destination).and_then(|it| it.path.as_ref());
+            let base = base.map_or("", |path| path.as_str()).trim_end_matches('/');
+            let claim = Claim::new(&directory.path, at, &format!("{{path: {base}/{}}}", environment_name(blueprint)));
+            self.add(Kind::Backup, &directory.service, Claim { retention: Some(set.retention), ..claim });
+        }
+    }
+}
+
+/// The word that suggested values add to a name.
+pub(crate) fn environment_name(blueprint: &Blueprint) -> &str {
+    blueprint.environment.as_deref().unwrap_or("other")
+}
+
+/// Whether any service, job or store has pods.
+pub(super) fn has_pods(blueprint: &Blueprint) -> bool {
+    blueprint.services.iter().chain(&blueprint.jobs).any(Service::on_kubernetes)
+        || blueprint.postgres_on_kubernetes().next().is_some()
+        || blueprint.redis.iter().any(|store| store.on_kubernetes())
+}
+
+/// The services and jobs that a rendered file deploys, on any platform.
+fn deployed(blueprint: &Blueprint) -> impl Iterator<Item = &Service> {
+    let pods = blueprint.services.iter().chain(&blueprint.jobs).filter(|service| service.on_kubernetes());
+    pods.chain(blueprint.cloud_run()).chain(blueprint.hosted_services())
+}
+
+fn namespaces(blueprint: &Blueprint, claims: &mut Claims) {
+    let other = format!("{}-{}", blueprint.namespace, environment_name(blueprint));
+    for region in blueprint.regions.iter().filter(|_| has_pods(blueprint)) {
+        let claim = Claim::new(&blueprint.namespace, path!["platform", "namespace"], &other);
+        claims.add(Kind::Namespace, &format!("{:?}", region.spec.kube_context), claim);
+    }
+}
+
+fn public_names(blueprint: &Blueprint, claims: &mut Claims) {
+    let environment = environment_name(blueprint);
+    if let Some(dns) = blueprint.spec.any_dns() {
+        for label in dns.records.keys() {
+            let host = names::record_host(label, dns.zone.as_str());
+            let claim = Claim::new(host, path!["dns", "zone"], &format!("{environment}.{}", dns.zone));
+            // The same name in another hosted zone is another record: of a private zone, for one.
+            claims.add(Kind::Record, &dns.hosted_zone_id, Claim { at: path!["dns", "records", label], ..claim });
+        }
+    }
+    for service in deployed(blueprint).filter(|service| service.is_public()) {
+        let Some(host) = &service.host else { continue };
+        let at = path!["services", &service.name, "route", "host"];
+        claims.add(Kind::Host, "", Claim::new(host, at, &format!("{environment}.{host}")));
+    }
+}
+
+/// Claims the ports of stores on machines, and of their etcd, routers and sentinels where those have their own hosts.
+fn machines(blueprint: &Blueprint, claims: &mut Claims) {
+    let mut add = |address: &str, port: u16, part: &[&str], host: &str| {
+        let at = part.iter().fold(Path::default(), |at, key| at.key(*key)).key("hosts").key(host).key("address");
+        claims.add(Kind::Machine, "", Claim::new(format!("{}:{port}", address.to_ascii_lowercase()), at, "HOST"));
+    };
+    for region in &blueprint.regions {
+        let on_hosts = |platform| platform == raw::StorePlatform::Hosts;
+        for cluster in blueprint.postgres.iter().filter(|p| p.is_rendered() && on_hosts(p.spec.platform)) {
+            let (name, spec) = (cluster.name.as_str(), &cluster.spec);
+            for member in cluster.members(region) {
+                add(&member.address, member.ports.postgres, &["postgres", name], &member.name);
+            }
+            for member in cluster.etcd(region).iter().filter(|_| !spec.consensus.hosts.is_empty()) {
+                add(&member.address, member.ports.client, &["postgres", name, "consensus"], &member.name);
+            }
+            for router in cluster.routers(region).iter().filter(|_| !spec.router.hosts.is_empty()) {
+                add(&router.address, spec.router.port, &["postgres", name, "router"], &router.name);
+            }
+        }
+        for cluster in blueprint.redis.iter().filter(|r| on_hosts(r.spec.platform) && r.in_region(region)) {
+            let name = cluster.name.as_str();
+            for node in cluster.nodes(region) {
+                node.address.iter().for_each(|address| add(address, node.ports.redis, &["redis", name], &node.name));
+            }
+            let apart = cluster.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
+            for one in cluster.sentinels(region).iter().filter(|_| apart) {
+                one.address.iter().for_each(|address| add(address, one.port, &["redis", name, "sentinel"], &one.name));
+            }
+        }
+    }
+    for cluster in &blueprint.postgres {
+        for region in &blueprint.regions {
+            let Some(address) = cluster.virtual_address(&region.name) else { continue };
+            let at = path!["postgres", cluster.name, "router", "virtualAddress", region.name];
+            claims.add(Kind::Database, "", Claim::new(address.to_string(), at, "ADDRESS"));
+        }
+    }
+}
+
+/// Claims the buckets of `storage`. One at Supabase belongs to its project.
+fn buckets(blueprint: &Blueprint, claims: &mut Claims) {
+    for (name, entry) in blueprint.spec.storage.iter().filter(|(_, it)| it.kind != raw::ObjectStorageKind::Supabase) {
+        for (field, bucket) in [("bucket", &entry.bucket), ("replicaBucket", &entry.replica_bucket)] {
+            let Some(bucket) = bucket else { continue };
+            let other = format!("{bucket}-{}", environment_name(blueprint));
+            let claim = Claim::new(bucket, path!["storage", name, field], &other);
+            claims.add(Kind::Bucket, &format!("{:?}", entry.kind), claim);
+        }
+    }
+}
+
+/// Claims the addresses that services get: those of other regions, and of stores that others run.
+fn databases(blueprint: &Blueprint, claims: &mut Claims) {
+    let mut add = |address: &str, at: Path, other_value: &str| {
+        let Some((host, name)) = addresses::place(address) else { return };
+        // A default port means the same as none.
+        let identity = format!("{name}/").replacen(":5432/", "/", 1).replacen(":6379/", "/", 1);
+        for scope in name_scopes(blueprint, &host) {
+            let key = (Kind::Database, format!("{} {scope}", identity.trim_end_matches('/')));
+            claims.0.entry(key).or_insert_with(|| Claim::new(&name, at.clone(), other_value));
+        }
+    };
+    let spec = &blueprint.spec;
+    let postgres = spec.postgres.iter().map(|(name, it)| {
+        (path!["postgres", name], &it.endpoint, it.cross_region.as_ref().map(|cross| &cross.endpoints))
+    });
+    let redis = spec
+        .redis
+        .iter()
+        .map(|(name, it)| (path!["redis", name], &it.endpoint, it.cross_region.as_ref().map(|cross| &cross.endpoints)));
+    for (at, endpoint, by_region) in postgres.chain(redis) {
+        endpoint.iter().for_each(|host| add(host.as_str(), at.key("endpoint"), "HOST"));
+        for (region, host) in by_region.into_iter().flatten() {
+            add(host.as_str(), at.key("crossRegion").key("endpoints").key(region), "HOST");
+        }
+    }
+    for (name, cluster) in &spec.postgres {
+        for (region, host) in cluster.cross_region.iter().flat_map(|cross| &cross.pool_endpoints) {
+            add(host.as_str(), path!["postgres", name, "crossRegion", "poolEndpoints", region], "HOST");
+        }
+    }
+    for (name, broker) in &spec.brokers {
+        for (region, address) in &broker.endpoints {
+            add(address, path!["brokers", name, "endpoints", region], "ADDRESS");
+        }
+    }
+    for service in deployed(blueprint) {
+        let stores = |need: &&Need| matches!(need.target, NeedTarget::Postgres | NeedTarget::Redis);
+        for (variable, address) in &service.spec.env {
+            let variable = variable.as_str();
+            let of_need = service.needs.iter().filter(stores).any(|need| addresses::of_store(variable, &need.name));
+            if of_need || addresses::of_kind(variable).is_some() {
+                let other_value = if address.0.contains("://") { "URL" } else { "HOST" };
+                add(&address.0, path!["services", &service.name, "env", variable], other_value);
+            }
+        }
+    }
+}
+
+/// Claims the stores whose address lies in a ClusterSecretStore, which gives every namespace the same entry.
+fn secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
+    let secrets = &blueprint.spec.platform.secrets;
+    let (raw::SecretsBackend::ExternalSecrets, raw::SecretStoreKind::ClusterSecretStore, Some(store)) =
+        (secrets.backend, secrets.store_kind, &secrets.store)
+    else {
+        return;
+    };
+    let run_by_others = |need: &&Need| match need.target {
+        NeedTarget::Postgres => blueprint.postgres(&need.name).is_some_and(|cluster| !cluster.is_own()),
+        NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|cluster| !cluster.is_rendered()),
+        _ => false,
+    };
+    let other = format!("{store}-{}", environment_name(blueprint));
+    for service in deployed(blueprint).filter(|service| service.on_kubernetes()) {
+        for (variable, entry) in &service.spec.secrets {
+            let variable = variable.as_str();
+            let is_address = |need: &Need| {
+                addresses::of_store(variable, &need.name) || addresses::of_kind(variable) == Some(need.target)
+            };
+            if !service.needs.iter().filter(run_by_others).any(is_address) {
+                continue;
+            }
+            for region in &blueprint.regions {
+                let name = format!("the one named by {}/{} in the store {store}", entry.secret, entry.key);
+                let key = (Kind::Database, format!("{name} {:?}", region.spec.kube_context));
+                let claim = Claim::new(name, path!["platform", "secrets", "store"], &other);
+                let at = path!["services", &service.name, "secrets", variable];
+                claims.0.entry(key).or_insert(Claim { at, ..claim });
+            }
+        }
+    }
+}
+
+/// Claims the identifiers that Terraform, the runbooks and `hagen recover` act on.
+fn instances(blueprint: &Blueprint, claims: &mut Claims) {
+    let (platform, environment) = (&blueprint.spec.platform, environment_name(blueprint));
+    let account = platform.aws.as_ref().map(|aws| aws.account.as_str());
+    let project = platform.google.as_ref().map(|google| google.project.as_str());
+    for store in vendor::all(&blueprint.spec) {
+        for region in blueprint.regions.iter().filter(|region| store.in_region(region)) {
+            let (owner, location) = match store.vendor {
+                Vendor::Rds | Vendor::Aurora | Vendor::Elasticache | Vendor::Memorydb => (account, region.aws_region()),
+                Vendor::Memorystore => (project, region.name.as_str()),
+                // Its names are unique in the whole project.
+                Vendor::CloudSql => (project, ""),
+                Vendor::Supabase | Vendor::Other => continue,
+            };
+            // A default identifier in an unknown account is no evidence of sharing.
+            if owner.is_none() && store.instance().is_none() {
+                continue;
+            }
+            let (at, id) = (store.at().key("instance"), store.id(region));
+            let claim = if store.instance().is_some_and(|instance| instance.ids.contains_key(&region.name)) {
+                Claim::new(&id, at.key("ids").key(&region.name), &format!("{id}-{environment}"))
+            } else {
+                Claim::new(id, at.key("id"), &format!("{}-{environment}", store.base_id()))
+            };
+            claims.add(Kind::Instance, &format!("{:?} {owner:?} {location}", store.vendor), claim);
+        }
+    }
+}
+
+fn projects(blueprint: &Blueprint, claims: &mut Claims) {
+    let platform = &blueprint.spec.platform;
+    let claim = |provider: &str, project: &str| Claim::new(project, path!["platform", provider, "project"], "PROJECT");
+    if let Some(google) = platform.google.as_ref().filter(|_| blueprint.cloud_run().next().is_some()) {
+        claims.add(Kind::GoogleProject, &blueprint.name, claim("google", google.project.as_str()));
+    }
+    if let Some(supabase) = &platform.supabase {
+        claims.add(Kind::SupabaseProject, "", claim("supabase", &supabase.project));
+    }
+    if let Some((vercel, _)) = blueprint.on_vercel() {
+        claims.add(Kind::VercelProject, &vercel.team, claim("vercel", vercel.project.as_str()));
+    }
+}
+
+/// The scopes in which a host's name is unique: a namespace or a cluster for a Service, otherwise the world.
+fn name_scopes(blueprint: &Blueprint, host: &str) -> Vec<String> {
+    let is_short = !host.contains(['.', ':']);
+    if !is_short && host.split('.').all(|label| label != "svc") {
+        return vec![String::new()];
+    }
+    let namespace = if is_short { blueprint.namespace.as_str() } else { "" };
+    blueprint.regions.iter().map(|region| format!("{:?} {namespace}", region.spec.kube_context)).collect()
+}

@@ -1,0 +1,82 @@
+//! Every backup that a rendered job takes.
+
+use std::collections::BTreeMap;
+
+use super::exports::{self, Export, Subject};
+use super::google::buckets;
+use crate::blueprint::backup_sets::{self, BackupSet, Method, directories};
+use crate::blueprint::raw::Destination;
+use crate::blueprint::{Blueprint, Redis, Region};
+use crate::diagnostics::{Diagnostic, Place};
+use crate::path;
+
+/// The backups of all managers and platforms.
+pub(crate) fn all(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
+    backup_sets::self_hosted(blueprint).chain(exported(blueprint))
+}
+
+/// The copies of data that a provider holds.
+pub(super) fn exported(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
+    let jobs = exports::all(blueprint).into_iter().map(|export| of_export(blueprint, &export));
+    jobs.chain(blueprint.memorystores().filter_map(|store| of_memorystore(blueprint, store)))
+}
+
+fn of_export<'a>(blueprint: &'a Blueprint, export: &Export<'a>) -> BackupSet<'a> {
+    let (method, section) = match export.subject {
+        Subject::Database(..) => (Method::Dump, None),
+        Subject::Secrets => (Method::SecretCopy, None),
+        // A bucket has no `retention`: the longest one of its destinations applies.
+        Subject::Objects(..) => {
+            let longest = export.destinations(blueprint).max_by_key(|(_, to)| to.retention);
+            (Method::ObjectCopy, longest.map(|(name, _)| path!["backup", name]))
+        }
+    };
+    BackupSet {
+        name: export.item,
+        method,
+        origin: export.origin.clone(),
+        to: export.to,
+        schedule: export.schedule,
+        retention: export.retention,
+        retention_field: section.as_ref().unwrap_or(&export.origin).key("retention"),
+        directories: directories(blueprint, export.to, Region::is_primary, |_, to| export.directory(blueprint, to)),
+    }
+}
+
+fn of_memorystore<'a>(blueprint: &'a Blueprint, store: &'a Redis) -> Option<BackupSet<'a>> {
+    let (export, origin) = (buckets::export(blueprint, store)?, path!["redis", store.name, "backup"]);
+    let to = export.backup.to.get(..1)?;
+    // One lifecycle rule expires the files of all regions.
+    let prefix = |_: &Region, _: &Destination| export.directory.clone();
+    Some(BackupSet {
+        name: &store.name,
+        method: Method::MemorystoreExport,
+        to,
+        schedule: &export.backup.snapshot,
+        retention: export.backup.retention,
+        retention_field: origin.key("retention"),
+        origin,
+        directories: directories(blueprint, to, Region::is_primary, prefix),
+    })
+}
+
+/// Reports two writers of one directory that BP256 cannot see: through another address, a replica or another store.
+pub(super) fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let (mut writers, mut problems) = (BTreeMap::new(), BTreeMap::new());
+    for set in all(blueprint) {
+        for directory in set.directories {
+            let index = set.to.iter().position(|to| to.parts().1 == directory.destination).unwrap_or_default();
+            let at = set.origin.key("to").index(index);
+            let first = writers.entry((directory.service, directory.path.clone())).or_insert_with(|| at.clone());
+            if *first != at {
+                let title = format!("two backups would be stored in the same location: {}", directory.path);
+                let problem = Diagnostic::warning("BP289", Place::Value(at.clone()), title)
+                    .also(Place::Value(first.clone()), "this one is stored or replicated there too")
+                    .because("each overwrites or expires the other's files, and one failure destroys both")
+                    .fix(format!("give `backup.{}` another bucket or `path`", directory.destination));
+                problems.entry(at).or_insert(problem);
+            }
+        }
+    }
+    problems.into_values().collect()
+}

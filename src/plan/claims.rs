@@ -1,0 +1,73 @@
+//! Adds the resources that only the plan knows to an environment's claims: exports, secrets and Terraform's resources.
+
+use super::component::Maker;
+use super::connections::Client;
+use super::{aws, backups, calls, google, platform, secrets};
+use crate::blueprint::google::secret_id;
+use crate::blueprint::load::claims::{Claim, Claims, Kind, environment_name};
+use crate::blueprint::{Blueprint, raw};
+use crate::document::Path;
+use crate::path;
+
+/// Everything outside its namespace that a blueprint needs for itself.
+pub(crate) fn all(blueprint: &Blueprint) -> Claims {
+    let mut claims = Claims::of(blueprint);
+    backups::exported(blueprint).for_each(|set| claims.add_backups(blueprint, &set));
+    external_secrets(blueprint, &mut claims);
+    secret_manager(blueprint, &mut claims);
+    terraform_resources(blueprint, &mut claims);
+    claims
+}
+
+/// A ClusterSecretStore gives every namespace of its cluster the same entries.
+fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
+    let settings = &blueprint.spec.platform.secrets;
+    let (raw::SecretsBackend::ExternalSecrets, raw::SecretStoreKind::ClusterSecretStore, Some(store)) =
+        (settings.backend, settings.store_kind, &settings.store)
+    else {
+        return;
+    };
+    let (at, other) = (path!["platform", "secrets", "store"], format!("{store}-{}", environment_name(blueprint)));
+    for region in blueprint.regions.iter().filter(|region| platform::has_objects(blueprint, region)) {
+        let clients: Vec<_> = calls::workloads(blueprint).map(|it| Client::new(blueprint, region, it)).collect();
+        let keys = secrets::keys(blueprint, region, clients.iter());
+        for key in keys.iter().filter(|key| key.maker == Maker::ExternalSecrets) {
+            let name = format!("{}/{} in the store {store}", key.secret, key.key);
+            let cluster = format!("{:?}", region.spec.kube_context);
+            claims.add(Kind::StoreEntry, &cluster, Claim::new(name, at.clone(), &other));
+        }
+    }
+}
+
+fn secret_manager(blueprint: &Blueprint, claims: &mut Claims) {
+    let Some(google) = &blueprint.spec.platform.google else { return };
+    for reference in blueprint.cloud_run().flat_map(|service| service.spec.secrets.values()) {
+        let claim = Claim::new(secret_id(reference), path!["platform", "google", "project"], "PROJECT");
+        claims.add(Kind::ProjectSecret, google.project.as_str(), claim);
+    }
+}
+
+/// A `path` keeps two archives apart, but only one Terraform state can own their bucket and their role.
+fn terraform_resources(blueprint: &Blueprint, claims: &mut Claims) {
+    let environment = environment_name(blueprint);
+    let mut add = |provider: &str, name: &str, at: Path| {
+        // The buckets of `storage` are claimed whoever creates them.
+        if !at.starts_with(&path!["storage"]) {
+            let claim = Claim::new(name, at, &format!("\"{name}-{environment}\""));
+            claims.add(Kind::TerraformResource, provider, claim);
+        }
+    };
+    let stores = aws::stores(blueprint);
+    for store in stores.values() {
+        for (bucket, field) in store.buckets().zip(["bucket", "replicaBucket"]) {
+            add("aws", bucket.name, store.origin.key(field));
+        }
+    }
+    for bucket in google::buckets::all(blueprint) {
+        add("google", bucket.name, bucket.origin.key("bucket"));
+    }
+    for (name, workload) in aws::workloads(blueprint, &stores) {
+        let claim = Claim::new(format!("the role {name}"), workload.origin, "ARN");
+        claims.add(Kind::TerraformResource, workload.role.account, claim);
+    }
+}

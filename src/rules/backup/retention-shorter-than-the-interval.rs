@@ -1,0 +1,99 @@
+//! Backups are kept for less time than passes between two of them.
+//!
+//! # What it finds
+//! A `retention` below the longest gap of its schedule: `full` of PostgreSQL, `snapshot` of Redis, or `copy` of a
+//! bucket or source. From one day on, the finding is a warning. The rule also reports any `retention`, `immutable`,
+//! `pointInTime` or `instance.snapshots` below one hour.
+//!
+//! # Why it matters
+//! `6m` is six minutes, not six months. The first run with such a value deletes the history that you meant to keep.
+//! With a single backup left, nothing replaces it if it is bad or already contains the mistake.
+//!
+//! # Example
+//! ```yaml
+//! postgres:
+//!   main:
+//!     backup: {full: "0 2 * * *", retention: 6m}
+//! ```
+//!
+//! # Fix
+//! Write months in days, such as `180d`. Keep backups for two intervals or more.
+//!
+//! # Source
+//! X-PG-4 (arithmetic).
+
+use std::collections::BTreeMap;
+
+use crate::blueprint::units::Duration;
+use crate::blueprint::vendor::{self, DAY};
+use crate::document::Path;
+use crate::plan::alerts::time::longest_gap;
+use crate::plan::backups;
+use crate::rules::prelude::*;
+
+pub static RULE: Rule = Rule {
+    id: "BK105",
+    name: "retention-shorter-than-the-interval",
+    group: Group::Backup,
+    level: Level::Error,
+    security: false,
+    fields: &[
+        "postgres.*.backup.retention",
+        "postgres.*.pointInTime",
+        "redis.*.backup.retention",
+        "redis.*.instance.snapshots",
+        "sources.*.retention",
+        "backup.*.retention",
+        "backup.*.immutable",
+    ],
+    check: Check::Blueprint(find_retention_below_interval),
+};
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// The longest gap of a schedule, and its field.
+type Interval = (Duration, Path);
+
+fn find_retention_below_interval(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    let spec = &blueprint.spec;
+    // Several sets can share one field; the rarest schedule counts.
+    let mut periods: BTreeMap<Path, (Duration, Option<Interval>)> = BTreeMap::new();
+    let mut add = |at: Path, period: Option<Duration>, interval: Option<Interval>| {
+        if let Some(period) = period {
+            let (_, longest) = periods.entry(at).or_insert((period, None));
+            *longest = longest.take().max(interval);
+        }
+    };
+    for set in backups::all(blueprint) {
+        let interval = (longest_gap(set.schedule), set.schedule_field());
+        add(set.retention_field, Some(set.retention), Some(interval));
+    }
+    for (name, source) in &spec.sources {
+        let interval = source.copy.as_ref().map(|copy| (longest_gap(copy), path!["sources", name, "copy"]));
+        add(path!["sources", name, "retention"], source.retention, interval);
+    }
+    for (name, destination) in &spec.backup {
+        add(path!["backup", name, "immutable"], destination.immutable, None);
+    }
+    vendor::all(spec).for_each(|store| add(store.retention_field(), store.written_retention(), None));
+    findings.extend(periods.into_iter().filter_map(|(at, (period, interval))| judge(&at, period, interval)));
+}
+
+fn judge(at: &Path, period: Duration, interval: Option<Interval>) -> Option<Diagnostic> {
+    let enough = interval.as_ref().map_or(0, |(gap, _)| 2 * gap.days()).max(7);
+    let place = Place::Value(at.clone());
+    let mut finding = match interval.filter(|(gap, _)| period < *gap) {
+        Some((gap, schedule)) => RULE
+            .finding(place, format!("`{at}` is shorter than the time between two backups"))
+            .also(Place::Value(schedule), format!("up to {gap} apart"))
+            .because(format!("{period} < {gap}, so the newest full backup may be the only one left (X-PG-4)")),
+        None if period < HOUR => RULE
+            .finding(place, format!("`{at}` is less than an hour"))
+            .because("it is over before people can notice a loss and restore (X-PG-4)"),
+        None => return None,
+    };
+    if period.secs() >= DAY {
+        lower(&mut finding, Level::Warning, "a period of days may be intended");
+    }
+    Some(finding.fix(period.months_help().unwrap_or_else(|| format!("write `{enough}d` or more"))))
+}
