@@ -67,6 +67,11 @@ pub(crate) fn restored(name: &str) -> String {
     format!("restored-{name}")
 }
 
+/// The Cluster of a scheduled test restore. The job deletes it, so it must differ from the copy that people make.
+pub(crate) fn verified(name: &str) -> String {
+    format!("verified-{name}")
+}
+
 /// The Service through which other regions reach a cluster's pool.
 pub(crate) fn pool_endpoint(name: &str) -> String {
     format!("{}-endpoint", names::postgres_pool(name))
@@ -111,6 +116,11 @@ impl Postgres {
         let cross = self.spec.cross_region.as_ref().filter(|_| self.has_pool())?;
         let holds = region == self.primary_region || cross.to.iter().any(|to| to == region);
         cross.pool_endpoints.get(region).filter(|_| holds).map(ToString::to_string)
+    }
+
+    /// The schedule of its test restore.
+    pub(crate) fn verify_schedule(&self) -> Option<&raw::Cron> {
+        self.spec.backup.as_ref()?.verify.as_ref()
     }
 
     /// The operator's Service that leads to the primary.

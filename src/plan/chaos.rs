@@ -80,7 +80,7 @@ impl<'a> Ground<'a> {
     /// All experiments; none where no pod runs.
     pub fn experiments(self) -> Vec<Experiment<'a>> {
         let (blueprint, region) = (self.blueprint, self.region);
-        let clusters: Vec<_> = blueprint.postgres_in(region).collect();
+        let clusters: Vec<_> = blueprint.postgres_on_kubernetes_in(region).collect();
         let stores: Vec<_> = blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).collect();
         let mut all = Vec::new();
         if self.services().next().is_some() {

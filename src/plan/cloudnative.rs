@@ -10,7 +10,7 @@ use crate::document::Path;
 use crate::path;
 
 /// The ports of the Kubernetes API, which has no labels. Members and pool read their configuration from it.
-const API: [u16; 2] = [443, 6443];
+pub(super) const API: [u16; 2] = [443, 6443];
 
 /// Adds members, pool, the load balancers for other regions, and the scheduled backup.
 pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
@@ -55,6 +55,12 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
         let backup = plan.component(Kind::Job, &cluster.object(), &at.key("backup"));
         plan.add_after(backup, &[&members, &stores]);
     }
+    if cluster.verify_schedule().is_some() {
+        let name = names::postgres_backup(&cluster.name, "verify");
+        let job = plan.pods(Kind::Job, &name, &at.key("backup").key("verify"), 0);
+        let traffic = super::test_restore::job_traffic(plan.blueprint, cluster);
+        plan.add_after(Component { traffic, ..job }, &[&secrets, &members, &stores]);
+    }
 }
 
 fn members(of: &OfPostgres<'_>) -> Traffic {
@@ -63,6 +69,7 @@ fn members(of: &OfPostgres<'_>) -> Traffic {
     let mut inbound = vec![peers.clone()];
     inbound.extend(of.clients(&[PORT]));
     inbound.push(of.scraped(&[METRICS_PORT]));
+    inbound.extend(cluster.verify_schedule().map(|_| flow(of.part(Kind::Job), &[PORT])));
     // A demoted primary follows another region at once, so the way there is always open.
     let others = blueprint.regions.iter().filter(|region| region.name != of.region.name);
     let others: Vec<String> = others.filter_map(|region| cluster.endpoint(&region.name)).collect();

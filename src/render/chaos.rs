@@ -194,11 +194,15 @@ fn store(ground: Ground<'_>, fault: &Fault<'_>) -> Option<Store> {
     let part = |object: String, part: &str| format!("{}={object},{}={part}", names::INSTANCE, names::COMPONENT);
     match fault {
         Fault::Primary(cluster) | Fault::Partition(cluster) | Fault::Etcd(cluster) | Fault::Api(cluster) => {
-            let scheme = if cluster.spec.tls.is_some() { "https" } else { "http" };
+            let selector = part(cluster.object(), "database");
             let stands_by = cluster.role(ground.region) == Some(PostgresRole::Standby);
+            if cluster.is_operated() {
+                return Some(Store { selector, container: "postgres", question: cnpg_leader_command(stands_by) });
+            }
+            let scheme = if cluster.spec.tls.is_some() { "https" } else { "http" };
             let (port, role) = (cluster.spec.ports.rest, if stands_by { "standby-leader" } else { "primary" });
             let question = format!("curl -fsk -m 3 -o /dev/null {scheme}://127.0.0.1:{port}/{role}");
-            Some(Store { selector: part(cluster.object(), "database"), container: "patroni", question })
+            Some(Store { selector, container: "patroni", question })
         }
         Fault::Redis(store) => Some(Store {
             selector: format!("{},{}=0", part(store.object(), "cache"), names::SHARD),
@@ -207,4 +211,14 @@ fn store(ground: Ground<'_>, fault: &Fault<'_>) -> Option<Store> {
         }),
         Fault::Pod | Fault::Zone(_) | Fault::Region | Fault::Dependency(..) => None,
     }
+}
+
+/// Asks PostgreSQL itself, because the operator's role label would hide a second primary.
+fn cnpg_leader_command(stands_by: bool) -> String {
+    // In a standby region, all members but the leader stream from it as the operator's own role.
+    let query = match stands_by {
+        true => "SELECT current_setting('primary_conninfo') NOT LIKE '%streaming_replica%'",
+        false => "SELECT NOT pg_is_in_recovery()",
+    };
+    format!("PGCONNECT_TIMEOUT=3 psql -XAt -U postgres -c \"{query}\" | grep -qx t")
 }

@@ -27,7 +27,7 @@ postgres:
     backup:
       full: "0 2 * * *"
       incremental: "30 * * * *"  # expect: BP401
-      verify: "0 4 1 * *"  # expect: BP401
+      verify: "0 4 1 * *"
       restoreUntil: "2026-01-31T14:05:00Z"  # expect: BP414
       to:
         - backup.store

@@ -103,7 +103,7 @@ fn a_replaced_template_with_a_schedule_of_five_fields_is_not_written() {
 fn the_rendered_objects_raise_no_alarm_and_the_rules_know_the_cluster() {
     let shell = rendered(REGIONS);
     shell.run("check out/us-east-1/kubernetes").lacks("postgres-main.yaml");
-    shell.run("check b.yaml").says("CloudNativePG has no `verify`").lacks("Patroni");
+    shell.run("check b.yaml").lacks("BK013").lacks("Patroni");
     shell.write(
         "b.yaml",
         &MINIMAL.replace("rpo: 5m", "rpo: 0s").replace("    storage:", "    replication: asynchronous\n    storage:"),

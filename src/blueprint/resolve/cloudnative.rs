@@ -92,12 +92,6 @@ impl Resolver<'_> {
                 self.unused(at.key(field), why, "leave it out; run `full` more often if a restore takes too long");
             }
         }
-        for (field, is_written) in [("verify", backup.verify.is_some()), ("checks", !backup.checks.is_empty())] {
-            if is_written {
-                let fix = "leave it out, and restore by hand in a drill, as the cluster's page describes";
-                self.unused(at.key(field), "the operator schedules no test restores", fix);
-            }
-        }
         if backup.tool != raw::BackupTool::default() {
             self.unused(at.key("tool"), "the Barman Cloud plugin takes the backups", "leave it out");
         }
@@ -174,7 +168,7 @@ impl Resolver<'_> {
         spec.consensus = raw::Consensus { kind: raw::ConsensusKind::Kubernetes, ..raw::Consensus::default() };
         (spec.router, spec.failover, spec.ports, spec.hosts) = Default::default();
         if let Some(backup) = &mut spec.backup {
-            (backup.differential, backup.incremental, backup.verify, backup.checks, backup.tool) = Default::default();
+            (backup.differential, backup.incremental, backup.tool) = Default::default();
             backup.to.truncate(1);
         }
         let login = |own: &Option<raw::SecretRef>, role: &str| {

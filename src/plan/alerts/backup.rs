@@ -24,7 +24,8 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         own.extend(ages(&cluster, backup));
         own.push(repositories(&cluster, backup));
         if pushes(context) {
-            own.extend(jobs(&cluster, backup));
+            own.push(each_repository(&cluster, backup, &pushed(context, &cluster.spec.name)));
+ own.extend(super::restore::alerts(context, cluster.spec));
         }
         // The region that writes archives and backs up; one that stands by only reads.
         alerts.extend(own.into_iter().map(|alert| cluster.where_written(alert)));
@@ -304,61 +305,6 @@ fn repositories(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
         .fires("one has no backup", with(2), Labels::new())
         .silent("all are healthy", with(0))
         .fires_without_series(Labels::new())
-}
-
-fn jobs(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Vec<Alert> {
-    let name = &cluster.spec.name;
-    let scope = pushed(&cluster.context, name);
-    let mut alerts = vec![each_repository(cluster, backup, &scope)];
-    if let Some(cron) = &backup.verify {
-        let limit = overdue_after(&cluster.context, "RestoreVerificationOverdue", cron);
-        let metric = scope.metric(names::METRIC_RESTORE);
-        let series = |seconds: i128| vec![age(scope.series(names::METRIC_RESTORE, 0, &[]), seconds)];
-        alerts.push(
-            cluster
-                .alert("RestoreVerificationOverdue", Severity::Warning, format!("time() - max({metric}) > {}\nor\nabsent({metric})", seconds(limit)))
-                .minutes(15)
-                .timed()
-                .says(
-                    format!("The restore test of PostgreSQL {name} is overdue"),
-                    "The job failed, did not run, or could not push its result. Only a restore shows that a backup works (R-BK-13).",
-                )
-                .because(cluster.context.why("RestoreVerificationOverdue", format!("1.5 x {}, the longest time between two runs of `{cron}`", longest_gap(cron))))
-                .fires("the last one is old", series(i128::from(limit.secs()) + 3600), Labels::new())
-                .silent("one was restored", series(0))
-                .fires_without_series(scope.equalities()),
-        );
-        alerts.extend(slow_restore(cluster));
-    }
-    alerts
-}
-
-/// The RTO for corrupted data.
-pub fn restore_target(cluster: &Cluster<'_>) -> Option<Duration> {
-    let spec = &cluster.spec.spec;
-    cluster.context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(Scenario::DataCorruption)).rto
-}
-
-/// The restore drill took longer than the RTO for corrupted data; no alert without that RTO.
-fn slow_restore(cluster: &Cluster<'_>) -> Option<Alert> {
-    let (context, name, rto) = (&cluster.context, &cluster.spec.name, restore_target(cluster)?);
-    let limit = context.above("RestoreTooSlow", rto);
-    let scope = Scope::default().is("namespace", &context.blueprint.namespace).is("cluster", name);
-    let scope = scope.is("drill", "restore").instance(&[]);
-    let took = |seconds: u64| vec![constant(scope.series(names::METRIC_DRILL_DURATION, 0, &[]), seconds)];
-    let expr = format!("max({}) > {}", scope.metric(names::METRIC_DRILL_DURATION), seconds(limit));
-    let alert = cluster
-        .alert("RestoreTooSlow", Severity::Warning, expr)
-        .minutes(15)
-        .timed()
-        .says(
-            format!("A restore of PostgreSQL {name} takes longer than its target"),
-            "The last restore drill needed too long to copy a backup and replay its WAL. Its log has both times (R-BK-13).",
-        )
-        .because(context.why("RestoreTooSlow", format!("{rto}, the RTO for corrupted data")))
-        .fires("it took too long", took(limit.secs() + 1), Labels::new())
-        .silent("it met the target", took(limit.secs()));
-    Some(alert)
 }
 
 /// The youngest full backup in each repository, on which all others there rest: a second repository that is never written to looks healthy to everything else.

@@ -28,6 +28,7 @@ pub(crate) mod provider_metrics;
 pub(crate) mod providers;
 mod redis;
 mod replication;
+mod restore;
 mod sentinel;
 pub(crate) mod slo;
 pub(crate) mod supabase;

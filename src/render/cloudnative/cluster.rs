@@ -89,6 +89,17 @@ pub(super) fn member(site: &Site<'_>) -> Member {
     }
 }
 
+/// The member of a test restore. It runs under the members' ServiceAccount, and starts no work of its own.
+pub(super) fn passive_member(site: &Site<'_>) -> Member {
+    let mut member = Member { identity: BTreeMap::new(), pull_secrets: Vec::new(), ..member(site) };
+    // A restored subscription would take changes from the slot that production reads.
+    member.parameters.insert("max_logical_replication_workers".to_owned(), "0".to_owned());
+    if member.libraries.iter().any(|library| library == "pg_cron") {
+        member.parameters.insert("cron.launch_active_jobs".to_owned(), "off".to_owned());
+    }
+    member
+}
+
 fn parameters(cluster: &Postgres) -> BTreeMap<String, String> {
     let (spec, slots) = (&cluster.spec, slot_wal(cluster));
     let mut all = BTreeMap::from([("max_slot_wal_keep_size".to_owned(), slots.postgres())]);

@@ -5,6 +5,7 @@ mod cluster;
 mod follows;
 mod objects;
 mod pages;
+pub(super) mod verify;
 
 use super::kubernetes::common::{self, Identity, Labels};
 use super::{ArtifactKind, File, Jobs};
@@ -48,6 +49,7 @@ pub fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         for cluster in plan.blueprint.postgres_operated_in(here.region) {
             let site = Site { blueprint: plan.blueprint, cluster, region: here.region, plan: here };
             objects::job(&site, jobs);
+            verify::job(&site, jobs);
             pages::jobs(&site, jobs);
             follows::job(&site, jobs);
         }

@@ -49,6 +49,14 @@ struct Backup {
     next_generation: u32,
     restored: String,
     identity: Option<String>,
+    verify: Option<TestRestore>,
+}
+
+#[derive(Serialize)]
+struct TestRestore {
+    schedule: String,
+    job: String,
+    copy: String,
 }
 
 /// Another region that holds the cluster.
@@ -135,6 +143,11 @@ fn page<'a>(site: &Site<'a>) -> Page<'a> {
             next_generation: backup.generation + 1,
             restored: cloudnative::restored(&cluster.name),
             identity: store.workload_identity.clone(),
+            verify: backup.verify.as_ref().map(|schedule| TestRestore {
+                schedule: schedule.to_string(),
+                job: names::postgres_backup(&cluster.name, "verify"),
+                copy: cloudnative::verified(&cluster.name),
+            }),
         }),
         others: others.map(other).collect(),
     }

@@ -1,4 +1,4 @@
-//! What the restore drill is told, on hosts and on Kubernetes alike.
+//! The inputs of the restore drill, under either manager.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use crate::blueprint::{Postgres, names, raw};
 
 /// The data checks of a cluster, and the metrics that record the drill.
 #[derive(Serialize)]
-pub(super) struct Drill {
+pub(crate) struct Drill {
     checks: Vec<Check>,
     metric_drill: &'static str,
     metric_duration: &'static str,
@@ -20,7 +20,7 @@ struct Check {
 }
 
 impl Drill {
-    pub(super) fn of(cluster: &Postgres) -> Self {
+    pub(crate) fn of(cluster: &Postgres) -> Self {
         let check = |(name, check): (&raw::Name, &raw::DataCheck)| Check {
             name: name.to_string(),
             database: check.database.as_ref().map_or_else(|| cluster.database.clone(), ToString::to_string),

@@ -3,7 +3,7 @@
 //! What both platforms need alike is in [`dcs`], [`repository`] and `versions`; each platform has its own room and its own files.
 
 pub(crate) mod dcs;
-mod drill;
+pub(crate) mod drill;
 pub(crate) mod hosts;
 mod kubernetes;
 mod login;

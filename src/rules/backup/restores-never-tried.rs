@@ -49,7 +49,7 @@ fn find_untested_restores(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>)
                 format!("no backup of `{}` is ever restored", cluster.name),
             )
             .because("neither `verify` nor a drill restores one, so you do not know whether a restore works or how long it takes (R-BK-13)")
-            .fix(if cluster.is_operated() { "CloudNativePG has no `verify`: write `operations: {drills: {restore: 30d}}`, and restore a copy as the cluster's page describes" } else { "write `verify: \"0 4 1 * *\"`: once a month" }),
+            .fix("write `verify: \"0 4 1 * *\"`: once a month"),
         );
     }
 }

@@ -1,13 +1,14 @@
 //! The copies of the data: standbys, other regions, the archive and the backups.
 
-use super::super::backup::overdue_after;
+use super::super::backup::{overdue_after, pushes};
+use super::super::restore;
 use super::super::context::Context;
 use super::super::model::{Alert, constant, grows};
 use super::super::postgres::both;
-use super::super::promql::{Labels, Scope, labels, quote, regex};
+use super::super::promql::{Labels, Scope, labels, regex};
 use super::super::replication::lag_limit;
 use super::super::time::{longest_gap, seconds};
-use super::{Cluster, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, clusters};
+use super::{Cluster, FLUSH, LAG, LAST_BACKUP, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, clusters};
 use crate::blueprint::cloudnative::REPLICATION;
 use crate::blueprint::raw::{Monitoring, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;
@@ -57,19 +58,19 @@ fn standbys(cluster: &Cluster<'_>) -> Alert {
         .silent("all stream", cluster.each(RECEIVES, &[0, 1]))
 }
 
-fn lag(cluster: &Cluster<'_>) -> Alert {
-    const LAG: &str = "cnpg_pg_replication_lag";
-    let (severity, limit, why) = if cluster.spec.spec.replication.is_synchronous() {
+/// The severity and threshold of ReplicationLag, and the reason for them.
+pub(in crate::plan::alerts) fn allowed_lag(cluster: &Cluster<'_>) -> (Severity, Duration, String) {
+    const NAME: &str = "ReplicationLag";
+    if cluster.spec.spec.replication.is_synchronous() {
         let (context, why) = (&cluster.context, "30 s: commits wait for a standby, so its lag only delays a failover");
-        (
-            Severity::Warning,
-            context.above("ReplicationLag", Duration::from_secs(30)),
-            context.why("ReplicationLag", why),
-        )
-    } else {
-        let (limit, why) = threshold(cluster, "ReplicationLag", Scenario::PrimaryLoss);
-        (Severity::Critical, limit, why)
-    };
+        return (Severity::Warning, context.above(NAME, Duration::from_secs(30)), context.why(NAME, why));
+    }
+    let (limit, why) = threshold(cluster, NAME, Scenario::PrimaryLoss);
+    (Severity::Critical, limit, why)
+}
+
+fn lag(cluster: &Cluster<'_>) -> Alert {
+    let (severity, limit, why) = allowed_lag(cluster);
     cluster
         .alert("ReplicationLag", severity, format!("max by (pod) ({}) > {}", cluster.metric(LAG), seconds(limit)))
         .hold(LAG_HOLD)
@@ -111,9 +112,8 @@ fn slots(cluster: &Cluster<'_>) -> Alert {
 
 /// A region that is cut off has no row on the primary, so its absence for as long as the allowed lag counts, too.
 fn other_regions(cluster: &Cluster<'_>, others: usize) -> Alert {
-    const FLUSH: &str = "cnpg_pg_stat_replication_flush_lag_seconds";
     let (limit, why) = threshold(cluster, "CrossRegionReplicationLag", Scenario::RegionLoss);
-    let rows = cluster.scope.select(FLUSH, &[&format!("usename={}", quote(REPLICATION))]);
+    let rows = cluster.region_streams();
     let window = Duration::from_secs(limit.secs().max(2 * cluster.context.monitoring.interval.secs())).go();
     let with = |count: usize, lag: u64| {
         let row =
@@ -179,10 +179,15 @@ pub fn backups(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
     for cluster in clusters(context) {
         let Some(backup) = &cluster.spec.spec.backup else { continue };
         all.extend([failing(&cluster), stopped(&cluster), overdue(&cluster, backup)]);
-        remarks.push(format!(
-            "postgres.{}: CloudNativePG tests no restore, so no alert says whether a backup works, and hagen records no achieved RPO for it",
-            cluster.spec.name
-        ));
+        // The job is suspended in a standby region until the next render, whichever region writes.
+        all.extend(restore::alerts(context, cluster.spec).into_iter().filter(|_| context.region.is_primary()));
+        let gap = match &backup.verify {
+            None => "backup.verify is not set, so no alert says whether a backup can be restored",
+            Some(_) if !context.region.is_primary() => "only the primary region tests a restore from its archive",
+            Some(_) if pushes(context) => continue,
+            Some(_) => "monitoring.exporters.pushgateway is not set, so the duration of a restore is not monitored",
+        };
+        remarks.push(format!("postgres.{}: {gap}", cluster.spec.name));
     }
     (all, remarks)
 }
@@ -238,10 +243,9 @@ fn stopped(cluster: &Cluster<'_>) -> Alert {
 
 fn overdue(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
     const NAME: &str = "PostgresFullBackupOverdue";
-    const LAST: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
-    let (limit, series) = (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST, 0, &[]));
+    let (limit, series) = (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST_BACKUP, 0, &[]));
     let why = format!("1.5 x {}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
-    let metric = cluster.metric(LAST);
+    let metric = cluster.metric(LAST_BACKUP);
     cluster
         .alert(NAME, Severity::Critical, format!("time() - max({metric}) > {}\nor\nabsent({metric})", seconds(limit)))
         .minutes(15)

@@ -3,9 +3,9 @@
 use super::super::context::Context;
 use super::super::model::{Alert, LEAD, Series, Values, constant};
 use super::super::postgres::both;
-use super::super::promql::{Labels, Scope, labels};
+use super::super::promql::{Labels, labels};
 use super::super::time::seconds;
-use super::{Cluster, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, clusters};
+use super::{Cluster, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, UP, OPERATOR_PODS, clusters};
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
 
@@ -40,7 +40,6 @@ fn leader(cluster: &Cluster<'_>) -> Alert {
 }
 
 fn down(cluster: &Cluster<'_>) -> Alert {
-    const UP: &str = "cnpg_collector_up";
     let members = cluster.scope.count();
     cluster
         .alert("PostgresServerDown", Severity::Warning, format!("(count({} == 1) or vector(0)) < {members}", cluster.metric(UP)))
@@ -174,13 +173,9 @@ fn pool(cluster: &Cluster<'_>) -> Vec<Alert> {
 
 /// One operator serves all clusters of a region, so only the first has this alert.
 fn operator(cluster: &Cluster<'_>) -> Alert {
-    const AVAILABLE: &str = "kube_deployment_status_replicas_available";
-    let scope = Scope::default().is("namespace", cluster.context.blueprint.operator_namespace());
-    let scope = scope
-        .like("deployment", ".*(cnpg|cloudnative-pg|barman-cloud).*".to_owned())
-        .instance(&[("deployment", "barman-cloud")]);
-    let with = |pods: u64| vec![constant(scope.series(AVAILABLE, 0, &[]), pods)];
-    let metric = scope.metric(AVAILABLE);
+    let scope = cluster.operator();
+    let with = |pods: u64| vec![constant(scope.series(OPERATOR_PODS, 0, &[]), pods)];
+    let metric = scope.metric(OPERATOR_PODS);
     cluster
         .alert("PostgresOperatorDown", Severity::Critical, format!("max by (deployment) ({metric}) == 0\nor\nabsent({metric})"))
         .minutes(10)

@@ -7,56 +7,80 @@ mod members;
 use super::context::Context;
 use super::model::{Alert, Series, constant};
 use super::postgres::both;
-use super::promql::{Scope, regex};
+use super::promql::{Scope, quote, regex};
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::Severity;
+use crate::blueprint::cloudnative::REPLICATION;
 use crate::path;
 
-pub(super) use copies::{backups, replication, writers};
+pub(super) use copies::{allowed_lag, backups, replication, writers};
 pub(super) use members::alerts;
 
 /// 1 on a standby and 0 on the primary.
 pub const IN_RECOVERY: &str = "cnpg_pg_replication_in_recovery";
 /// 1 on every member of a cluster that follows another region.
-const REPLICA_MODE: &str = "cnpg_collector_replica_mode";
+pub(super) const REPLICA_MODE: &str = "cnpg_collector_replica_mode";
 /// 1 on a standby that streams.
-const RECEIVES: &str = "cnpg_pg_replication_is_wal_receiver_up";
+pub(super) const RECEIVES: &str = "cnpg_pg_replication_is_wal_receiver_up";
+/// 1 on a member whose PostgreSQL answers.
+pub(super) const UP: &str = "cnpg_collector_up";
+/// The seconds by which a standby's replay trails the WAL that it has received.
+pub(super) const LAG: &str = "cnpg_pg_replication_lag";
+/// On the primary, the seconds until each standby has stored a write.
+pub(super) const FLUSH: &str = "cnpg_pg_stat_replication_flush_lag_seconds";
+pub(super) const LAST_BACKUP: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
+pub(super) const OPERATOR_PODS: &str = "kube_deployment_status_replicas_available";
 /// For so many minutes a cluster may have no primary before that pages: longer than a failover (F-CN-125).
 pub const LEADERLESS: u64 = 2;
 
 /// One cluster in a region.
-struct Cluster<'a> {
-    context: Context<'a>,
-    spec: &'a Postgres,
+pub(super) struct Cluster<'a> {
+    pub(super) context: Context<'a>,
+    pub(super) spec: &'a Postgres,
     /// The metrics of its members.
-    scope: Scope,
+    pub(super) scope: Scope,
 }
 
-fn clusters<'a>(context: &Context<'a>) -> impl Iterator<Item = Cluster<'a>> + use<'a> {
+pub(super) fn clusters<'a>(context: &Context<'a>) -> impl Iterator<Item = Cluster<'a>> + use<'a> {
     let context = *context;
-    context.blueprint.postgres_operated_in(context.region).map(move |spec| {
+    context.blueprint.postgres_operated_in(context.region).map(move |spec| Cluster::new(context, spec))
+}
+
+impl<'a> Cluster<'a> {
+    pub(super) fn new(context: Context<'a>, spec: &'a Postgres) -> Self {
         let object = spec.object();
         let all = Scope::default()
             .is("namespace", &context.blueprint.namespace)
             .like("pod", format!("{}-[0-9]+", regex(&object)));
         let numbers = 1..=spec.member_count(context.region);
         let scope = numbers.fold(all, |scope, number| scope.instance(&[("pod", &format!("{object}-{number}"))]));
-        Cluster { context, spec, scope }
-    })
-}
+        Self { context, spec, scope }
+    }
 
-impl Cluster<'_> {
+    /// Selects the flush lag of each region that streams from this one.
+    pub(super) fn region_streams(&self) -> String {
+        self.scope.select(FLUSH, &[&format!("usename={}", quote(REPLICATION))])
+    }
+
+    /// The Deployments of the operator and its plugin.
+    pub(super) fn operator(&self) -> Scope {
+        Scope::default()
+            .is("namespace", self.context.blueprint.operator_namespace())
+            .like("deployment", ".*(cnpg|cloudnative-pg|barman-cloud).*".to_owned())
+            .instance(&[("deployment", "barman-cloud")])
+    }
+
     fn alert(&self, name: &'static str, severity: Severity, expr: String) -> Alert {
         Alert::new(name, severity, expr)
             .about(self.context.about("postgres", &self.spec.name), &path!["postgres", &self.spec.name])
     }
 
-    fn metric(&self, name: &str) -> String {
+    pub(super) fn metric(&self, name: &str) -> String {
         self.scope.metric(name)
     }
 
     /// A series for each member, with these values in turn; the last one for all further members.
-    fn each(&self, metric: &str, values: &[u64]) -> Vec<Series> {
+    pub(super) fn each(&self, metric: &str, values: &[u64]) -> Vec<Series> {
         let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
         (0..self.scope.count()).map(|at| constant(self.scope.series(metric, at, &[]), value(at))).collect()
     }

@@ -1,6 +1,8 @@
 //! The dashboards of a region. They use the selectors, recorded series and thresholds of its alerts.
 
+mod cloudnative;
 pub mod panel;
+mod recovery;
 mod postgres;
 mod redis;
 mod region;
@@ -38,8 +40,9 @@ pub fn dashboards<'a>(context: &Context<'a>) -> Vec<Dashboard<'a>> {
     for spec in blueprint.postgres.iter().filter(|spec| spec.role(context.region).is_some()) {
         let (title, cluster) = (format!("PostgreSQL {}", spec.name), Cluster::new(context, spec));
         if spec.is_operated() {
-            let text = "hagen draws no panels for CloudNativePG. Use that project's Grafana dashboard; the alerts cover this store.";
-            stores.push(Row::new(&title, vec![Panel::unmeasured("Readiness", text)]));
+            let cluster = super::cloudnative::Cluster::new(*context, spec);
+            stores.push(Row::new(&title, cloudnative::readiness(&cluster)));
+            objectives.push(Row::new(title, cloudnative::objectives(&cluster)));
             continue;
         }
         stores.push(Row::new(&title, cluster.as_ref().map_or_else(managed, postgres::readiness)));

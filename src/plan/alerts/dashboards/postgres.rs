@@ -1,7 +1,7 @@
 //! Panels about a PostgreSQL cluster: who can take over, what would be lost, and which backups exist.
 
 use super::panel::{Goal, OTHER_ROLE, Panel, Unit, filled, labelled};
-use super::region::{self, NO_GATEWAY};
+use super::{recovery, region};
 use crate::blueprint::placement::majority;
 use crate::blueprint::{BackupType, PostgresRole, names};
 use crate::plan::alerts::postgres::Cluster;
@@ -17,32 +17,15 @@ pub fn readiness(cluster: &Cluster<'_>) -> Vec<Panel> {
     let up = cluster.exporter.metric("pg_up");
     panels.extend(region::copies(context, &up, spec.on_kubernetes(), &zones, cluster.members));
     panels.extend(lag(cluster));
-    let losses = compliance::objectives(cluster).into_iter().map(|objective| loss(&objective));
+    let losses = compliance::objectives(cluster).into_iter().map(|objective| recovery::loss(&objective));
     panels.extend(losses.chain(backups(cluster)).map(|panel| where_written(cluster, panel)));
     panels
 }
 
 /// The recovery objectives beside what is measured.
 pub fn objectives(cluster: &Cluster<'_>) -> Vec<Panel> {
-    let mut panels = Vec::new();
-    for objective in compliance::objectives(cluster) {
-        let title = format!("{} within RPO", subject(&objective));
-        let window = cluster.context.monitoring.slo.window;
-        let met = format!("min({})", objective.scope().metric(compliance::RATIO));
-        let met = Panel::new(title, met, Unit::Ratio, Goal::None)
-            .says(&format!("The share of the last {window}. Time without data does not count."));
-        let now = loss(&objective);
-        panels.extend([now.history(), where_written(cluster, now), where_written(cluster, met)]);
-    }
-    let verified = cluster.spec.spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some());
-    if let Some(rto) = backup::restore_target(cluster).filter(|_| verified && backup::pushes(&cluster.context)) {
-        let drill = backup::pushed(&cluster.context, &cluster.spec.name).is("drill", "restore");
-        let took = format!("max({})", drill.metric(names::METRIC_DRILL_DURATION));
-        let tile = Panel::time("Restore time", took, cluster.context.above("RestoreTooSlow", rto))
-            .says("The duration of the last good restore test, against the RTO for corrupted data.");
-        panels.push(where_written(cluster, tile.runbook("RestoreTooSlow")));
-    }
-    panels
+    let objectives = compliance::objectives(cluster);
+    recovery::objectives(&cluster.context, cluster.spec, &objectives, |panel| where_written(cluster, panel))
 }
 
 /// Only the region that writes has this value. The tile follows a promotion without a new render.
@@ -159,28 +142,8 @@ fn lag(cluster: &Cluster<'_>) -> Vec<Panel> {
     panels
 }
 
-fn subject(objective: &compliance::Objective) -> String {
-    match (&objective.to, objective.scenario) {
-        (Some(region), _) => format!("Lag of {region}"),
-        (None, "region-loss") => "Loss with the region".to_owned(),
-        (None, _) => "Loss on restore".to_owned(),
-    }
-}
-
-fn loss(objective: &compliance::Objective) -> Panel {
-    let now = format!("max({})", objective.scope().metric(compliance::ACHIEVED));
-    let tile = Panel::time(&subject(objective), now, objective.rpo);
-    if objective.to.is_some() {
-        tile.says("The writes that a failover would lose now, against the RPO.").runbook("CrossRegionReplicationLag")
-    } else {
-        tile.says("The age of the WAL archive, against the RPO. It overstates the loss of an idle primary.")
-            .runbook("PostgresArchiveStopped")
-    }
-}
-
 fn backups(cluster: &Cluster<'_>) -> Vec<Panel> {
     const BACKUP: &str = "Last good backup";
-    const RESTORE: &str = "Last good restore";
     let context = &cluster.context;
     let Some(spec) = &cluster.spec.spec.backup else {
         return vec![Panel::unmeasured(BACKUP, "The blueprint declares no backup of this cluster.")];
@@ -215,13 +178,6 @@ fn backups(cluster: &Cluster<'_>) -> Vec<Panel> {
         let tile = scheduled("Full backup per repository", ages, "BackupRepositoryStale", &spec.full);
         panels.push(tile.by("repo").says("The repositories have the numbers of pgbackrest.conf."));
     }
-    panels.push(match &spec.verify {
-        None => Panel::unmeasured(RESTORE, "Set backup.verify, so that a job tries a restore."),
-        Some(_) if !pushes => Panel::unmeasured(RESTORE, NO_GATEWAY),
-        Some(cron) => {
-            let age = format!("time() - max({})", jobs.metric(names::METRIC_RESTORE));
-            scheduled(RESTORE, age, "RestoreVerificationOverdue", cron).says("The time since a restore test succeeded.")
-        }
-    });
+    panels.push(recovery::last_restore(context, cluster.spec));
     panels
 }

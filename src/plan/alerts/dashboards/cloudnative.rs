@@ -1,0 +1,103 @@
+//! Panels about a PostgreSQL cluster under CloudNativePG. They have the titles of their counterparts under Patroni.
+
+use super::panel::{Goal, OTHER_ROLE, Panel, Unit};
+use super::{recovery, region};
+use crate::plan::alerts::cloudnative::{
+    Cluster, IN_RECOVERY, LAG, LAST_BACKUP, OPERATOR_PODS, RECEIVES, REPLICA_MODE, UP, allowed_lag,
+};
+use crate::plan::alerts::{backup, compliance};
+
+/// Whether the cluster is ready for a failover or a restore.
+pub(super) fn readiness(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (context, mut panels) = (&cluster.context, members(cluster));
+    panels.extend(region::copies(context, &cluster.metric(UP), true, &region::zones(context), cluster.scope.count()));
+    panels.extend(standbys(cluster));
+    panels.extend(regions(cluster));
+    let objectives = compliance::cnpg_objectives(cluster);
+    panels.extend(objectives.iter().map(|objective| where_written(cluster, recovery::loss(objective))));
+    panels.extend(backups(cluster));
+    panels
+}
+
+/// The recovery objectives beside their measurements.
+pub(super) fn objectives(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let objectives = compliance::cnpg_objectives(cluster);
+    recovery::objectives(&cluster.context, cluster.spec, &objectives, |panel| where_written(cluster, panel))
+}
+
+/// Only the region that writes has this value. The tile follows a promotion without a new render.
+fn where_written(cluster: &Cluster<'_>, mut panel: Panel) -> Panel {
+    if cluster.spec.spec.cross_region.is_some() && !matches!(panel.goal, Goal::Unmeasured) {
+        panel.expr = format!("{OTHER_ROLE} * (max({}) == 1) or on () ({})", cluster.metric(REPLICA_MODE), panel.expr);
+        panel.other_role = Some("standby");
+    }
+    panel
+}
+
+fn members(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (declared, primaries) = (cluster.scope.count(), format!("sum({} == bool 0)", cluster.metric(IN_RECOVERY)));
+    let leaders = Panel::new("Leaders (of 1)", primaries, Unit::Number, Goal::Exactly(1))
+        .says("The members that take writes.")
+        .runbook("PostgresLeaderMissing");
+    vec![
+        where_written(cluster, leaders),
+        Panel::holds("Failover enabled", format!("min({}) > bool 0", cluster.operator().metric(OPERATOR_PODS)))
+            .says("No: the operator or its plugin has no pod.")
+            .runbook("PostgresOperatorDown"),
+        Panel::count("Servers up", format!("sum({})", cluster.metric(UP)), declared, declared.min(2))
+            .says("A failover needs a second server.")
+            .runbook("PostgresServerDown"),
+    ]
+}
+
+fn standbys(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let (spec, local) = (&cluster.spec.spec, cluster.scope.count().saturating_sub(1));
+    if local == 0 {
+        return Vec::new();
+    }
+    let needed = if spec.replication.is_synchronous() { spec.synchronous_nodes as usize } else { 1 };
+    let streaming = Panel::count("Standbys streaming", format!("sum({})", cluster.metric(RECEIVES)), local, needed)
+        .says("The standbys in this region. Red: too few for a failover, or to confirm commits.")
+        .runbook("PostgresStandbysMissing");
+    // The primary and a standby that is cut off both report 0.
+    let worst = format!("max({} and on (pod) {} == 1)", cluster.metric(LAG), cluster.metric(RECEIVES));
+    let lag = Panel::time("Replay lag", worst, allowed_lag(cluster).1)
+        .says("The slowest standby that streams.")
+        .runbook("ReplicationLag");
+    let kept = cluster.metric("cnpg_pg_replication_slots_pg_wal_lsn_diff");
+    let kept = format!("max by (slot_name) ({kept})");
+    let behind = Panel::new("WAL behind", kept, Unit::Bytes, Goal::None)
+        .says("The WAL that is retained for each standby.")
+        .runbook("PostgresSlotInactive");
+    vec![where_written(cluster, streaming), lag.history(), lag, behind.by("slot_name").history()]
+}
+
+fn regions(cluster: &Cluster<'_>) -> Vec<Panel> {
+    let others = cluster.spec.spec.cross_region.as_ref().map_or(0, |cross| cross.to.len());
+    if others == 0 {
+        return Vec::new();
+    }
+    let count = format!("count({}) or 0 * count({})", cluster.region_streams(), cluster.metric(UP));
+    let streaming = Panel::count("Regions streaming", count, others, others)
+        .says("The standby regions that receive WAL from this one.")
+        .runbook("CrossRegionReplicationLag");
+    let [mode, receives] = [REPLICA_MODE, RECEIVES].map(|metric| cluster.metric(metric));
+    let follows = format!("{OTHER_ROLE} * (max({mode}) == bool 0) < 0 or min({receives})");
+    let follows = Panel::holds("Follows the primary region", follows)
+        .says("No: this region is cut off, or one of its members receives no WAL.")
+        .runbook("StandbyRegionCutOff");
+    vec![where_written(cluster, streaming), Panel { other_role: Some("primary"), ..follows }]
+}
+
+fn backups(cluster: &Cluster<'_>) -> Vec<Panel> {
+    const TITLE: &str = "Last good backup";
+    const ALERT: &str = "PostgresFullBackupOverdue";
+    let Some(spec) = &cluster.spec.spec.backup else {
+        return vec![Panel::unmeasured(TITLE, "The blueprint declares no backup of this cluster.")];
+    };
+    let age = format!("time() - max({} > 0)", cluster.metric(LAST_BACKUP));
+    let last = Panel::time(TITLE, age, backup::overdue_after(&cluster.context, ALERT, &spec.full))
+        .says("The age of the newest backup in this region's archive. NO DATA: it may have none.")
+        .runbook(ALERT);
+    vec![last, where_written(cluster, recovery::last_restore(&cluster.context, cluster.spec))]
+}

@@ -1,0 +1,170 @@
+//! The scheduled test restore: a CronJob that has the operator restore a copy, as it would in an incident.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{Site, cluster};
+use crate::blueprint::cloudnative::{CLUSTER_LABEL, verified};
+use crate::blueprint::{Blueprint, Postgres, cron, names, raw};
+use crate::plan::{Kind, Traffic, test_restore};
+use crate::render::kubernetes::common::{self, Identity, Labels};
+use crate::render::kubernetes::flows;
+use crate::render::patroni::drill::Drill;
+use crate::render::{ArtifactKind, Jobs};
+
+/// The component and name in the labels of the job.
+const JOB: (&str, &str) = (common::BACKUP.0, "test-restore");
+/// The user `postgres` of the project's images.
+const USER: u32 = 26;
+/// The longest run in seconds, as under Patroni.
+const DEADLINE: u64 = 24 * 3600;
+/// The seconds that the job allows for the upload of a finished WAL segment.
+const UPLOAD: u64 = 300;
+
+#[derive(Serialize)]
+struct Objects<'a> {
+    name: String,
+    namespace: &'a str,
+    labels: Labels,
+    original: String,
+    copy: String,
+    schedule: String,
+    suspended: bool,
+    deadline: u64,
+    image: String,
+    pull_secrets: Vec<Value>,
+    pod_security: Value,
+    container_security: Value,
+    env: Value,
+    policies: [Policy; 2],
+}
+
+#[derive(Serialize)]
+struct Policy {
+    name: String,
+    selector: Labels,
+    ingress: Vec<Value>,
+    egress: Vec<Value>,
+}
+
+#[derive(Serialize)]
+struct RestoredCluster<'a> {
+    name: String,
+    namespace: &'a str,
+    original: String,
+    member: cluster::Member,
+    database: &'a str,
+    owner: &'a str,
+    source: Value,
+}
+
+#[derive(Serialize)]
+struct Script<'a> {
+    namespace: &'a str,
+    source: String,
+    server: String,
+    archive: String,
+    copy: String,
+    version: u32,
+    /// The greatest age of a restored moment, in seconds.
+    window: u64,
+    archive_wait: u64,
+    constant: String,
+    push: Option<String>,
+    metric_restore: &'static str,
+    #[serde(flatten)]
+    drill: Drill,
+}
+
+/// The labels of a peer's pods, if the peer is the job or the copy of a test restore.
+pub(in crate::render) fn selector(blueprint: &Blueprint, kind: Kind, object: &str) -> Option<Labels> {
+    let cluster = blueprint.postgres(object.split_once('-')?.1).filter(|cluster| cluster.is_operated())?;
+    match kind {
+        Kind::Job if object == cluster.object() => Some(job_selector(blueprint, cluster)),
+        Kind::Member if object == verified(&cluster.name) => Some(copy_selector(cluster)),
+        _ => None,
+    }
+}
+
+fn job_selector(blueprint: &Blueprint, cluster: &Postgres) -> Labels {
+    common::selector(blueprint, Identity::store(JOB.0, JOB.1, &cluster.object()))
+}
+
+fn copy_selector(cluster: &Postgres) -> Labels {
+    Labels::from([(CLUSTER_LABEL.to_owned(), verified(&cluster.name))])
+}
+
+pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
+    let (blueprint, cluster) = (site.blueprint, site.cluster);
+    let (Some(backup), Some(schedule)) = (&cluster.spec.backup, cluster.verify_schedule()) else { return };
+    let (name, copy) = (names::postgres_backup(&cluster.name, "verify"), verified(&cluster.name));
+    let policy = |name: &str, selector, traffic: Traffic| Policy {
+        name: name.to_owned(),
+        selector,
+        ingress: flows::ingress(blueprint, &traffic.inbound),
+        egress: flows::egress(blueprint, &traffic.outbound),
+    };
+    let objects = Objects {
+        namespace: &blueprint.namespace,
+        labels: site.labels(JOB),
+        original: cluster.object(),
+        schedule: cron::portable(schedule.as_str()),
+        suspended: !site.region.is_primary(),
+        deadline: DEADLINE,
+        image: cluster.spec.image.as_ref().map(ToString::to_string).unwrap_or_default(),
+        pull_secrets: common::pull_secrets(blueprint),
+        pod_security: common::pod_security(USER),
+        container_security: common::container_security(),
+        env: environment(cluster),
+        policies: [
+            policy(&name, job_selector(blueprint, cluster), test_restore::job_traffic(blueprint, cluster)),
+            policy(&copy, copy_selector(cluster), test_restore::copy_traffic(blueprint, cluster)),
+        ],
+        name,
+        copy,
+    };
+    let path = format!("{}/kubernetes/{}-verify.yaml", site.region.name, cluster.object());
+    jobs.push(site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/verify/objects.yaml.tera"), &objects);
+    let restored = RestoredCluster {
+        name: objects.copy,
+        namespace: objects.namespace,
+        original: objects.original,
+        member: cluster::passive_member(site),
+        database: &cluster.database,
+        owner: &cluster.user,
+        source: cluster::source(site, &cluster.server_name(&site.region.name)),
+    };
+    jobs.part("copy.yaml", "cloudnative-pg/verify/copy.yaml.tera", &restored);
+    jobs.part("verify.sh", "cloudnative-pg/verify/verify.sh.tera", &script(site, backup));
+}
+
+fn environment(cluster: &Postgres) -> Value {
+    let login = &cluster.credentials.application;
+    json!([
+        {"name": "POD_NAME", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.name"}}},
+        {"name": "POD_UID", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.uid"}}},
+        {"name": "HOME", "value": "/tmp"},
+        {"name": "PGDATABASE", "value": cluster.database},
+        {"name": "PGUSER", "value": cluster.user},
+        {"name": "PGPASSWORD", "valueFrom": {"secretKeyRef": {"name": login.secret.as_str(), "key": login.key}}},
+    ])
+}
+
+fn script<'a>(site: &Site<'a>, backup: &raw::PostgresBackup) -> Script<'a> {
+    let (blueprint, cluster, retention) = (site.blueprint, site.cluster, backup.retention.secs());
+    let gateway = blueprint.spec.monitoring.as_ref().and_then(|monitoring| monitoring.exporters.pushgateway.as_ref());
+    Script {
+        namespace: &blueprint.namespace,
+        source: cluster.object(),
+        server: cluster.writer_service(),
+        archive: cluster.server_name(&site.region.name),
+        copy: verified(&cluster.name),
+        version: cluster.spec.version,
+        window: retention - DEADLINE.min(retention / 2),
+        archive_wait: backup.archive_timeout.secs() + UPLOAD,
+        constant: format!("restore/postgres.{}", cluster.name),
+        push: gateway.map(|gateway| names::push_url(gateway, "postgres-backup", &blueprint.namespace, &cluster.name)),
+        metric_restore: names::METRIC_RESTORE,
+        drill: Drill::of(cluster),
+    }
+}
