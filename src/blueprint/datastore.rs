@@ -197,6 +197,17 @@ impl Postgres {
         wanted && self.member_count(region) > 1 && (self.on_kubernetes() || self.spec.tls.is_some())
     }
 
+    /// The regions that replay the WAL of the primary region. Logical subscribers do not.
+    pub(crate) fn standby_regions(&self) -> &[String] {
+        let cross = self.spec.cross_region.as_ref();
+        cross.filter(|cross| cross.mode == raw::CrossRegionMode::StreamingStandby).map_or(&[], |cross| &cross.to)
+    }
+
+    /// Whether a member in this region replays WAL, now or after a change of roles.
+    pub(crate) fn has_standbys(&self, region: &Region) -> bool {
+        self.member_count(region) > 1 || !self.standby_regions().is_empty()
+    }
+
     /// The CronJobs of its backups on Kubernetes: the larger types first, then the restore that proves them.
     pub fn backup_jobs(&self) -> Vec<String> {
         let Some(backup) = &self.spec.backup else { return Vec::new() };

@@ -16,6 +16,7 @@ mod reach;
 pub(crate) mod ready;
 mod redis;
 mod route53;
+mod standby_limits;
 mod times;
 
 use std::collections::BTreeSet;
@@ -196,6 +197,7 @@ pub fn compare_as(
         let changes = all.differences.iter_mut().flat_map(|difference| &mut difference.changes);
         changes.for_each(|change| kubernetes::pruned_by(manager, change));
     }
+    all.differences.iter_mut().for_each(|difference| standby_limits::add_order(blueprint, set, difference));
     all.differences = moved::join(all.differences);
     all.differences.sort_by(|a, b| a.key().cmp(&b.key()));
     let mut masks = Masks::default();

@@ -16,6 +16,10 @@ pub fn promote(here: Database<'_>, promotion: Call, guards: impl IntoIterator<It
     let step = Step::new(here.id("pg.promote"), format!("{} takes writes", here.title()))
         .at(here.site)
         .note("Do this only after the decision. Two regions that both accept writes cannot be merged again. After this step, never start the old primary unchanged.")
+        .note(
+            "If PostgresReplayPaused fires here, follow its runbook first. A standby with a lower limit than its \
+             primary, such as max_connections, shuts down when it is promoted.",
+        )
         .before([here.stands_by(1)])
         .before(guards)
         .runs(promotion)

@@ -27,6 +27,7 @@ pub(crate) mod promql;
 pub(crate) mod provider_metrics;
 pub(crate) mod providers;
 mod redis;
+mod replay;
 mod replication;
 mod restore;
 mod sentinel;
@@ -129,7 +130,7 @@ fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
             plain(
                 "replication",
                 "PostgreSQL: replication lag and slots",
-                [replication::alerts(context), cloudnative::replication(context)].concat(),
+                [replication::alerts(context), cloudnative::replication(context), replay::alerts(context)].concat(),
             )
         },
         |context| plain("etcd", "etcd, where Patroni keeps its leader key", etcd::alerts(context)),

@@ -28,6 +28,8 @@ struct Context {
     pool: Option<Pool>,
     endpoints: Vec<Endpoint>,
     monitor: Option<Monitor>,
+    /// The ConfigMap with the metric queries that the operator lacks.
+    queries: Option<Queries>,
     policies: Vec<Policy>,
 }
 
@@ -65,6 +67,12 @@ struct Monitor {
 }
 
 #[derive(Serialize)]
+struct Queries {
+    name: String,
+    labels: Labels,
+}
+
+#[derive(Serialize)]
 struct Policy {
     name: String,
     labels: Labels,
@@ -92,6 +100,10 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
             labels: common::monitor_labels(blueprint, &labels),
             interval: monitoring.interval.go(),
             region: site.region.name.clone(),
+        }),
+        queries: (blueprint.spec.monitoring.is_some() && cluster.has_standbys(site.region)).then(|| Queries {
+            name: format!("{}.queries", cluster.object()),
+            labels: labels.clone().into_iter().chain([("cnpg.io/reload".to_owned(), "true".to_owned())]).collect(),
         }),
         policies,
         labels,

@@ -28,6 +28,8 @@ struct Readme<'a> {
     by_hand: bool,
     /// Whether CloudNativePG runs every PostgreSQL cluster that hagen renders.
     without_patroni: bool,
+    /// Whether another region replays the WAL of a rendered cluster.
+    standby_regions: bool,
     promotions: Vec<Promotion>,
     /// Whether a playbook installs data stores on hosts.
     machines: bool,
@@ -85,6 +87,7 @@ pub fn readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
         differ: secrets.iter().any(|key| !key.everywhere()),
         secrets,
         by_hand: regions.iter().filter_map(|region| region.kubernetes.as_ref()).any(Kubernetes::by_hand),
+        standby_regions: blueprint.postgres.iter().any(|it| it.is_own() && !it.standby_regions().is_empty()),
         promotions: steps::promotions(blueprint),
         without_patroni: blueprint.postgres_operated().next().is_some()
             && !blueprint.postgres.iter().any(|it| it.is_rendered()),

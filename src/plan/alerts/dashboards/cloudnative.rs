@@ -5,7 +5,7 @@ use super::{recovery, region};
 use crate::plan::alerts::cloudnative::{
     Cluster, IN_RECOVERY, LAG, LAST_BACKUP, OPERATOR_PODS, RECEIVES, REPLICA_MODE, UP, allowed_lag,
 };
-use crate::plan::alerts::{backup, compliance};
+use crate::plan::alerts::{backup, compliance, replay};
 
 /// Whether the cluster is ready for a failover or a restore.
 pub(super) fn readiness(cluster: &Cluster<'_>) -> Vec<Panel> {
@@ -13,6 +13,11 @@ pub(super) fn readiness(cluster: &Cluster<'_>) -> Vec<Panel> {
     panels.extend(region::copies(context, &cluster.metric(UP), true, &region::zones(context), cluster.scope.count()));
     panels.extend(standbys(cluster));
     panels.extend(regions(cluster));
+    panels.extend(cluster.spec.has_standbys(context.region).then(|| {
+        Panel::holds("Replay runs", format!("max({}) == bool 0", cluster.metric(replay::CNPG_METRIC)))
+            .says("No: a standby has paused its replay. Do not promote it.")
+            .runbook(replay::PAUSED)
+    }));
     let objectives = compliance::cnpg_objectives(cluster);
     panels.extend(objectives.iter().map(|objective| where_written(cluster, recovery::loss(objective))));
     panels.extend(backups(cluster));

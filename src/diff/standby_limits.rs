@@ -1,0 +1,85 @@
+//! The order in which to change the limits that a standby must have at least as high as its primary (F-PG-20).
+
+use std::cmp::Ordering;
+
+use serde_json::Value;
+
+use super::{Change, Difference, What};
+use crate::blueprint::{Blueprint, Postgres};
+use crate::path;
+use crate::render::{ArtifactKind, ArtifactSet};
+
+/// Each limit with its default under Patroni and under CloudNativePG.
+const LIMITS: [(&str, u64, u64); 5] = [
+    ("max_connections", 100, 100),
+    ("max_locks_per_transaction", 64, 64),
+    ("max_prepared_transactions", 0, 0),
+    ("max_wal_senders", 10, 10),
+    ("max_worker_processes", 8, 32),
+];
+
+/// Adds the order to the advice of every change that moves such a limit.
+pub(super) fn add_order(blueprint: &Blueprint, set: &ArtifactSet, difference: &mut Difference) {
+    let Some(origin) = difference.origin.as_ref().filter(|_| difference.what == What::Changed) else { return };
+    let cluster = blueprint.postgres.iter().find(|cluster| origin.starts_with(&path!["postgres", &cluster.name]));
+    let region = difference.region.as_deref().and_then(|name| blueprint.region(name));
+    let Some((cluster, region)) = cluster.zip(region) else { return };
+    // Within one region, the operator keeps the order itself.
+    if !cluster.has_standbys(region) || cluster.is_operated() && cluster.standby_regions().is_empty() {
+        return;
+    }
+    let is_config = set.get(&difference.artifact).is_some_and(|artifact| artifact.kind == ArtifactKind::Patroni);
+    let moves: Vec<_> = difference.changes.iter().map(|change| moved_limits(cluster, change, is_config)).collect();
+    let Some(order) = advice(cluster, &moves.concat()) else { return };
+    for (change, _) in difference.changes.iter_mut().zip(moves).filter(|(_, moves)| !moves.is_empty()) {
+        let how = change.graded.how.take().map(|how| format!("{how}; ")).unwrap_or_default();
+        change.graded.how = Some(format!("{how}{order}").into());
+    }
+}
+
+/// The limits that a change raises or lowers. `is_config` says that its file is a patroni.yml.
+fn moved_limits(cluster: &Postgres, change: &Change, is_config: bool) -> Vec<(&'static str, Ordering)> {
+    // An apply leaves the fields of other managers alone.
+    if cluster.is_operated() && matches!(change.what, What::Foreign(_)) {
+        return Vec::new();
+    }
+    let at = change.at.trim_start_matches("spec.");
+    let is_text = is_config && at.is_empty() || at.contains("patroni.yml");
+    let parse = |text: &str| text.trim().trim_matches(['"', '\'']).parse::<u64>().ok();
+    let read = |value: &Value, name: &str| {
+        if is_text {
+            return value.as_str()?.lines().find_map(|line| parse(line.trim().strip_prefix(name)?.strip_prefix(':')?));
+        }
+        // The change may hold the parameter itself, or a map above it.
+        let below = format!("postgresql.parameters.{name}").strip_prefix(at)?.replace('.', "/");
+        parse(&value.pointer(&below)?.to_string())
+    };
+    let compare = |(name, patroni, cnpg)| {
+        let default = if cluster.is_operated() { cnpg } else { patroni };
+        let [before, after] = [&change.before, &change.after]
+            .map(|side| side.as_ref().and_then(|value| read(value, name)).unwrap_or(default));
+        (after != before).then(|| (name, after.cmp(&before)))
+    };
+    LIMITS.into_iter().filter_map(compare).collect()
+}
+
+fn advice(cluster: &Postgres, moves: &[(&str, Ordering)]) -> Option<String> {
+    let (standbys, primary) = (cluster.standby_regions().join(", "), &cluster.primary_region);
+    let regions = (!standbys.is_empty()).then(|| {
+        [
+            format!("change the standby regions ({standbys}) first, and {primary} when they have restarted"),
+            format!("change the primary region ({primary}) first, and {standbys} when it has restarted"),
+        ]
+    });
+    let members = (!cluster.is_operated())
+        .then_some(["restart the replicas before their leader", "restart the leader in place before its replicas"]);
+    let mut steps = Vec::new();
+    for (at, (verb, direction)) in [("raise", Ordering::Greater), ("lower", Ordering::Less)].into_iter().enumerate() {
+        let names: Vec<_> = moves.iter().filter(|(_, moved)| *moved == direction).map(|(name, _)| *name).collect();
+        let order: Vec<_> = regions.iter().map(|it| it[at].as_str()).chain(members.map(|it| it[at])).collect();
+        steps.extend((!names.is_empty()).then(|| format!("to {verb} {}, {}", names.join(" and "), order.join("; "))));
+    }
+    let split = if steps.len() > 1 { "split this into two changes: " } else { "" };
+    let why = "A standby with a lower value than its primary stops replaying, and a promotion shuts it down (F-PG-20)";
+    (!steps.is_empty()).then(|| format!("{split}{}. {why}", steps.join("; then, ")))
+}
