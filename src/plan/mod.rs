@@ -5,6 +5,7 @@
 
 pub(crate) mod address;
 pub(crate) mod alerts;
+pub(crate) mod archives;
 pub(crate) mod aws;
 pub(crate) mod backups;
 pub(crate) mod calls;

@@ -75,6 +75,7 @@ pub(super) fn all(blueprint: &Blueprint) -> Vec<Prerequisite> {
         (Layer::Cluster, volumes(blueprint)),
         (Layer::Cluster, mounted(blueprint)),
         (Layer::Infrastructure, destinations(blueprint)),
+        (Layer::Infrastructure, super::archives::prerequisites(blueprint)),
         (Layer::Infrastructure, identities(blueprint)),
         (Layer::Infrastructure, buckets(blueprint)),
     ];
@@ -417,6 +418,9 @@ fn destinations(blueprint: &Blueprint) -> Vec<Entry> {
             let only_copies = !blueprint.postgres.iter().any(Postgres::is_rendered);
             let why = match only_copies {
                 true => "the jobs replace and delete old copies",
+                false if blueprint.postgres_operated().next().is_some() => {
+                    "Barman writes the record of a backup twice, so no backup would complete"
+                }
                 false => "pgBackRest rewrites its index files with every backup, so the second backup would fail",
             };
             wants.push(format!(

@@ -39,7 +39,8 @@ impl Destination {
             return Some((self.kind, None, None, None, path?));
         }
         let bucket = Some(self.near(region).bucket?);
-        Some((self.kind, self.endpoint.as_ref().map(Host::as_str), self.account.as_deref(), bucket, path.unwrap_or("")))
+        let endpoint = self.endpoint.as_ref().map(|endpoint| endpoint.as_str().trim_end_matches(":443"));
+        Some((self.kind, endpoint, self.account.as_deref(), bucket, path.unwrap_or("")))
     }
 }
 
@@ -70,9 +71,10 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
     pub region: Option<String>,
-    /// The address of the object store, if it is not the provider's default.
+    /// The address of the object store, if it is not the provider's default: `HOST` or `HOST:PORT`. It must serve HTTPS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["s3.internal.example.com"]))]
+    #[schemars(with = "Option<super::endpoint::StoreEndpoint>")]
     pub endpoint: Option<Host>,
     /// The directory, with `directory`; the path prefix in a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -9,9 +9,9 @@ use crate::path;
 
 impl Resolver<'_> {
     pub(super) fn unrendered(&mut self, postgres: &[Postgres]) {
+        postgres.iter().filter(|cluster| cluster.is_own()).for_each(|cluster| self.data_checks(cluster));
         for cluster in postgres.iter().filter(|cluster| cluster.is_rendered()) {
             self.backup_port(cluster);
-            self.data_checks(cluster);
         }
         let spec = self.spec;
         for (name, service) in &spec.services {

@@ -5,6 +5,11 @@ use crate::blueprint::raw::{FOREIGN_NAME, LINE};
 /// Forms by a part of their pattern that none before has: what they are, and what to write.
 const FORMS: &[(&str, &str, &str)] = &[
     (
+        "^([0-9A-Fa-f:]+|",
+        "it must be a host name or an IP address, with an optional port and no scheme or path",
+        "write something like `s3.internal.example.com:9000`",
+    ),
+    (
         "^[0-9a-f]{8}(-",
         "it must be the UID of the namespace `kube-system`",
         "use what `kubectl get namespace kube-system -o jsonpath={.metadata.uid}` prints",

@@ -8,6 +8,7 @@ use super::meant::meant;
 use super::{Walker, first_sentence};
 use crate::blueprint::credential;
 use crate::blueprint::cron::{Schedule, in_numbers};
+use crate::blueprint::raw::endpoint_host;
 use crate::blueprint::schema::follow;
 use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, UnitError, calendar_days};
 use crate::diagnostics::{Diagnostic, Place};
@@ -184,8 +185,8 @@ impl Walker {
             );
             return;
         }
-        if get("x-hagen-host").is_some()
-            && let Some(why) = no_address(text)
+        if let Some(form) = get("x-hagen-host")
+            && let Some(why) = no_address(if form == "port" { endpoint_host(text) } else { text })
         {
             self.problems.push(
                 Diagnostic::error(

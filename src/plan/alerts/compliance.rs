@@ -12,9 +12,9 @@ use super::replication::{SEGMENT, readers, target, written};
 use super::slo::{Record, RecordCase};
 use super::time::seconds;
 use crate::blueprint::cloudnative::REPLICATION;
-use crate::blueprint::{Postgres, PostgresRole};
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
+use crate::blueprint::{Postgres, PostgresRole};
 
 /// The recorded objective.
 const TARGET: &str = "postgres:rpo_target:seconds";

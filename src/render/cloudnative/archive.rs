@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::Site;
 use crate::blueprint::cloudnative::{self, PLUGIN};
 use crate::blueprint::raw::{self, DestinationKind};
+use crate::plan::archives;
 use crate::render::kubernetes::common::{self, Labels};
 
 #[derive(Serialize)]
@@ -14,6 +15,7 @@ pub(super) struct Archive {
     place: Value,
     /// The provider's region, which the plugin takes only from a Secret or from the environment.
     aws_region: Option<String>,
+    omits_checksums: bool,
     schedule: String,
     target: &'static str,
     job_labels: Labels,
@@ -26,6 +28,7 @@ pub(super) fn of(site: &Site<'_>) -> Option<Archive> {
         retention: format!("{}d", backup.retention.secs().div_ceil(86_400).max(1)),
         place: place(site, store),
         aws_region: region.map(str::to_owned),
+        omits_checksums: archives::omits_checksums(store),
         schedule: cloudnative::schedule(&backup.full),
         target: target(backup),
         job_labels: site.labels((common::BACKUP.0, "barman")),
@@ -66,8 +69,7 @@ fn place(site: &Site<'_>, store: &raw::Destination) -> Value {
         (_, None) => ("s3Credentials", json!({"inheritFromIAMRole": true})),
     };
     let mut place = json!({"destinationPath": url(site, store), (field): login});
-    if let Some(host) = store.endpoint.as_ref().filter(|_| store.kind == DestinationKind::S3) {
-        let host = if host.as_str().contains(':') { format!("[{host}]") } else { host.to_string() };
+    if let Some(host) = store.authority().filter(|_| store.kind == DestinationKind::S3) {
         place["endpointURL"] = json!(format!("https://{host}"));
     }
     place

@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 
+use super::versions::{self, Needed};
 use crate::blueprint::raw::{Destination, DestinationKind, Encryption, Near, SecretRef};
 use crate::blueprint::{Blueprint, Postgres, Region};
+use crate::plan::archives;
 
 /// How a host or pod proves to an object store who it is, where no access key is named.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +51,8 @@ pub struct Repository {
     pub directory: Option<String>,
     /// What an older pgBackRest lacks for it: such a one refuses the whole configuration, all repositories with it.
     pub needs: Option<&'static str>,
+    /// The pgBackRest that its settings need, if that is newer than the one for any repository.
+    pub version: Option<Needed>,
     /// A file with a service key, where `gcs` has no identity.
     pub key_file: Option<SecretRef>,
 }
@@ -71,7 +75,7 @@ pub fn repositories(
             continue; // `resolve` has refused it.
         };
         let number = repositories.len() + 1;
-        let mut builder = Builder { number, settings: Vec::new(), secrets: Vec::new(), key_file: None };
+        let mut builder = Builder { number, settings: Vec::new(), secrets: Vec::new(), key_file: None, version: None };
         let path = cluster.repository(&blueprint.name, region, destination);
         let directory = (destination.kind == DestinationKind::Directory).then(|| path.clone());
         builder.set("path", path);
@@ -83,10 +87,19 @@ pub fn repositories(
             builder.set("cipher-type", "aes-256-cbc".to_owned());
             builder.secret("CIPHER_PASS", "the passphrase of the repository", destination.passphrase.as_ref());
         }
-        let Builder { settings, secrets, key_file, .. } = builder;
+        let Builder { settings, secrets, key_file, version, .. } = builder;
         let managed = destination.kind == DestinationKind::AzureBlob && destination.access_key.is_none();
         let needs = managed.then_some("pgBackRest 2.58 or newer, the first with Azure's managed identities");
-        repositories.push(Repository { number, name: name.to_owned(), settings, secrets, directory, needs, key_file });
+        repositories.push(Repository {
+            number,
+            name: name.to_owned(),
+            settings,
+            secrets,
+            directory,
+            needs,
+            version,
+            key_file,
+        });
     }
     repositories
 }
@@ -96,6 +109,7 @@ struct Builder {
     settings: Vec<Setting>,
     secrets: Vec<SecretVariable>,
     key_file: Option<SecretRef>,
+    version: Option<Needed>,
 }
 
 impl Builder {
@@ -115,19 +129,20 @@ impl Builder {
 
     fn store(&mut self, destination: &Destination, near: Near<'_>, identity: Identity, key_directory: &str) {
         let text = |value: &Option<String>| value.clone().unwrap_or_default();
-        let endpoint = destination.endpoint.as_ref().map(ToString::to_string);
+        let endpoint = destination.authority();
         let keyed = destination.access_key.is_some();
+        self.version = endpoint.as_ref().filter(|address| address.contains(':')).map(|_| versions::ENDPOINT_PORT);
         match destination.kind {
             DestinationKind::Directory => self.set("type", "posix".to_owned()),
             DestinationKind::S3 => {
                 let region = near.region.unwrap_or_default().to_owned();
                 self.set("type", "s3".to_owned());
                 self.set("s3-bucket", near.bucket.unwrap_or_default().to_owned());
-                if endpoint.is_some() {
-                    // A store of one's own rarely has a name for each bucket.
+                if endpoint.is_some() || near.bucket.is_some_and(|bucket| bucket.contains('.')) {
+                    // A store of one's own rarely has a name for each bucket, and Amazon's certificate covers no dots.
                     self.set("s3-uri-style", "path".to_owned());
                 }
-                self.set("s3-endpoint", endpoint.unwrap_or_else(|| format!("s3.{region}.amazonaws.com")));
+                self.set("s3-endpoint", endpoint.unwrap_or_else(|| archives::aws_host("s3", &region)));
                 self.set("s3-region", region);
                 let key_type = match identity {
                     _ if keyed => "shared",
@@ -135,6 +150,11 @@ impl Builder {
                     Identity::WebToken => "web-id",
                 };
                 self.set("s3-key-type", key_type.to_owned());
+                let sts = archives::regional_sts(destination, near.region);
+                if let Some(host) = sts.filter(|_| identity == Identity::WebToken) {
+                    self.set("s3-sts-host", host);
+                    self.version = Some(versions::REGIONAL_STS);
+                }
                 self.secret("S3_KEY", "the id of the access key", destination.access_key.as_ref());
                 self.secret("S3_KEY_SECRET", "the secret access key", destination.secret_key.as_ref());
             }
@@ -146,6 +166,9 @@ impl Builder {
                     self.set("azure-endpoint", endpoint);
                 }
                 self.set("azure-key-type", if keyed { "shared" } else { "auto" }.to_owned());
+                if !keyed {
+                    self.version = Some(versions::AZURE_IDENTITY);
+                }
                 self.secret("AZURE_KEY", "the shared key of the storage account", destination.access_key.as_ref());
             }
             DestinationKind::Gcs => {

@@ -4,8 +4,10 @@
 
 use serde::Serialize;
 
+use super::repository::Repository;
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{PoolMode, Replication};
+use crate::plan::archives::REGIONAL_STS_SINCE;
 
 /// What a program must be at least.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -31,15 +33,25 @@ pub fn patroni(cluster: &Postgres) -> Needed {
     Needed { name: "Patroni", program: "patroni", argument: "--version", least: "4.0", because }
 }
 
-/// pgBackRest, where there are backups.
-pub fn pgbackrest(cluster: &Postgres, serves: bool) -> Option<Needed> {
-    let (least, because) = if serves {
-        ("2.37", "older versions lack the TLS server that backups use to read a standby")
+const fn pgbackrest_since(least: &'static str, because: &'static str) -> Needed {
+    Needed { name: "pgBackRest", program: "pgbackrest", argument: "version", least, because }
+}
+
+pub const ENDPOINT_PORT: Needed = pgbackrest_since("2.37", "older versions read no port in an endpoint");
+pub const AZURE_IDENTITY: Needed = pgbackrest_since("2.58", "older versions lack the managed identities of Azure");
+pub const REGIONAL_STS: Needed =
+    pgbackrest_since(REGIONAL_STS_SINCE, "older versions ask the global STS, whose tokens an opt-in region refuses");
+
+/// pgBackRest, where there are backups: the newest version that the cluster or one of these repositories needs.
+pub fn pgbackrest(cluster: &Postgres, serves: bool, repositories: &[Repository]) -> Option<Needed> {
+    cluster.spec.backup.as_ref()?;
+    let base = if serves {
+        pgbackrest_since("2.37", "older versions lack the TLS server that backups use to read a standby")
     } else {
-        ("2.33", "older versions support only one repository")
+        pgbackrest_since("2.33", "older versions support only one repository")
     };
-    let needed = Needed { name: "pgBackRest", program: "pgbackrest", argument: "version", least, because };
-    cluster.spec.backup.is_some().then_some(needed)
+    let all = repositories.iter().filter_map(|repository| repository.version.clone()).chain([base]);
+    all.max_by_key(|needed| needed.least.split('.').map(|part| part.parse::<u32>().ok()).collect::<Vec<_>>())
 }
 
 /// HAProxy.

@@ -1,14 +1,14 @@
 //! The copies of the data: standbys, other regions, the archive and the backups.
 
 use super::super::backup::{overdue_after, pushes};
-use super::super::restore;
 use super::super::context::Context;
 use super::super::model::{Alert, constant, grows};
 use super::super::postgres::both;
 use super::super::promql::{Labels, Scope, labels, regex};
 use super::super::replication::lag_limit;
+use super::super::restore;
 use super::super::time::{longest_gap, seconds};
-use super::{Cluster, FLUSH, LAG, LAST_BACKUP, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, clusters};
+use super::{Cluster, FLUSH, IN_RECOVERY, LAG, LAST_BACKUP, LEADERLESS, RECEIVES, REPLICA_MODE, clusters};
 use crate::blueprint::cloudnative::REPLICATION;
 use crate::blueprint::raw::{Monitoring, PostgresBackup, Scenario, Severity};
 use crate::blueprint::units::Duration;
@@ -243,7 +243,8 @@ fn stopped(cluster: &Cluster<'_>) -> Alert {
 
 fn overdue(cluster: &Cluster<'_>, backup: &PostgresBackup) -> Alert {
     const NAME: &str = "PostgresFullBackupOverdue";
-    let (limit, series) = (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST_BACKUP, 0, &[]));
+    let (limit, series) =
+        (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST_BACKUP, 0, &[]));
     let why = format!("1.5 x {}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
     let metric = cluster.metric(LAST_BACKUP);
     cluster

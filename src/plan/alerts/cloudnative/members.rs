@@ -5,7 +5,7 @@ use super::super::model::{Alert, LEAD, Series, Values, constant};
 use super::super::postgres::both;
 use super::super::promql::{Labels, labels};
 use super::super::time::seconds;
-use super::{Cluster, IN_RECOVERY, LEADERLESS, RECEIVES, REPLICA_MODE, UP, OPERATOR_PODS, clusters};
+use super::{Cluster, IN_RECOVERY, LEADERLESS, OPERATOR_PODS, RECEIVES, REPLICA_MODE, UP, clusters};
 use crate::blueprint::raw::{Replication, Severity};
 use crate::blueprint::units::Duration;
 

@@ -9,8 +9,8 @@ use super::model::{Alert, Series, constant};
 use super::postgres::both;
 use super::promql::{Scope, quote, regex};
 use crate::blueprint::Postgres;
-use crate::blueprint::raw::Severity;
 use crate::blueprint::cloudnative::REPLICATION;
+use crate::blueprint::raw::Severity;
 use crate::path;
 
 pub(super) use copies::{allowed_lag, backups, replication, writers};

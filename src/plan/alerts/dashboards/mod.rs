@@ -2,8 +2,8 @@
 
 mod cloudnative;
 pub mod panel;
-mod recovery;
 mod postgres;
+mod recovery;
 mod redis;
 mod region;
 mod services;

@@ -286,7 +286,7 @@ fn versions(site: &Site<'_>, host: &Host) -> Vec<Needed> {
     all.extend(host.etcd.as_ref().map(|_| versions::etcd()));
     if host.member.is_some() {
         all.push(versions::patroni(site.cluster));
-        all.extend(versions::pgbackrest(site.cluster, backup::reads_standby(site)));
+        all.extend(versions::pgbackrest(site.cluster, backup::reads_standby(site), &site.repositories(&host.config)));
     }
     if host.router.is_some() {
         all.push(versions::haproxy());

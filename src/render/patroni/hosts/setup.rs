@@ -85,7 +85,7 @@ fn packages(site: &Site<'_>, program: Program) -> Vec<Package> {
                 Package::new("Patroni", &["patroni", "python3-etcd"], Source::Postgresql, patroni).with_unit("patroni"),
                 curl,
             ];
-            let pgbackrest = versions::pgbackrest(cluster, backup::reads_standby(site));
+            let pgbackrest = versions::pgbackrest(cluster, backup::reads_standby(site), &site.repositories(""));
             all.extend(pgbackrest.map(|it| Package::new("pgBackRest", &["pgbackrest"], Source::Postgresql, newer(it))));
             all
         }

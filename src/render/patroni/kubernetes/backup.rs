@@ -12,8 +12,8 @@ use crate::plan::platform;
 use crate::render::Jobs;
 use crate::render::kubernetes::common::Labels;
 use crate::render::kubernetes::stores;
-use crate::render::patroni::dcs;
 use crate::render::patroni::drill::Drill;
+use crate::render::patroni::{dcs, versions};
 
 /// Where a restored copy lies while it is looked at.
 pub(super) const RESTORED: &str = "/restore";
@@ -41,6 +41,7 @@ struct Context {
 #[derive(Serialize)]
 struct Verify {
     stanza: String,
+    needed: Option<versions::Needed>,
     #[serde(flatten)]
     drill: Drill,
 }
@@ -114,8 +115,10 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         name,
     };
     site.push(jobs, Part::Backup, "patroni/kubernetes/backup.yaml.tera", context);
-    let verify = Verify { stanza: names::stanza(&site.cluster.name), drill: Drill::of(site.cluster) };
+    let needed = versions::pgbackrest(site.cluster, true, &site.repositories());
+    let verify = Verify { needed, stanza: names::stanza(&site.cluster.name), drill: Drill::of(site.cluster) };
     jobs.part("verify.sh", "patroni/kubernetes/verify.sh.tera", &verify);
+    jobs.part("versions.sh", "patroni/kubernetes/job-versions.sh.tera", &verify);
 }
 
 /// Full, differential, incremental; the shorter ones leave out the times of the longer ones where cron can say so. Where it

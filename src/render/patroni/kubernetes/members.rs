@@ -160,7 +160,8 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     site.push(jobs, Part::Database, "patroni/kubernetes/members.yaml.tera", context);
     let mut needed = vec![versions::patroni(site.cluster)];
     // Members are read through their TLS server, the primary as well.
-    needed.extend(versions::pgbackrest(site.cluster, true));
+    // The jobs check the needs of the repositories, which must not keep a database from starting.
+    needed.extend(versions::pgbackrest(site.cluster, true, &[]));
     jobs.part("start.sh", "patroni/kubernetes/start.sh.tera", &Start { versions: needed });
     let login = Login::new(site.cluster, &site.bin(), RUN, spec.ports.postgres);
     jobs.part("login.sh", Login::TEMPLATE, &login);
