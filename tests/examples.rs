@@ -100,7 +100,8 @@ fn every_file_that_a_page_names_is_there() {
 }
 
 /// These are written into a ConfigMap of another file.
-const INSIDE: [&str; 7] = [
+const INSIDE: [&str; 8] = [
+    "patroni/kubernetes/job-versions.sh.tera",
     "patroni/kubernetes/start.sh.tera",
     "patroni/kubernetes/verify.sh.tera",
     "redis/handover.sh.tera",

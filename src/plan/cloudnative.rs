@@ -3,14 +3,14 @@
 use super::builder::Builder;
 use super::component::{Component, Kind, Peer, Traffic};
 use super::pods;
-use super::traffic::{OfPostgres, flow, to_stores, traffic};
+use super::traffic::{OfPostgres, flow, to_pushgateway, to_stores, traffic};
 use crate::blueprint::cloudnative::{self, METRICS_PORT, PORT, STATUS_PORT};
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
 use crate::path;
 
 /// The ports of the Kubernetes API, which has no labels. Members and pool read their configuration from it.
-pub(super) const API: [u16; 2] = [443, 6443];
+const API: [u16; 2] = [443, 6443];
 
 /// Adds members, pool, the load balancers for other regions, and the scheduled backup.
 pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
@@ -58,7 +58,7 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
     if cluster.verify_schedule().is_some() {
         let name = names::postgres_backup(&cluster.name, "verify");
         let job = plan.pods(Kind::Job, &name, &at.key("backup").key("verify"), 0);
-        let traffic = super::test_restore::job_traffic(plan.blueprint, cluster);
+        let traffic = test_restore_job(plan.blueprint, cluster);
         plan.add_after(Component { traffic, ..job }, &[&secrets, &members, &stores]);
     }
 }
@@ -96,6 +96,22 @@ fn pool(of: &OfPostgres<'_>) -> Traffic {
     let inbound =
         vec![flow(of.callers(true), &[PORT]), flow(regions, &[PORT]), of.scraped(&[names::PORT_PGBOUNCER_EXPORTER])];
     traffic(inbound, vec![flow(of.part(Kind::Member), &[PORT]), flow([Peer::Anywhere], &API)])
+}
+
+/// The job of a test restore commits once on the primary, creates the copy through the API, reads it and reports.
+pub(crate) fn test_restore_job(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
+    let servers =
+        [cluster.object(), cloudnative::verified(&cluster.name)].map(|object| Peer::Store(Kind::Member, object));
+    let mut outbound = vec![flow(servers, &[PORT]), flow([Peer::Anywhere], &API)];
+    outbound.extend(to_pushgateway(blueprint));
+    traffic(Vec::new(), outbound)
+}
+
+/// The job is the only client of the copy.
+pub(crate) fn test_restore_copy(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
+    let mut traffic = alone(blueprint, cluster);
+    traffic.inbound.push(flow([Peer::Store(Kind::Job, cluster.object())], &[PORT]));
+    traffic
 }
 
 fn regions(blueprint: &Blueprint, picks: impl Fn(&Postgres) -> bool) -> Vec<String> {

@@ -24,7 +24,6 @@ pub(crate) mod ports;
 pub(crate) mod promised;
 pub(crate) mod release;
 pub(crate) mod router;
-pub(crate) mod test_restore;
 pub(crate) mod workloads;
 
 mod buckets;

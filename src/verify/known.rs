@@ -40,7 +40,8 @@ pub const PGBACKREST: &str = "annotation archive-async archive-check archive-cop
     repo#-host-config repo#-host-config-include-path repo#-host-config-path repo#-host-key-file repo#-host-port \
     repo#-host-type repo#-host-user repo#-local repo#-path repo#-retention-archive repo#-retention-archive-type \
     repo#-retention-diff repo#-retention-full repo#-retention-full-type repo#-retention-history repo#-s3-bucket repo#-s3-endpoint \
-    repo#-s3-key-type repo#-s3-kms-key-id repo#-s3-region repo#-s3-requester-pays repo#-s3-role repo#-s3-uri-style \
+    repo#-s3-key-type repo#-s3-kms-key-id repo#-s3-region repo#-s3-requester-pays repo#-s3-role repo#-s3-sts-host \
+    repo#-s3-uri-style \
     repo#-sftp-host repo#-sftp-host-fingerprint repo#-sftp-host-key-check-type repo#-sftp-host-key-hash-type \
     repo#-sftp-host-port repo#-sftp-host-user repo#-sftp-known-host repo#-sftp-private-key-file repo#-sftp-public-key-file \
     repo#-storage-ca-file repo#-storage-ca-path repo#-storage-host repo#-storage-port repo#-storage-tag \

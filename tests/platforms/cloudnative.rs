@@ -6,21 +6,21 @@ use serde_json::{Value, json};
 use crate::cli::Shell;
 
 const MINIMAL: &str = include_str!("../../blueprints/minimal.yaml");
-const REGIONS: &str = include_str!("../conformance/blueprints/cloudnative-regions.yaml");
+pub(super) const REGIONS: &str = include_str!("../conformance/blueprints/cloudnative-regions.yaml");
 const BACKUP: &str = "backup: {full: \"0 2 * * 7\", to: [backup.store]";
 
-fn rendered(blueprint: &str) -> Shell {
+pub(super) fn rendered(blueprint: &str) -> Shell {
     let shell = Shell::new();
     shell.write("b.yaml", blueprint);
     shell.run("render b.yaml -o out").ends(0);
     shell
 }
 
-fn objects(shell: &Shell, path: &str) -> Vec<Value> {
+pub(super) fn objects(shell: &Shell, path: &str) -> Vec<Value> {
     serde_yaml::Deserializer::from_str(&shell.read(path)).map(|it| Value::deserialize(it).unwrap()).collect()
 }
 
-fn spec(shell: &Shell, region: &str, kind: &str) -> Value {
+pub(super) fn spec(shell: &Shell, region: &str, kind: &str) -> Value {
     let all = objects(shell, &format!("out/{region}/kubernetes/postgres-main.yaml"));
     all.into_iter().find(|object| object["kind"] == kind).unwrap_or_else(|| panic!("no {kind}"))["spec"].take()
 }

@@ -5,6 +5,8 @@ mod cloudnative;
 mod google;
 mod hosted;
 mod operator;
+mod postgres_backups;
 mod providers;
+mod standby_limits;
 mod strategies;
 mod switches;

@@ -25,7 +25,6 @@ pub fn alerts(context: &Context<'_>) -> (Vec<Alert>, Vec<String>) {
         own.push(repositories(&cluster, backup));
         if pushes(context) {
             own.push(each_repository(&cluster, backup, &pushed(context, &cluster.spec.name)));
-            own.extend(super::restore::alerts(context, cluster.spec));
         }
         // The region that writes archives and backs up; one that stands by only reads.
         alerts.extend(own.into_iter().map(|alert| cluster.where_written(alert)));

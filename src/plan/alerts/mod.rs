@@ -147,7 +147,7 @@ fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
             remarked(
                 "backup",
                 "Backups, archives, restores",
-                ([alerts, operated.0].concat(), [remarks, operated.1].concat()),
+                ([alerts, restore::patroni_alerts(context), operated.0].concat(), [remarks, operated.1].concat()),
             )
         },
         |context| remarked("own-backups", "Your own dumps and copies", exports::alerts(context)),

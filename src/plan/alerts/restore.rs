@@ -3,6 +3,7 @@
 use super::backup::{overdue_after, pushed, pushes};
 use super::context::Context;
 use super::model::{Alert, constant};
+use super::postgres::Cluster;
 use super::promql::{Labels, Scope};
 use super::time::{longest_gap, seconds};
 use crate::blueprint::raw::{Cron, Scenario, Severity};
@@ -12,6 +13,15 @@ use crate::path;
 
 pub const OVERDUE: &str = "RestoreVerificationOverdue";
 pub const TOO_SLOW: &str = "RestoreTooSlow";
+
+/// The alerts of the clusters under Patroni, which hold in the region that writes.
+pub fn patroni_alerts(context: &Context<'_>) -> Vec<Alert> {
+    let mut all = Vec::new();
+    for cluster in context.blueprint.postgres.iter().filter_map(|spec| Cluster::new(context, spec)) {
+        all.extend(alerts(context, cluster.spec).into_iter().map(|alert| cluster.where_written(alert)));
+    }
+    all
+}
 
 pub fn alerts(context: &Context<'_>, cluster: &Postgres) -> Vec<Alert> {
     let overdue = cluster.verify_schedule().and_then(|cron| overdue(context, cluster, cron));

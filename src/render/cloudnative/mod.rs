@@ -5,7 +5,7 @@ mod cluster;
 mod follows;
 mod objects;
 mod pages;
-pub(super) mod verify;
+mod verify;
 
 use super::kubernetes::common::{self, Identity, Labels};
 use super::{ArtifactKind, File, Jobs};

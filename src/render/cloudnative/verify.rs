@@ -4,16 +4,16 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Site, cluster};
-use crate::blueprint::cloudnative::{CLUSTER_LABEL, verified};
-use crate::blueprint::{Blueprint, Postgres, cron, names, raw};
-use crate::plan::{Kind, Traffic, test_restore};
-use crate::render::kubernetes::common::{self, Identity, Labels};
+use crate::blueprint::cloudnative::verified;
+use crate::blueprint::{Postgres, cron, names, raw};
+use crate::plan::Traffic;
+use crate::plan::cloudnative::{test_restore_copy, test_restore_job};
+use crate::render::kubernetes::common::{self, Labels};
 use crate::render::kubernetes::flows;
+use crate::render::kubernetes::test_restore::{JOB, copy_selector, job_selector};
 use crate::render::patroni::drill::Drill;
 use crate::render::{ArtifactKind, Jobs};
 
-/// The component and name in the labels of the job.
-const JOB: (&str, &str) = (common::BACKUP.0, "test-restore");
 /// The user `postgres` of the project's images.
 const USER: u32 = 26;
 /// The longest run in seconds, as under Patroni.
@@ -28,6 +28,7 @@ struct Objects<'a> {
     labels: Labels,
     original: String,
     copy: String,
+    cron_job: String,
     schedule: String,
     suspended: bool,
     deadline: u64,
@@ -76,28 +77,11 @@ struct Script<'a> {
     drill: Drill,
 }
 
-/// The labels of a peer's pods, if the peer is the job or the copy of a test restore.
-pub(in crate::render) fn selector(blueprint: &Blueprint, kind: Kind, object: &str) -> Option<Labels> {
-    let cluster = blueprint.postgres(object.split_once('-')?.1).filter(|cluster| cluster.is_operated())?;
-    match kind {
-        Kind::Job if object == cluster.object() => Some(job_selector(blueprint, cluster)),
-        Kind::Member if object == verified(&cluster.name) => Some(copy_selector(cluster)),
-        _ => None,
-    }
-}
-
-fn job_selector(blueprint: &Blueprint, cluster: &Postgres) -> Labels {
-    common::selector(blueprint, Identity::store(JOB.0, JOB.1, &cluster.object()))
-}
-
-fn copy_selector(cluster: &Postgres) -> Labels {
-    Labels::from([(CLUSTER_LABEL.to_owned(), verified(&cluster.name))])
-}
-
 pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     let (blueprint, cluster) = (site.blueprint, site.cluster);
     let (Some(backup), Some(schedule)) = (&cluster.spec.backup, cluster.verify_schedule()) else { return };
-    let (name, copy) = (names::postgres_backup(&cluster.name, "verify"), verified(&cluster.name));
+    // The dot keeps these names apart from those of a cluster that is called NAME-verify.
+    let (name, copy) = (format!("{}.verify", cluster.object()), verified(&cluster.name));
     let policy = |name: &str, selector, traffic: Traffic| Policy {
         name: name.to_owned(),
         selector,
@@ -108,6 +92,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         namespace: &blueprint.namespace,
         labels: site.labels(JOB),
         original: cluster.object(),
+        cron_job: names::postgres_backup(&cluster.name, "verify"),
         schedule: cron::portable(schedule.as_str()),
         suspended: !site.region.is_primary(),
         deadline: DEADLINE,
@@ -117,13 +102,13 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         container_security: common::container_security(),
         env: environment(cluster),
         policies: [
-            policy(&name, job_selector(blueprint, cluster), test_restore::job_traffic(blueprint, cluster)),
-            policy(&copy, copy_selector(cluster), test_restore::copy_traffic(blueprint, cluster)),
+            policy(&name, job_selector(blueprint, cluster), test_restore_job(blueprint, cluster)),
+            policy(&format!("{name}-copy"), copy_selector(cluster), test_restore_copy(blueprint, cluster)),
         ],
         name,
         copy,
     };
-    let path = format!("{}/kubernetes/{}-verify.yaml", site.region.name, cluster.object());
+    let path = format!("{}/kubernetes/{}.yaml", site.region.name, objects.name);
     jobs.push(site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/verify/objects.yaml.tera"), &objects);
     let restored = RestoredCluster {
         name: objects.copy,

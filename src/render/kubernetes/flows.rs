@@ -31,7 +31,7 @@ pub(super) fn peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
         Peer::Nobody => Vec::new(),
         Peer::Service(name) => pods(Identity::service(name)),
         Peer::Store(part, object) => {
-            if let Some(labels) = crate::render::cloudnative::verify::selector(blueprint, *part, object) {
+            if let Some(labels) = super::test_restore::selector(blueprint, *part, object) {
                 return vec![common::pods(&labels)];
             }
             let operated = object.strip_prefix("postgres-").and_then(|name| blueprint.postgres(name));

@@ -7,6 +7,7 @@
 pub(crate) mod common;
 pub(crate) mod flows;
 pub(crate) mod stores;
+pub(crate) mod test_restore;
 
 mod adopted;
 mod composed;

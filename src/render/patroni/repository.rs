@@ -104,6 +104,11 @@ pub fn repositories(
     repositories
 }
 
+/// The versions of pgBackRest that the settings of these repositories need.
+pub fn needed_versions(repositories: Vec<Repository>) -> Vec<Needed> {
+    repositories.into_iter().filter_map(|repository| repository.version).collect()
+}
+
 struct Builder {
     number: usize,
     settings: Vec<Setting>,

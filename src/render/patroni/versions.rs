@@ -4,7 +4,6 @@
 
 use serde::Serialize;
 
-use super::repository::Repository;
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{PoolMode, Replication};
 use crate::plan::archives::REGIONAL_STS_SINCE;
@@ -42,15 +41,15 @@ pub const AZURE_IDENTITY: Needed = pgbackrest_since("2.58", "older versions lack
 pub const REGIONAL_STS: Needed =
     pgbackrest_since(REGIONAL_STS_SINCE, "older versions ask the global STS, whose tokens an opt-in region refuses");
 
-/// pgBackRest, where there are backups: the newest version that the cluster or one of these repositories needs.
-pub fn pgbackrest(cluster: &Postgres, serves: bool, repositories: &[Repository]) -> Option<Needed> {
+/// pgBackRest, where there are backups: the newest version that the cluster or one of its repositories needs.
+pub fn pgbackrest(cluster: &Postgres, serves: bool, of_repositories: Vec<Needed>) -> Option<Needed> {
     cluster.spec.backup.as_ref()?;
     let base = if serves {
         pgbackrest_since("2.37", "older versions lack the TLS server that backups use to read a standby")
     } else {
         pgbackrest_since("2.33", "older versions support only one repository")
     };
-    let all = repositories.iter().filter_map(|repository| repository.version.clone()).chain([base]);
+    let all = of_repositories.into_iter().chain([base]);
     all.max_by_key(|needed| needed.least.split('.').map(|part| part.parse::<u32>().ok()).collect::<Vec<_>>())
 }
 

@@ -21,7 +21,20 @@ pub fn of_operator(world: &World<'_, '_>, by: Object<'_>, selector: &Node, found
     let labels = selector.get("matchLabels").unwrap_or(selector);
     let owners = [("Cluster", CLUSTER_LABEL), ("Pooler", POOL_LABEL)];
     let owner = owners.into_iter().find_map(|(kind, label)| Some((kind, labels.get(label)?)));
-    owner.inspect(|owner| exists(world, by, *owner, found)).is_some()
+    let Some((kind, name)) = owner else { return false };
+    let is_rendered = world.get(kind, by.namespace(), text(name)).is_some();
+    if !is_rendered && !is_created_by_job(world, text(name)) {
+        exists(world, by, (kind, name), found);
+    }
+    true
+}
+
+/// Whether a Role lets a job create a Cluster of this name, as a test restore does.
+fn is_created_by_job(world: &World<'_, '_>, name: &str) -> bool {
+    of_kind(world.estate, "Role").flat_map(|role| list_at(role.node, &["rules"])).any(|rule| {
+        let wanted = [("resourceNames", name), ("resources", "clusters"), ("verbs", "create")];
+        wanted.into_iter().all(|(field, value)| list_at(rule, &[field]).any(|item| text(item) == value))
+    })
 }
 
 /// What the operator would accept and then wait for, or misread.

@@ -11,6 +11,7 @@ use crate::blueprint::{PostgresRole, names};
 use crate::plan::Unit;
 use crate::render::ArtifactKind;
 use crate::render::patroni::repository::Repository;
+use crate::render::patroni::repository::needed_versions;
 use crate::render::patroni::versions::{self, Needed};
 use crate::render::patroni::{dcs, login};
 use crate::render::runbooks::Store;
@@ -286,7 +287,11 @@ fn versions(site: &Site<'_>, host: &Host) -> Vec<Needed> {
     all.extend(host.etcd.as_ref().map(|_| versions::etcd()));
     if host.member.is_some() {
         all.push(versions::patroni(site.cluster));
-        all.extend(versions::pgbackrest(site.cluster, backup::reads_standby(site), &site.repositories(&host.config)));
+        all.extend(versions::pgbackrest(
+            site.cluster,
+            backup::reads_standby(site),
+            needed_versions(site.repositories(&host.config)),
+        ));
     }
     if host.router.is_some() {
         all.push(versions::haproxy());

@@ -9,6 +9,7 @@ use crate::blueprint::{BackupType, EtcdMember, Member, PostgresRole};
 use crate::plan::address::host_port;
 use crate::plan::{Program, Unit};
 use crate::render::Family;
+use crate::render::patroni::repository::needed_versions;
 use crate::render::patroni::{dcs, versions};
 use crate::render::setup::{
     Action, Certificate, Content, Directory, Form, HostSetup, Line, Package, SecretFile, Source, Stage, StoreSetup,
@@ -85,7 +86,8 @@ fn packages(site: &Site<'_>, program: Program) -> Vec<Package> {
                 Package::new("Patroni", &["patroni", "python3-etcd"], Source::Postgresql, patroni).with_unit("patroni"),
                 curl,
             ];
-            let pgbackrest = versions::pgbackrest(cluster, backup::reads_standby(site), &site.repositories(""));
+            let pgbackrest =
+                versions::pgbackrest(cluster, backup::reads_standby(site), needed_versions(site.repositories("")));
             all.extend(pgbackrest.map(|it| Package::new("pgBackRest", &["pgbackrest"], Source::Postgresql, newer(it))));
             all
         }

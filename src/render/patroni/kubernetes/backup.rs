@@ -13,6 +13,7 @@ use crate::render::Jobs;
 use crate::render::kubernetes::common::Labels;
 use crate::render::kubernetes::stores;
 use crate::render::patroni::drill::Drill;
+use crate::render::patroni::repository::needed_versions;
 use crate::render::patroni::{dcs, versions};
 
 /// Where a restored copy lies while it is looked at.
@@ -115,7 +116,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         name,
     };
     site.push(jobs, Part::Backup, "patroni/kubernetes/backup.yaml.tera", context);
-    let needed = versions::pgbackrest(site.cluster, true, &site.repositories());
+    let needed = versions::pgbackrest(site.cluster, true, needed_versions(site.repositories()));
     let verify = Verify { needed, stanza: names::stanza(&site.cluster.name), drill: Drill::of(site.cluster) };
     jobs.part("verify.sh", "patroni/kubernetes/verify.sh.tera", &verify);
     jobs.part("versions.sh", "patroni/kubernetes/job-versions.sh.tera", &verify);

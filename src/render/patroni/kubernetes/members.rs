@@ -161,7 +161,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
     let mut needed = vec![versions::patroni(site.cluster)];
     // Members are read through their TLS server, the primary as well.
     // The jobs check the needs of the repositories, which must not keep a database from starting.
-    needed.extend(versions::pgbackrest(site.cluster, true, &[]));
+    needed.extend(versions::pgbackrest(site.cluster, true, Vec::new()));
     jobs.part("start.sh", "patroni/kubernetes/start.sh.tera", &Start { versions: needed });
     let login = Login::new(site.cluster, &site.bin(), RUN, spec.ports.postgres);
     jobs.part("login.sh", Login::TEMPLATE, &login);

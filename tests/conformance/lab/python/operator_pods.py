@@ -32,7 +32,9 @@ def installed():
 
 
 def is_operated(pod):
-    return "cnpg.io/cluster" in pod["metadata"].get("labels", {})
+    """Whether the pod runs one of the project's images."""
+    labels = pod["metadata"].get("labels", {})
+    return "cnpg.io/cluster" in labels or labels.get("app.kubernetes.io/name") == "test-restore"
 
 
 def has_socket(directory):

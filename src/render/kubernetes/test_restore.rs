@@ -1,0 +1,27 @@
+//! The labels of the pods of a test restore under CloudNativePG.
+
+use super::common::{self, Identity, Labels};
+use crate::blueprint::cloudnative::{CLUSTER_LABEL, verified};
+use crate::blueprint::{Blueprint, Postgres};
+use crate::plan::Kind;
+
+/// The component and name in the labels of the job.
+pub(crate) const JOB: (&str, &str) = (common::BACKUP.0, "test-restore");
+
+/// The labels of a peer's pods, if the peer is the job or the copy of a test restore.
+pub(super) fn selector(blueprint: &Blueprint, kind: Kind, object: &str) -> Option<Labels> {
+    let cluster = blueprint.postgres(object.split_once('-')?.1).filter(|cluster| cluster.is_operated())?;
+    match kind {
+        Kind::Job if object == cluster.object() => Some(job_selector(blueprint, cluster)),
+        Kind::Member if object == verified(&cluster.name) => Some(copy_selector(cluster)),
+        _ => None,
+    }
+}
+
+pub(crate) fn job_selector(blueprint: &Blueprint, cluster: &Postgres) -> Labels {
+    common::selector(blueprint, Identity::store(JOB.0, JOB.1, &cluster.object()))
+}
+
+pub(crate) fn copy_selector(cluster: &Postgres) -> Labels {
+    Labels::from([(CLUSTER_LABEL.to_owned(), verified(&cluster.name))])
+}
