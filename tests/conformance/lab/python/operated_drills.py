@@ -14,7 +14,7 @@ from postgres import Failure, wait
 from regions import PATIENCE, POSTGRES, SYSTEM
 
 COPY = "verified-main"
-VERIFIED = ONE_REGION + f"""monitoring: {{exporters: {{pushgateway: "{PUSHGATEWAY}"}}}}
+VERIFIED = ONE_REGION + f"""monitoring: {{prometheus: {{flavour: files}}, exporters: {{pushgateway: "{PUSHGATEWAY}"}}}}
 postgres:
   main:
     crossRegion: null
