@@ -2,6 +2,7 @@
 import json
 import re
 import shlex
+import subprocess
 import time
 import urllib.parse
 import urllib.request
@@ -10,6 +11,7 @@ from boards import Boards
 from on_call import HEAD, PROMETHEUS, PUSHGATEWAY, expect
 from operated_checks import objects, query, targets
 from operated_pages import ONE_REGION
+from pods import tools
 from postgres import Failure, wait
 from regions import PATIENCE, POSTGRES, SYSTEM
 
@@ -33,8 +35,8 @@ postgres:
 WATCHED = "monitoring: {dashboards: true}\n"
 
 
-def fetch(url, method="GET"):
-    with urllib.request.urlopen(urllib.request.Request(url, method=method), timeout=20) as answer:
+def fetch(url):
+    with urllib.request.urlopen(url, timeout=20) as answer:
         return answer.read().decode()
 
 
@@ -85,7 +87,7 @@ def test_restore(me):
     passed, log = run_job(east, "idle")
     expect(passed and log.count(" holds") == 2, "an idle database is restored to a random moment", log)
     wait("the copy and its volume are gone", PATIENCE, is_gone)
-    report = reported()
+    report, first = reported(), re.search("the moment is (.*)", log)[1]
     expect(len(report) == 3, "the Pushgateway has the success, the drill and its duration", report)
     after = archived()
     expect(before <= after and all("/east/wals/00000001" in key for key in after - before), "the archive only gained the primary's WAL", before ^ after)
@@ -99,11 +101,13 @@ def test_restore(me):
     east.sql("DROP TABLE wrong")
     segment = east.sql("SELECT pg_walfile_name(pg_switch_wal())")
     key, = wait("a segment is archived", PATIENCE, lambda: [key for key in archived() if segment in key])
-    fetch(f"http://127.0.0.1:5000/lab-backups/{key}", "DELETE")
+    login = {"AWS_ACCESS_KEY_ID": me.lab.password("store", "id"), "AWS_SECRET_ACCESS_KEY": me.lab.password("store", "secret")}
+    subprocess.run([tools() / "aws", "--endpoint-url=http://127.0.0.1:5000", "--region=ca-central-1", "s3", "rm", f"s3://lab-backups/{key}"],
+                   env={**login, "HOME": str(me.home), "AWS_EC2_METADATA_DISABLED": "true"}, check=True)
     passed, log = run_job(east, "gap", present_moment())
     expect(not passed and "have the cause in their logs" in log and not is_gone(), "a gap fails the test, and the copy stays", log)
     expect(reported() == report, "the failed tests reported nothing")
-    passed, log = run_job(east, "again", re.search("the moment is (.*)", east.kubelet.log(next(p for p in east.nodes.pods if p.startswith("idle"))))[1])
+    passed, log = run_job(east, "again", first)
     expect(passed and "deleting the copy of an earlier run" in log, "the next run replaces that copy, and stops at its moment", log)
 
 
