@@ -146,8 +146,13 @@ impl Block {
         Self::labelled("variable", &[name]).set("description", description).set("type", Expr::code(kind))
     }
 
-    /// An input variable that holds a secret.
+    /// A secret input variable that no plan or state holds. Terraform accepts it only in write-only arguments.
     pub fn secret(name: &str, description: &str) -> Self {
+        Self::stored_secret(name, description).set("ephemeral", true)
+    }
+
+    /// A secret input variable for an argument without a write-only form. Plans and the state hold its value.
+    pub(crate) fn stored_secret(name: &str, description: &str) -> Self {
         Self::variable(name, "string", description).set("sensitive", true)
     }
 

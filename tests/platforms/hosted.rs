@@ -60,7 +60,7 @@ fn terraform_adopts_the_projects_and_cannot_destroy_them() {
     has(
         &shell,
         "global/terraform/vercel.tf",
-        &["prevent_destroy = true", "value_wo = var.postgres_main_url", "[\"dub1\"]"],
+        &["prevent_destroy = true", "value_wo = var.postgres_main_url", "function_default_regions, \"dub1\")"],
     );
     has(&shell, "global/terraform/switches.tf", &["key = \"EDGE_CONFIG\""]);
 }

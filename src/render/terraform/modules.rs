@@ -31,6 +31,7 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
             }
             blocks.push(call);
             root.add("modules", TITLE, &path!["platform", "modules", name], blocks);
+            root.stores_secret("any secret that your own modules store");
             root.note(format!(
                 "Your modules use the default providers, so set their region to `{}` in your own file. Each call has a `count`: refer to it as `module.NAME[0]`.",
                 region.aws_region()

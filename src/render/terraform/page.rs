@@ -22,6 +22,7 @@ struct Readme<'a> {
     files: Vec<Listed<'a>>,
     variables: Vec<Variable<'a>>,
     notes: &'a [String],
+    stored_secrets: Vec<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -59,6 +60,7 @@ pub(super) fn files(blueprint: &Blueprint, root: &Root, jobs: &mut Jobs<'_>) {
         files: root.files.iter().map(|(name, part)| Listed { name, title: &part.title }).collect(),
         variables: root.blocks().filter(|block| block.kind == "variable").filter_map(variable).collect(),
         notes: &root.notes,
+        stored_secrets: root.stored_secrets.iter().copied().collect(),
     };
     jobs.push(file("README.md", ArtifactKind::Markdown, "terraform/README.md.tera", vec![path!["metadata"]]), &readme);
 }

@@ -32,6 +32,8 @@ pub struct Root {
     pub files: BTreeMap<String, File>,
     /// What people must know or do before they apply it, in Markdown. Each is a paragraph.
     pub notes: Vec<String>,
+    /// The secrets that providers write into the state, and so into every saved plan.
+    pub(super) stored_secrets: BTreeSet<&'static str>,
 }
 
 /// One file of a root module.
@@ -89,6 +91,12 @@ impl Root {
         if !self.notes.contains(&note) {
             self.notes.push(note);
         }
+    }
+
+    /// Records a secret that no write-only argument keeps out of the state. The README then saves no plan.
+    pub(super) fn stores_secret(&mut self, description: &'static str) {
+        self.stored_secrets.insert(description);
+        self.note(format!("The state holds {description}. Encrypt it, and let only operators read it."));
     }
 
     /// All its blocks.

@@ -51,7 +51,7 @@ pub(super) fn add(site: &mut Site<'_>, cluster: &Postgres) {
         block = block
             .set("database_name", &cluster.database)
             .set("master_username", "postgres")
-            .set("master_password_wo", site.password("the password of the administrator postgres."))
+            .set("master_password_wo", site.password(Block::secret, "the password of the administrator postgres."))
             .set("master_password_wo_version", 1);
     }
     let mut ignored =
@@ -61,6 +61,7 @@ pub(super) fn add(site: &mut Site<'_>, cluster: &Postgres) {
         ignored.extend(["global_cluster_identifier", "replication_source_identifier", "engine_version"]);
     }
     let block = block
+        .set("apply_immediately", site.apply_immediately())
         .set("port", site.store.port())
         .set("db_subnet_group_name", subnets.clone())
         .set("vpc_security_group_ids", groups)
@@ -82,6 +83,7 @@ pub(super) fn add(site: &mut Site<'_>, cluster: &Postgres) {
         .set("engine", ENGINE)
         .set("instance_class", site.class)
         .set("db_subnet_group_name", subnets)
+        .set("apply_immediately", site.apply_immediately())
         .set("publicly_accessible", false)
         .set("auto_minor_version_upgrade", !site.store.is_replicated())
         .nest(Block::new("lifecycle").set("ignore_changes", Expr::list([Expr::code("identifier")])));

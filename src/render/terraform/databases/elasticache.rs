@@ -54,8 +54,11 @@ pub(super) fn add(site: &mut Site<'_>, redis: &Redis) {
             .set("at_rest_encryption_enabled", true)
             .set("transit_encryption_enabled", redis.spec.tls.is_some())
     };
-    let password =
-        redis.spec.auth.enabled.then(|| site.password("the password of the services, 16 to 128 characters."));
+    let password = redis
+        .spec
+        .auth
+        .enabled
+        .then(|| site.password(Block::stored_secret, "the password of the services, 16 to 128 characters."));
     let inherited = INHERITED.into_iter().filter(|_| site.store.is_replicated());
     let group = group
         .maybe("replicas_per_node_group", is_cluster.then_some(replicas))
@@ -63,6 +66,7 @@ pub(super) fn add(site: &mut Site<'_>, redis: &Redis) {
         // A cluster must have it, even without replicas.
         .set("automatic_failover_enabled", replicas > 0 || is_cluster)
         .set("multi_az_enabled", replicas > 0)
+        .set("apply_immediately", site.apply_immediately())
         .set("port", site.store.port())
         .set("subnet_group_name", subnets)
         .set("security_group_ids", groups)

@@ -38,6 +38,9 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
             }
             let (root, title) = (roots.of(&region.name), format!("{} at {}.", store.item(), store.vendor.offer().name));
             notes(&site).into_iter().for_each(|note| root.note(note));
+            if matches!(store.engine, Engine::Redis(own) if own.auth.enabled) {
+                root.stores_secret("the password of ElastiCache");
+            }
             root.add(&store.object(), &title, &store.at(), site.blocks);
         }
     }
@@ -52,10 +55,11 @@ fn notes(site: &Site<'_>) -> Vec<&'static str> {
     } else if matches!(site.store.engine, Engine::Postgres(_)) {
         notes.push("PostgreSQL starts with the administrator `postgres` alone. Create the services' role as \"First start\" on the store's page in `runbooks/` says. Terraform sets that administrator's password only once.");
     }
-    if matches!(site.store.engine, Engine::Redis(own) if own.auth.enabled) {
-        notes
-            .push("ElastiCache has no write-only argument for its password, so the state holds it. Encrypt the state.");
-    }
+    notes.push(
+        "Changes take effect during the apply, together with those that are pending at AWS. A new class or version \
+         interrupts the store. With `apply_immediately = false`, AWS waits for its weekly maintenance window: until \
+         then, a standby that `hagen assess` counts may not exist.",
+    );
     if site.store.is_replicated() {
         notes.push("Terraform never promotes a copy. After a promotion, follow \"The way back\" on the store's page in `runbooks/` before you apply.");
     }
@@ -79,9 +83,15 @@ impl Site<'_> {
         self.declare(Block::variable(&format!("{}_{end}", self.name), kind, &about))
     }
 
-    fn password(&mut self, what: &str) -> Expr {
+    fn password(&mut self, variable: fn(&str, &str) -> Block, what: &str) -> Expr {
         let about = format!("{}: {what}", self.store.item());
-        self.declare(Block::secret(&format!("{}_password", self.name), &about))
+        self.declare(variable(&format!("{}_password", self.name), &about))
+    }
+
+    /// By default the provider reports success and leaves the change to the next maintenance window.
+    fn apply_immediately(&mut self) -> Expr {
+        let about = "Whether AWS changes the stores now. With false it waits for their maintenance window.";
+        self.declare(Block::variable("apply_immediately", "bool", about).set("default", true))
     }
 
     fn output(&mut self, end: &str, value: Expr, what: &str) {

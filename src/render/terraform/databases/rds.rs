@@ -2,6 +2,7 @@
 
 use super::{Site, guard};
 use crate::blueprint::Postgres;
+use crate::render::hcl::Block;
 
 /// The largest volume, in GiB (F-MS-140).
 const LARGEST: u64 = 65_536;
@@ -19,12 +20,13 @@ pub(super) fn add(site: &mut Site<'_>, cluster: &Postgres) {
             .set("engine_version", cluster.spec.version.to_string())
             .set("db_name", &cluster.database)
             .set("username", "postgres")
-            .set("password_wo", site.password("the password of the administrator postgres."))
+            .set("password_wo", site.password(Block::secret, "the password of the administrator postgres."))
             .set("password_wo_version", 1)
     };
     // Replicas have backups of their own only from PostgreSQL 14 on.
     let days = site.store.retention_days().filter(|_| !site.is_copy() || cluster.spec.version >= 14);
     let instance = instance
+        .set("apply_immediately", site.apply_immediately())
         .set("port", site.store.port())
         .set("multi_az", site.store.standbys() > 0)
         .set("db_subnet_group_name", subnets)

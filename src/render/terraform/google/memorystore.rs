@@ -77,9 +77,6 @@ impl Instance<'_> {
             .set("deletion_policy", "ABANDON");
         let known = Secret { id: scope.attribute(&secret, "secret_id"), version: scope.attribute(&version, "version") };
         root.add("memorystore", TITLE, &path!["redis", &self.store.name], [secret, version]);
-        root.note(
-            "Memorystore chooses its password, and Terraform keeps it in the state. Let only operators read the state.",
-        );
         known
     }
 }
@@ -113,6 +110,9 @@ pub fn add<'a>(scope: Scope<'a>, site: &Site<'_>, stored: &Stored<'a>, root: &mu
     let address = Expr::call("one", [Expr::code(format!("{}[*].host", block.address()))]);
     let output = Block::output(&format!("redis_{}_host", store.name), address, "The address of this instance.");
     root.add("memorystore", TITLE, &at, [block.clone(), output]);
+    if spec.auth.enabled {
+        root.stores_secret("the password that Memorystore chooses");
+    }
     let instance = Instance { scope, store, region: region.clone(), block };
     if let Some(export) = buckets::export(scope.blueprint, store) {
         let title = "Cloud Scheduler exports each instance to one file. The bucket keeps the former versions.";

@@ -58,8 +58,14 @@ fn channels(scope: Scope<'_>, root: &mut Root) -> Channels {
         let key = Block::labelled("data", &["google_secret_manager_secret_version", "pagerduty"])
             .set("project", scope.project)
             .set("secret", &id);
-        let block = channel("pagerduty", name.as_str()).nest(Block::new("sensitive_labels").set("service_key", key.attribute("secret_data")));
-        root.note(format!("Store PagerDuty's integration key first, without a line break: `gcloud secrets create {id} --project={} --replication-policy=automatic --data-file=FILE`. Terraform keeps it in the state.", scope.project));
+        let block = channel("pagerduty", name.as_str())
+            .nest(Block::new("sensitive_labels").set("service_key", key.attribute("secret_data")));
+        root.note(format!(
+            "Store PagerDuty's integration key first, without a line break: `gcloud secrets create {id} \
+             --project={} --replication-policy=automatic --data-file=FILE`.",
+            scope.project
+        ));
+        root.stores_secret("PagerDuty's integration key");
         root.add("monitoring", TITLE, &at, [key, block.clone()]);
         Some(block.attribute("id"))
     });

@@ -15,17 +15,16 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
 }
 
 /// The input variable for a secret of the blueprint.
-fn secret(reference: &SecretRef) -> Block {
+fn secret(declare: fn(&str, &str) -> Block, reference: &SecretRef) -> Block {
     let description = format!("The key {} of the secret {}.", reference.key, reference.secret);
-    Block::secret(&variable(reference).to_ascii_lowercase(), &description)
+    declare(&variable(reference).to_ascii_lowercase(), &description)
 }
 
 fn import(resource: &Block, id: impl Into<Expr>) -> Block {
     Block::new("import").set("to", resource.reference()).set("id", id)
 }
 
-/// Keeps a project from being destroyed, and leaves these arguments to its dashboard.
-fn protected(ignored: &[&str]) -> Block {
-    let ignored = Expr::list(ignored.iter().map(|name| Expr::code(*name)));
-    Block::new("lifecycle").set("prevent_destroy", true).set("ignore_changes", ignored)
+/// Leaves these arguments as the dashboard has them.
+fn ignoring(arguments: &[&str]) -> Block {
+    Block::new("lifecycle").set("ignore_changes", Expr::list(arguments.iter().map(|name| Expr::code(*name))))
 }

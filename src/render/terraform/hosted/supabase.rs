@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{import, protected, secret};
+use super::{ignoring, import, secret};
 use crate::blueprint::Blueprint;
 use crate::path;
 use crate::plan::hosted::{Value, home, variables};
@@ -14,21 +14,26 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
     let (root, origin) = (roots.of(home(blueprint, spec)), path!["platform", "supabase"]);
     let database = blueprint.supabase_database().map(|cluster| &cluster.spec);
     let organization = Block::variable("supabase_organization", "string", "The slug of the project's organization.");
-    let password =
-        Block::secret("supabase_password", "The password of the role postgres. An import does not change it.");
     let project = Block::resource("supabase_project", "main")
         .about("Deleting a project also deletes its backups.")
         .set("organization_id", organization.reference())
         .set("name", &blueprint.name)
         .set("region", &spec.region)
-        .set("database_password", password.reference())
-        .nest(protected(&["name", "database_password"]));
+        .why("The provider demands a value, which is never sent while ignore_changes names it. It is no password.")
+        .set("database_password", Expr::code("sha256(plantimestamp())"))
+        .nest(ignoring(&["name", "database_password"]).set("prevent_destroy", true));
     let id = project.attribute("id");
     let settings = database.filter(|it| it.tls.is_some()).map(|_| {
-        root.note("The settings make Supabase refuse connections without TLS. Check your clients first.");
-        Block::resource("supabase_settings", "main").set("project_ref", id.clone()).set("ssl_enforcement", true)
+        root.note(
+            "**The first apply restarts the database**, because `tls` turns on Supabase's SSL enforcement (F-MS-166). \
+             Apply it at an announced time. Supabase then refuses connections without TLS, so check your clients.",
+        );
+        Block::resource("supabase_settings", "main")
+            .set("project_ref", id.clone())
+            .why("Setting or changing this restarts the database.")
+            .set("ssl_enforcement", true)
     });
-    let blocks = [organization, password, import(&project, &spec.project), project].into_iter().chain(settings);
+    let blocks = [organization, import(&project, &spec.project), project].into_iter().chain(settings);
     root.add("supabase", "The Supabase project.", &origin, blocks);
     root.note(
         "The Supabase provider reads `SUPABASE_ACCESS_TOKEN`. The first apply imports the project, and Terraform refuses to destroy it. \
@@ -58,16 +63,19 @@ fn functions(blueprint: &Blueprint, project: &Expr, root: &mut Root) {
             let value = match value {
                 Value::Plain(text) => text.into(),
                 Value::Secret(reference) => {
-                    root.add("functions", TITLE, &origin, [secret(&reference)]);
-                    root.note("The provider keeps the functions' secrets in the state, so encrypt the state.");
-                    secret(&reference).reference()
+                    let input = secret(Block::stored_secret, &reference);
+                    root.add("functions", TITLE, &origin, [input.clone()]);
+                    root.stores_secret("the secrets of the edge functions");
+                    input.reference()
                 }
             };
             shared.insert(name, value);
         }
         root.note(
-            "Terraform uploads only the entry file of a function, and cannot turn off Supabase's check of the JWT. If a function \
-             imports local files, add `static_files` in an override file, or deploy it with the Supabase CLI.",
+            "**The first apply deploys each function over the one that runs.** Terraform uploads only its entry file, \
+             and cannot keep Supabase's check of the JWT off. If a function imports local files, add `static_files` \
+             in an override file. If it takes calls without a JWT, set its `count` to 0 there before the first apply, \
+             and deploy it with the Supabase CLI.",
         );
     }
     if !shared.is_empty() {

@@ -1,6 +1,6 @@
 //! The Vercel project, its variables, its domain and its Edge Config.
 
-use super::{import, protected, secret};
+use super::{ignoring, import, secret};
 use crate::blueprint::hosted::TRANSACTION_PORT;
 use crate::blueprint::{Blueprint, NeedTarget, Service};
 use crate::path;
@@ -42,24 +42,28 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
     let (root, origin) = (roots.of(GLOBAL), path!["services", &service.name]);
     let existing = Block::variable("vercel_project_id", "string", "The id of the project, from its settings: prj_….");
     let region = REGIONS.iter().find(|(aws, _)| *aws == home(blueprint, service)).map(|(_, region)| *region);
-    let mut ignored = vec!["framework", "git_repository", "root_directory", "build_command", "install_command"];
-    ignored.extend(["dev_command", "ignore_command", "output_directory"]);
-    ignored.extend(["password_protection", "trusted_ips", "vercel_authentication"]);
-    if region.is_none() {
-        ignored.push("resource_config");
-        root.note("hagen knows no Vercel region beside your data. Choose the functions' region in the dashboard.");
-    }
+    let lifecycle = Block::new("lifecycle")
+        .set("prevent_destroy", true)
+        .why("An update sends every setting, and resets those that the provider cannot read back (F-MS-167).")
+        .set("ignore_changes", Expr::code("all"));
     let project = Block::resource("vercel_project", "main")
-        .about("The repository, the build and the protection of deployments stay as the dashboard has them.")
+        .about("All settings stay as the dashboard has them.")
         .set("name", spec.project.as_str())
-        .maybe("resource_config", region.map(|it| Expr::object([("function_default_regions", Expr::list([it]))])))
-        .nest(protected(&ignored));
+        .nest(lifecycle);
     let id = project.attribute("id");
-    let domain = service
-        .host
-        .as_ref()
-        .map(|host| Block::resource("vercel_project_domain", "main").set("project_id", id.clone()).set("domain", host));
-    let blocks = [import(&project, existing.reference()), existing, project].into_iter().chain(domain);
+    let domain = service.host.as_ref().map(|host| {
+        Block::resource("vercel_project_domain", "main")
+            .set("project_id", id.clone())
+            .set("domain", host)
+            .nest(ignoring(&["custom_environment_id", "git_branch", "redirect", "redirect_status_code", "team_id"]))
+    });
+    root.note(region.map_or_else(
+        || "hagen knows no Vercel region beside your data. Choose the functions' region in the dashboard.".to_owned(),
+        |it| format!("Choose `{it}`, beside your data, as the functions' region in the dashboard."),
+    ));
+    root.stores_secret("the URLs of Vercel's deploy hooks");
+    let check = region.map(|region| region_check(&project, region));
+    let blocks = [import(&project, existing.reference()), existing, project].into_iter().chain(check).chain(domain);
     root.add("vercel", TITLE, &path!["platform", "vercel"], blocks);
     root.note(format!(
         "The Vercel provider reads `VERCEL_API_TOKEN`; set its `team` to `{}`. The first apply imports the project, and Terraform refuses \
@@ -79,13 +83,12 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
     let version =
         Block::variable("secrets_version", "number", "Raise it to send changed secrets to Vercel.").set("default", 1);
     for (name, value) in variables(blueprint, service) {
-        let variable = production(&name, &id);
         let blocks = match value {
-            Value::Plain(text) => vec![variable.set("sensitive", false).set("value", text)],
+            Value::Plain(text) => vec![production(&name, &id, false, [("value", text.into())])],
             Value::Secret(reference) => {
-                let input = secret(&reference);
-                let variable = variable.set("sensitive", true).set("value_wo", input.reference());
-                vec![variable.set("value_wo_version", version.reference()), input, version.clone()]
+                let input = secret(Block::secret, &reference);
+                let value = [("value_wo", input.reference()), ("value_wo_version", version.reference())];
+                vec![production(&name, &id, true, value), input, version.clone()]
             }
         };
         root.add("vercel", TITLE, &origin, blocks);
@@ -95,11 +98,40 @@ pub(super) fn add(blueprint: &Blueprint, roots: &mut Roots) {
     }
 }
 
-fn production(name: &str, project: &Expr) -> Block {
-    Block::resource("vercel_project_environment_variable", &name.to_ascii_lowercase())
+fn condition(kind: &str, code: &str, message: &str) -> Block {
+    Block::new(kind).set("condition", Expr::code(code)).set("error_message", message)
+}
+
+/// Makes each plan warn while the functions run far from the data.
+fn region_check(project: &Block, region: &str) -> Block {
+    let regions = format!("{}.resource_config.function_default_regions", project.address());
+    let message =
+        format!("The functions do not run in {region}, beside the data. Choose it under Settings, Functions.");
+    let code = format!("try(contains({regions}, \"{region}\"), true)");
+    Block::labelled("check", &["function_region"]).nest(condition("assert", &code, &message))
+}
+
+/// A production variable. An imported one may serve previews too, which must neither lose it nor get the new value.
+fn production<const N: usize>(name: &str, project: &Expr, is_secret: bool, value: [(&str, Expr); N]) -> Block {
+    let unshared = condition(
+        "postcondition",
+        "self.target == toset([\"production\"])",
+        "Other environments share this variable. Give them one of their own in the dashboard first.",
+    );
+    let hidden = condition(
+        "postcondition",
+        "self.sensitive",
+        "This secret is not a sensitive variable. Once only production uses it, apply with -replace and its address.",
+    );
+    // A change of `sensitive` would replace the variable, and so pass the first condition.
+    let lifecycle = ignoring(&["comment", "custom_environment_ids", "git_branch", "sensitive", "target", "team_id"]);
+    let variable = Block::resource("vercel_project_environment_variable", &name.to_ascii_lowercase())
         .set("project_id", project.clone())
         .set("key", name)
         .set("target", Expr::list(["production"]))
+        .set("sensitive", is_secret);
+    let variable = value.into_iter().fold(variable, |block, (argument, value)| block.set(argument, value));
+    variable.nest(lifecycle.nest(unshared).nest_all(is_secret.then_some(hidden)))
 }
 
 fn edge_config(project: &Expr, root: &mut Root) {
@@ -110,10 +142,10 @@ fn edge_config(project: &Expr, root: &mut Root) {
     let token = Block::resource("vercel_edge_config_token", "switches")
         .set("edge_config_id", config.attribute("id"))
         .set("label", "production");
-    let variable =
-        production("EDGE_CONFIG", project).set("sensitive", true).set("value", token.attribute("connection_string"));
+    let variable = production("EDGE_CONFIG", project, true, [("value", token.attribute("connection_string"))]);
     let output = Block::output("edge_config_id", config.attribute("id"), "The id for the commands of the switches.");
     let title = "The Edge Config that holds the switches. It works while the database is down.";
     root.add("switches", title, &path!["switches"], [config, token, variable, output]);
-    root.note("The service reads its switches through `EDGE_CONFIG`. It must treat a missing item as off. The state holds that token.");
+    root.note("The service reads its switches through `EDGE_CONFIG`. It must treat a missing item as off.");
+    root.stores_secret("the token of the Edge Config");
 }

@@ -14,6 +14,7 @@ SAMPLES = [
     (r"kms", "arn:aws:kms:us-east-1:123456789012:key/11111111-2222-3333-4444-555555555555"),
     (r"(topic|actions?)(_arns?)?$", "arn:aws:sns:us-east-1:123456789012:sample"),
     (r"arns?$", "arn:aws:iam::123456789012:role/sample"),
+    (r"_source$", "arn:aws:rds:us-east-1:123456789012:db:sample"),
     (r"account(_id)?$", "123456789012"),
     (r"cidr|range", "10.0.0.0/16"),
     (r"url$|issuer", "https://sample.example.com/path"),

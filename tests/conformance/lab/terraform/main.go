@@ -110,7 +110,7 @@ func (s schema) proto() *tfprotov6.Schema {
 	return &tfprotov6.Schema{Version: s.Version, Block: s.Block.proto()}
 }
 
-// What is not written here is never called by validate and by test with a mock_provider; a call would end the program, and be seen.
+// What is not written here is never called by validate, test and plan; a call would end the program, and be seen.
 type server struct {
 	tfprotov6.ProviderServer
 	schema *tfprotov6.GetProviderSchemaResponse
