@@ -39,6 +39,11 @@ struct To {
     from_environment: Vec<Variable>,
     encrypted: bool,
     prune: bool,
+    /// Whether it has an `endpoint`, and so may lack what only AWS has.
+    compatible: bool,
+    locked: bool,
+    kms: bool,
+    tools: Vec<&'static str>,
 }
 
 /// A variable of a destination's client.
@@ -152,7 +157,27 @@ fn to_of(place: &Place<'_>, number: usize, name: &str, destination: &Destination
         from_environment,
         encrypted: destination.encryption == Encryption::Aes256Cbc,
         prune: destination.immutable.is_none(),
+        compatible: destination.endpoint.is_some(),
+        tools: tools(destination),
+        locked: destination.immutable.is_some(),
+        kms: destination.encryption == Encryption::Kms,
     }
+}
+
+/// The programs that an upload needs: the oldest version, and the command that prints the installed one.
+fn tools(destination: &Destination) -> Vec<&'static str> {
+    let client = match destination.kind {
+        // Web identities and the regional STS.
+        DestinationKind::S3 => Some("1.17 aws --version"),
+        // `--overwrite`.
+        DestinationKind::AzureBlob => Some("2.34 az version"),
+        // `gcloud storage`.
+        DestinationKind::Gcs => Some("400 gcloud version"),
+        DestinationKind::Directory => None,
+    };
+    // `-pbkdf2`.
+    let cipher = (destination.encryption == Encryption::Aes256Cbc).then_some("1.1.1 openssl version");
+    client.into_iter().chain(cipher).collect()
 }
 
 /// The directories that the script writes to.
