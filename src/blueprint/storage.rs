@@ -49,6 +49,53 @@ pub fn provider_region<'a>(blueprint: &'a Blueprint, name: &'a str) -> &'a str {
     blueprint.region(name).map_or(name, Region::aws_region)
 }
 
+/// The service that copies a bucket to another region.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Replicator {
+    S3,
+    CloudStorage,
+    Other,
+}
+
+/// An entry of `storage` or `backup` that its provider copies to another region.
+pub(crate) struct ReplicatedBucket<'a> {
+    pub origin: Path,
+    pub replicator: Replicator,
+    pub name: &'a str,
+    pub region: Option<&'a str>,
+    /// `None` in a multi-region of Cloud Storage.
+    pub replica_region: Option<&'a str>,
+}
+
+pub(crate) fn replicated_buckets(spec: &raw::Blueprint) -> impl Iterator<Item = ReplicatedBucket<'_>> {
+    let data = spec.storage.iter().map(|(name, it)| ReplicatedBucket {
+        origin: path!["storage", name],
+        replicator: match it.kind {
+            raw::ObjectStorageKind::S3 => Replicator::S3,
+            raw::ObjectStorageKind::Gcs => Replicator::CloudStorage,
+            raw::ObjectStorageKind::Supabase => Replicator::Other,
+        },
+        name: it.bucket_of(name.as_str()),
+        region: it.region.as_deref(),
+        replica_region: it.replicate_to.as_deref(),
+    });
+    let backups = spec.backup.iter().map(|(name, it)| ReplicatedBucket {
+        origin: path!["backup", name],
+        replicator: match (it.kind, &it.endpoint) {
+            (raw::DestinationKind::S3, None) => Replicator::S3,
+            (raw::DestinationKind::Gcs, None) => Replicator::CloudStorage,
+            (raw::DestinationKind::AzureBlob | raw::DestinationKind::Directory, _) | (_, Some(_)) => Replicator::Other,
+        },
+        name: it.bucket.as_deref().unwrap_or(name.as_str()),
+        region: it.region.as_deref(),
+        replica_region: it.replicate_to.as_deref(),
+    });
+    data.chain(backups).filter(|it| {
+        let is_multi_region = it.region.is_some_and(|region| !is_cloud_region(region));
+        it.replica_region.is_some() || (it.replicator == Replicator::CloudStorage && is_multi_region)
+    })
+}
+
 /// The reserve regions.
 pub fn reserves(spec: &raw::Blueprint) -> Vec<Region> {
     spec.reserve_regions.iter().map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect()

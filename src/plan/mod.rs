@@ -13,6 +13,7 @@ pub(crate) mod chaos;
 pub(crate) mod claims;
 pub(crate) mod cloudnative;
 pub(crate) mod connections;
+pub(crate) mod coverage;
 pub(crate) mod edge;
 pub(crate) mod exports;
 pub(crate) mod google;

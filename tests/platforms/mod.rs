@@ -2,6 +2,7 @@
 
 mod aws;
 mod cloudnative;
+mod copies;
 mod google;
 mod hosted;
 mod operator;
@@ -10,3 +11,4 @@ mod providers;
 mod standby_limits;
 mod strategies;
 mod switches;
+mod vendors;

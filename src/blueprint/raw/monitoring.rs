@@ -195,7 +195,7 @@ pub struct Exporters {
     #[schemars(regex(pattern = super::text::HOST_PORT))]
     #[schemars(extend("examples" = ["pushgateway.monitoring:9091"]))]
     pub pushgateway: Option<String>,
-    /// The address of each region's cloudwatch_exporter, for the alerts of RDS, Aurora, ElastiCache and MemoryDB.
+    /// The address of each region's cloudwatch_exporter, for the alerts of RDS, Aurora, ElastiCache, MemoryDB and S3.
     /// hagen renders its configuration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::HOST_PORT))]

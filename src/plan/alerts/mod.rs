@@ -5,6 +5,7 @@
 
 mod backup;
 pub(crate) mod batch;
+pub(crate) mod buckets;
 mod certificates;
 pub(crate) mod cloudnative;
 mod compliance;
@@ -117,8 +118,8 @@ fn made(context: Context<'_>, topics: &'static [Make]) -> impl Iterator<Item = T
 }
 
 /// The topics that do not grow with the number of services. Only these name a data store.
-fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
-    const TOPICS: [Make; 14] = [
+pub(super) fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
+    const TOPICS: [Make; 15] = [
         |context| {
             plain(
                 "postgres",
@@ -150,6 +151,7 @@ fn other_topics(context: Context<'_>) -> impl Iterator<Item = Topic> {
                 ([alerts, restore::patroni_alerts(context), operated.0].concat(), [remarks, operated.1].concat()),
             )
         },
+        |context| plain("buckets", "Replication of buckets", buckets::alerts(context)),
         |context| remarked("own-backups", "Your own dumps and copies", exports::alerts(context)),
         |context| remarked("supabase", "Supabase and Vercel", supabase::alerts(context)),
         |context| remarked("dns", "Public hosts and the regions behind them", dns::alerts(context)),

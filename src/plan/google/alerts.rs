@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{buckets, hosts, metrics};
 use crate::blueprint::raw::{Contact, Name, Operations, Severity};
+use crate::blueprint::storage::{Replicator, replicated_buckets};
 use crate::blueprint::units::{Duration, exact_decimal};
 use crate::blueprint::{Blueprint, Redis, Service, google};
 use crate::document::Path;
@@ -41,6 +42,10 @@ kinds! {
         "Google renews it earlier than that, so the renewal fails. Check that DNS points only to the load balancer.";
     REGION = "RegionDown", Critical, 2, "A region has reported no instance of a service for 5 minutes, although some must always run.",
         "The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a deleted service.";
+    UNREADY = "RegionUnready", Critical, 2,
+        "More than 40% of a service's instances in a region fail their readiness probe.",
+        "The load balancer leaves such a region if another one is ready. Users may notice nothing, but the \
+         redundancy is gone.";
     REGION_ERRORS = "RegionErrorsHigh", Critical, 5, "More than 5% of a service's requests fail in one region.",
         "If the other regions work, take this one out of the load balancer.";
     FULL = "InstancesNearMaximum", Warning, 10, "A service runs at least 90% of its maximum of instances in a region.",
@@ -51,6 +56,8 @@ kinds! {
         "At 100% it refuses writes. Slow subscribers and exports use that memory too.";
     EXPORT = "RedisExportFailed", Warning, 0, "Cloud Scheduler or Memorystore logs an error for an export.",
         "The newest backup is older than the schedule says.";
+    BUCKET = "BucketReplicationLag", Warning, 5, "Cloud Storage reports that a bucket misses its replication target.",
+        "If one of its regions is lost now, more of the newest objects are lost than planned.";
     SWITCH = "DegradedModeOn", Warning, 5, "The metric of a switch is above 0.",
         "Users get less than the full service until somebody turns the switch off.";
     FALLBACK = "FallbackInUse", Warning, 10, "Calls keep going to a fallback.",
@@ -65,6 +72,7 @@ pub enum Subject {
     Region(String, Box<Subject>),
     Host(String),
     Store(String),
+    Bucket(String),
     Switch(String),
     Counter(String),
 }
@@ -74,9 +82,12 @@ impl Subject {
     pub fn title(&self) -> String {
         match self {
             Self::Region(region, item) => format!("{} in {region}", item.title()),
-            Self::Service(name) | Self::Host(name) | Self::Store(name) | Self::Switch(name) | Self::Counter(name) => {
-                name.clone()
-            }
+            Self::Service(name)
+            | Self::Host(name)
+            | Self::Store(name)
+            | Self::Bucket(name)
+            | Self::Switch(name)
+            | Self::Counter(name) => name.clone(),
         }
     }
 }
@@ -119,6 +130,11 @@ pub fn policies(blueprint: &Blueprint) -> Vec<Policy> {
 pub fn derived(blueprint: &Blueprint) -> Vec<Policy> {
     let mut all: Vec<Policy> = blueprint.cloud_run().flat_map(|service| of_service(blueprint, service)).collect();
     all.extend(blueprint.memorystores().flat_map(|store| of_store(blueprint, store)));
+    for bucket in replicated_buckets(&blueprint.spec).filter(|it| it.replicator == Replicator::CloudStorage) {
+        // The window is long, so that a value that arrives hours late still counts.
+        let query = format!("min(last_over_time({}[6h])) == 0", metrics::meets_rpo(blueprint, bucket.name));
+        all.push(Policy::new(BUCKET, Subject::Bucket(bucket.origin.to_string()), &bucket.origin, query));
+    }
     for host in hosts(blueprint).into_keys() {
         let policy = |kind, query| Policy::new(kind, Subject::Host(host.to_owned()), &path!["edge", "ingress"], query);
         let [passed, days] =
@@ -158,6 +174,12 @@ fn of_service(blueprint: &Blueprint, service: &Service) -> Vec<Policy> {
     let (at, subject) = (path!["services", &service.name], Subject::Service(service.name.clone()));
     let policy = |kind, query| Policy::new(kind, subject.clone(), &at, query);
     let mut all = vec![policy(REGION_ERRORS, format!("{} > 0.05", metrics::regional_errors(blueprint, service)))];
+    if service.spec.probes.readiness.is_some() {
+        // Below 60% of ready instances a region counts as unhealthy (F-MS-06, F-MS-154).
+        let [unready, total] = [",readiness_status=\"UNHEALTHY\"", ""]
+            .map(|status| metrics::cloud_run(blueprint, service, "container_instance_count_with_readiness", status));
+        all.push(policy(UNREADY, format!("sum by (location) ({unready}) / sum by (location) ({total}) > 0.4")));
+    }
     // A fixed number of instances is always at its maximum.
     if u64::from(service.max()) * 9 > u64::from(service.spec.replicas.min) * 10 {
         all.push(policy(FULL, format!("{} >= 0.9 * {}", metrics::instances(blueprint, service), service.max())));

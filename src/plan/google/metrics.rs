@@ -26,6 +26,12 @@ pub fn memorystore(blueprint: &Blueprint, store: &Redis, metric: &str, region: O
     )
 }
 
+/// 1 while a bucket in several regions meets its replication target, and otherwise 0 (F-MS-155).
+pub fn meets_rpo(blueprint: &Blueprint, bucket: &str) -> String {
+    let labels = format!("bucket_name=\"{bucket}\"");
+    series(blueprint, "storage_googleapis_com:replication_meeting_rpo", "gcs_bucket", &labels)
+}
+
 /// A metric of the uptime checks of a host.
 pub fn uptime(blueprint: &Blueprint, host: &str, metric: &str) -> String {
     series(

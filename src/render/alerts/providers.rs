@@ -4,13 +4,22 @@ use serde::Serialize;
 
 use crate::path;
 use crate::plan::alerts::context::Context;
-use crate::plan::alerts::{provider_metrics, providers};
+use crate::plan::alerts::{buckets, provider_metrics, providers};
 use crate::render::{ArtifactKind, File, Jobs};
 
 #[derive(Serialize)]
 struct Config<'a> {
     region: &'a str,
     metrics: Vec<Entry>,
+    replication: Vec<Replication<'a>>,
+}
+
+/// A metric of S3's replication, with the source buckets to read it for.
+#[derive(Serialize)]
+struct Replication<'a> {
+    name: &'static str,
+    statistic: &'static str,
+    buckets: Vec<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -40,9 +49,17 @@ pub(super) fn config(context: &Context<'_>, jobs: &mut Jobs<'_>) {
             }
         }
     }
-    if !metrics.is_empty() {
+    let mut replication = Vec::new();
+    for metric in buckets::Metric::ALL {
+        let ((name, statistic), watched) = (metric.source(), metric.buckets(context));
+        if !watched.is_empty() {
+            replication.push(Replication { name, statistic, buckets: watched.iter().map(|it| it.name).collect() });
+            origins.extend(watched.into_iter().map(|bucket| bucket.origin));
+        }
+    }
+    if !metrics.is_empty() || !replication.is_empty() {
         let (path, template) = (format!("{}/alerts/cloudwatch.yml", region.name), "alerts/cloudwatch.yaml.tera");
         let file = File { path, kind: ArtifactKind::CloudwatchExporter, region: Some(region), template, origins };
-        jobs.push(file, &Config { region: region.aws_region(), metrics });
+        jobs.push(file, &Config { region: region.aws_region(), metrics, replication });
     }
 }

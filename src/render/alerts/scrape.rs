@@ -16,7 +16,7 @@ use crate::plan::alerts::context::{
 };
 use crate::plan::alerts::probes::{Probe, encrypted, probes};
 use crate::plan::alerts::promql::{Labels, labels};
-use crate::plan::alerts::{providers, supabase};
+use crate::plan::alerts::{buckets, providers, supabase};
 use crate::plan::hosted::LOGIN;
 
 /// The module of blackbox_exporter that asks a host by HTTP.
@@ -275,7 +275,10 @@ fn provider_jobs(context: &Context<'_>) -> Vec<Job> {
         ),
     ];
     let job = |(is_aws, address, name, comment): (bool, &Option<String>, &str, &'static str)| {
-        providers::watched(context).find(|store| store.vendor.is_aws() == is_aws)?;
+        let has_buckets = is_aws && buckets::Metric::ALL.iter().any(|metric| !metric.buckets(context).is_empty());
+        if !has_buckets && !providers::watched(context).any(|store| store.vendor.is_aws() == is_aws) {
+            return None;
+        }
         let mut job = Job::new(name, comment);
         job.targets.push((address.clone()?, region(context)));
         Some(job)

@@ -36,6 +36,8 @@ struct Readme<'a> {
     dns: bool,
     /// Whether there are dumps or copies of your own.
     backups: bool,
+    /// Whether a page lists the copies with their alerts.
+    copies: bool,
     /// Whether Supabase or Vercel runs a part, and no store is Patroni's.
     hosted: bool,
     dns_in_terraform: bool,
@@ -93,6 +95,7 @@ pub fn readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut Vec<Job>) {
             && !blueprint.postgres.iter().any(|it| it.is_rendered()),
         machines: any("global/machines/"),
         dns: any("global/dns/"),
+        copies: any("runbooks/copies.md"),
         backups: any("global/backups/"),
         hosted: (blueprint.spec.platform.supabase.is_some() || blueprint.spec.platform.vercel.is_some())
             && !blueprint.postgres.iter().any(|cluster| cluster.is_rendered()),

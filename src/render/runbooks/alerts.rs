@@ -93,7 +93,7 @@ fn scenario_of(alert: &str, topic: &str) -> Option<Scenario> {
         ("SupabaseConnectionsHigh", _) => scenario::OVERLOAD,
         ("SupabaseDiskFull", _) => scenario::DISK,
         (_, "supabase") => scenario::SERVICE,
-        (_, "own-backups") => scenario::BACKUPS,
+        (_, "own-backups" | "buckets") => scenario::BACKUPS,
         ("AllRegionsDown", _) => scenario::SERVICE,
         ("KubeStateMetricsAbsent" | "NodeZonesUnknown", _) | (_, "monitoring" | "dead-man" | "global") => {
             scenario::MONITORING

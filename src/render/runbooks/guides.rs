@@ -12,5 +12,6 @@ pub(super) fn all(blueprint: &Blueprint) -> Vec<Guide> {
     guides.extend(super::reserves::guides(blueprint));
     guides.extend(super::providers::guides(blueprint));
     guides.extend(super::storage::guides(blueprint));
+    guides.extend(super::copies::guide(blueprint));
     guides
 }

@@ -4,6 +4,7 @@
 //! leads from an alert to them. The renderers of stores and alerts call this module with what they have already derived.
 
 mod alerts;
+mod copies;
 mod dependencies;
 pub(super) mod google;
 mod guide;
@@ -33,5 +34,6 @@ pub(super) fn jobs(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     reserves::pages(plan.blueprint, jobs);
     providers::pages(plan.blueprint, jobs);
     storage::pages(plan.blueprint, jobs);
+    copies::pages(plan.blueprint, jobs);
     dependencies::pages(plan.blueprint, jobs);
 }

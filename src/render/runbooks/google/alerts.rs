@@ -42,6 +42,7 @@ fn steps(blueprint: &Blueprint, subject: &Subject) -> Vec<(String, String)> {
         }
         Subject::Service(name) => (format!("{name} on Cloud Run"), format!("cloud-run-{name}")),
         Subject::Store(name) => (format!("{name} on Memorystore"), format!("memorystore-{name}")),
+        Subject::Bucket(_) => ("The copies and their alerts".to_owned(), "copies".to_owned()),
         Subject::Host(_) => ("The global load balancer".to_owned(), "google-balancer".to_owned()),
         Subject::Switch(name) => (format!("Switch {name}"), format!("switch-{name}")),
         Subject::Counter(_) => ("The system runs degraded".to_owned(), "degraded".to_owned()),

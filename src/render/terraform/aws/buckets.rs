@@ -121,6 +121,8 @@ fn replication(account: Account<'_>, store: &Store<'_>, replica: Bucket<'_>) -> 
         let within = |block: &str| Block::new(block).set("minutes", 15);
         destination = destination.nest(status("replication_time").nest(within("time")));
         destination = destination.nest(status("metrics").nest(within("event_threshold")));
+    } else {
+        destination = destination.nest(status("metrics").about("Without these, nothing shows that replication fails."));
     }
     rule.nest(destination)
 }

@@ -12,6 +12,9 @@ FAULTS = {
     "none": [],
     "errors": ["ErrorBudgetBurn14x", "ErrorBudgetBurn6x", "ErrorBudgetBurn3x", "RegionErrorsHigh"],
     "silence": ["RegionDown", "RedisDown"],
+    "few unready": [],
+    "unready": ["RegionUnready"],
+    "bucket": ["BucketReplicationLag"],
     "one checker": [],
     "checkers": ["PublicEndpointDown"],
     "certificate": ["CertificateExpiresSoon"],
@@ -42,12 +45,17 @@ def series(out, fault):
             own = {"service_name": argument("name"), "location": argument("location")}
             count = first(r"max_instance_count = (\d+)", block) if fault == "full" else 1
             yield named("run_googleapis_com:container_instance_count", "cloud_run_revision", **own), gauge(count)
+            unready = {"few unready": 2, "unready": 3}.get(fault, 0)
+            for status, count in ("HEALTHY", 5 - unready), ("UNHEALTHY", unready):
+                yield named("run_googleapis_com:container_instance_count_with_readiness", "cloud_run_revision", readiness_status=status, **own), gauge(count)
             for status, values in ("2xx", counter(100)), ("5xx", failed):
                 yield named("run_googleapis_com:request_count", "cloud_run_revision", response_code_class=status, **own), values
         elif kind == "google_compute_backend_service":
             for status, values in (200, counter(100)), (500, failed):
                 yield named("loadbalancing_googleapis_com:https_request_count", "https_lb_rule",
                             backend_target_name=argument("name"), response_code_class=status), values
+        elif kind == "google_storage_bucket":
+            yield named("storage_googleapis_com:replication_meeting_rpo", "gcs_bucket", bucket_name=argument("name")), gauge(int(fault != "bucket"))
         elif kind == "google_redis_instance":
             own = {"region": argument("region"), "instance_id": f"projects/{project}/locations/{argument('region')}/instances/{argument('name')}"}
             yield named("redis_googleapis_com:server_uptime", "redis_instance", **own), "60+60x40"
