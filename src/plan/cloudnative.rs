@@ -2,15 +2,13 @@
 
 use super::builder::Builder;
 use super::component::{Component, Kind, Peer, Traffic};
+use super::egress::{to_api_server, to_pushgateway, to_stores};
 use super::pods;
-use super::traffic::{OfPostgres, flow, to_pushgateway, to_stores, traffic};
+use super::traffic::{OfPostgres, flow, traffic};
 use crate::blueprint::cloudnative::{self, METRICS_PORT, PORT, STATUS_PORT};
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
 use crate::path;
-
-/// The ports of the Kubernetes API, which has no labels. Members and pool read their configuration from it.
-const API: [u16; 2] = [443, 6443];
 
 /// Adds members, pool, the load balancers for other regions, and the scheduled backup.
 pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
@@ -84,10 +82,8 @@ fn members(of: &OfPostgres<'_>) -> Traffic {
 /// What even a single member without clients needs: the operator, the Kubernetes API and the archive.
 pub(crate) fn alone(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
     let operator = flow([Peer::Namespace(Some(blueprint.operator_namespace().to_owned()))], &[PORT, STATUS_PORT]);
-    let mut outbound = vec![flow([Peer::Anywhere], &API)];
-    // The way to the API is the way to an object store, too.
-    let stores = cluster.spec.backup.iter().flat_map(|backup| to_stores(blueprint, &backup.to));
-    outbound.extend(stores.filter(|flow| flow.ports.iter().any(|port| !API.contains(port))));
+    let mut outbound = vec![to_api_server()];
+    outbound.extend(cluster.spec.backup.iter().flat_map(|backup| to_stores(blueprint, &backup.to)));
     traffic(vec![operator], outbound)
 }
 
@@ -95,14 +91,14 @@ fn pool(of: &OfPostgres<'_>) -> Traffic {
     let regions = of.cluster.pool_endpoint(&of.region.name).map(|_| Peer::Private);
     let inbound =
         vec![flow(of.callers(true), &[PORT]), flow(regions, &[PORT]), of.scraped(&[names::PORT_PGBOUNCER_EXPORTER])];
-    traffic(inbound, vec![flow(of.part(Kind::Member), &[PORT]), flow([Peer::Anywhere], &API)])
+    traffic(inbound, vec![flow(of.part(Kind::Member), &[PORT]), to_api_server()])
 }
 
 /// The job of a test restore commits once on the primary, creates the copy through the API, reads it and reports.
 pub(crate) fn test_restore_job(blueprint: &Blueprint, cluster: &Postgres) -> Traffic {
     let servers =
         [cluster.object(), cloudnative::verified(&cluster.name)].map(|object| Peer::Store(Kind::Member, object));
-    let mut outbound = vec![flow(servers, &[PORT]), flow([Peer::Anywhere], &API)];
+    let mut outbound = vec![flow(servers, &[PORT]), to_api_server()];
     outbound.extend(to_pushgateway(blueprint));
     traffic(Vec::new(), outbound)
 }

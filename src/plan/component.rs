@@ -168,6 +168,10 @@ pub struct Flow {
     pub ports: Vec<u16>,
 }
 
+pub(super) fn flow(peers: impl IntoIterator<Item = Peer>, ports: &[u16]) -> Flow {
+    Flow { peers: peers.into_iter().collect(), ports: ports.to_vec() }
+}
+
 /// Who reaches the pods of a component, and whom they reach. Hosts have none, because hagen renders no firewall for them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]

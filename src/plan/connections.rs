@@ -9,7 +9,7 @@ use std::net::IpAddr;
 
 use self::urls::Url;
 use super::component::{Flow, Kind, Peer};
-use super::{calls, traffic};
+use super::{calls, egress, traffic};
 use crate::blueprint::hosted::TRANSACTION_PORT;
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::{Blueprint, Need, NeedTarget, Postgres, PostgresRole, Redis, Region, Service, names, raw};
@@ -27,6 +27,8 @@ pub struct Connection {
     pub unknown: BTreeMap<&'static str, String>,
     /// The other end.
     pub peer: Peer,
+    /// The namespaces that the other end may be in, judging by its host names.
+    namespaces: Vec<Peer>,
     /// Its TCP ports.
     pub ports: Vec<u16>,
     /// The part of a rendered data store that takes the connection, and its region.
@@ -85,6 +87,15 @@ impl<'a> Client<'a> {
 }
 
 impl Connection {
+    pub(crate) fn flow(&self) -> Flow {
+        traffic::flow([&self.peer].into_iter().chain(&self.namespaces).cloned(), &self.ports)
+    }
+
+    fn add_namespace_of(&mut self, blueprint: &Blueprint, host: &str) {
+        let new = egress::namespace_of(blueprint, host).filter(|namespace| !self.namespaces.contains(namespace));
+        self.namespaces.extend(new);
+    }
+
     pub(super) fn set(&mut self, key: &'static str, value: impl ToString) {
         self.settings.insert(key, value.to_string());
     }
@@ -109,6 +120,7 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
         secrets: Vec::new(),
         unknown: BTreeMap::new(),
         peer: Peer::Nobody,
+        namespaces: Vec::new(),
         ports: Vec::new(),
         entry: None,
         authority: None,
@@ -131,6 +143,10 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
         }
     }
     at_supabase(blueprint, &mut connection);
+    // A rendered store with a host name is on machines or in another region.
+    if let (Peer::Hosts(hosts), None) = (connection.peer.clone(), &connection.entry) {
+        hosts.iter().for_each(|host| connection.add_namespace_of(blueprint, host));
+    }
     connection
 }
 
@@ -187,7 +203,11 @@ fn to_bucket(blueprint: &Blueprint, need: &Need, connection: &mut Connection) {
         }
         _ => {}
     }
-    connection.peer = Peer::Internet;
+    connection.peer = match bucket.kind {
+        // A private endpoint gives the usual name a private address.
+        raw::ObjectStorageKind::S3 | raw::ObjectStorageKind::Gcs => Peer::Anywhere,
+        raw::ObjectStorageKind::Supabase => Peer::Internet,
+    };
     connection.ports = vec![443];
 }
 
@@ -201,6 +221,9 @@ fn to_external(blueprint: &Blueprint, need: &Need, connection: &mut Connection) 
     // A NetworkPolicy knows no host names, so only an address can be opened alone.
     let of_name = if external.private == Some(true) { Peer::Private } else { Peer::Internet };
     connection.peer = if host.parse::<IpAddr>().is_ok() { Peer::Hosts(vec![host.to_owned()]) } else { of_name };
+    if connection.peer == Peer::Private {
+        connection.add_namespace_of(blueprint, host);
+    }
     connection.ports = vec![port];
 }
 

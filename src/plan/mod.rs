@@ -15,6 +15,7 @@ pub(crate) mod cloudnative;
 pub(crate) mod connections;
 pub(crate) mod coverage;
 pub(crate) mod edge;
+pub(crate) mod egress;
 pub(crate) mod exports;
 pub(crate) mod google;
 pub(crate) mod hosted;
@@ -31,6 +32,7 @@ mod buckets;
 mod builder;
 mod component;
 mod hosts;
+mod network_plugin;
 mod prerequisites;
 mod problems;
 mod projects;
@@ -70,10 +72,13 @@ impl<'a> Plan<'a> {
     /// Derives the plan of a blueprint.
     pub fn new(blueprint: &'a Blueprint) -> Self {
         let mut entries = builder::Entries::new();
-        let regions = blueprint.regions.iter().map(|region| RegionPlan::new(blueprint, region, &mut entries)).collect();
+        let regions: Vec<_> =
+            blueprint.regions.iter().map(|region| RegionPlan::new(blueprint, region, &mut entries)).collect();
         let records = dns::records(&blueprint.spec, &blueprint.regions);
         let global = [serving::records(blueprint, &records), google::global(blueprint)].concat();
-        Self { blueprint, prerequisites: prerequisites::all(blueprint), regions, global, records }
+        let mut prerequisites = prerequisites::all(blueprint);
+        prerequisites.extend(network_plugin::prerequisites(blueprint, &regions));
+        Self { blueprint, prerequisites, regions, global, records }
     }
 
     /// All components except alerts, in the order in which they start.

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::builder::Builder;
-use super::component::{Component, Flow, Id, Kind, Maker, Peer, Runs};
+use super::component::{Component, Id, Kind, Maker, Peer, Runs};
 use super::connections::Client;
 use super::edge;
+use super::egress::CredentialSource;
 use crate::blueprint::raw::Ingress;
 use crate::blueprint::{Blueprint, Region, dns, names};
 use crate::path;
@@ -42,7 +43,7 @@ pub(super) fn services<'a>(plan: &mut Builder<'_>, clients: impl Iterator<Item =
         }
         pods.traffic.inbound.clone_from(inbound);
         for connection in connections {
-            pods.traffic.outbound.push(Flow { peers: vec![connection.peer.clone()], ports: connection.ports.clone() });
+            pods.traffic.outbound.push(connection.flow());
             let need = &connection.need;
             let target = || path![need.reference.split('.').next().unwrap_or_default(), &need.name];
             if let Some(secret) = &connection.authority {
@@ -54,6 +55,7 @@ pub(super) fn services<'a>(plan: &mut Builder<'_>, clients: impl Iterator<Item =
                 (_, None) => pods.needs.push(plan.granted(Kind::External, &need.reference, &target())),
             }
         }
+        pods.traffic.outbound.extend(CredentialSource::for_service(plan.blueprint, service).iter().map(|it| it.flow()));
         if pods.needs.iter().any(|needed| needed.kind == Kind::Service) {
             pods.needs.extend(waypoint.clone());
         }

@@ -1,13 +1,11 @@
 //! Who reaches the pods of a service or a data store, and whom a data store reaches.
 
+pub(super) use super::component::flow;
 use super::component::{Flow, Kind, Peer, Traffic};
+use super::egress::{to_api_server, to_pushgateway, to_stores};
 use super::ports::ETCD_METRICS;
 use super::{calls, edge};
 use crate::blueprint::{Blueprint, Need, Postgres, Redis, Region, Service, names, raw};
-
-pub(super) fn flow(peers: impl IntoIterator<Item = Peer>, ports: &[u16]) -> Flow {
-    Flow { peers: peers.into_iter().collect(), ports: ports.to_vec() }
-}
 
 /// These flows, without those that have no peer.
 pub(super) fn traffic(mut inbound: Vec<Flow>, mut outbound: Vec<Flow>) -> Traffic {
@@ -48,32 +46,6 @@ pub fn to_service(blueprint: &Blueprint, service: &Service) -> Vec<Flow> {
         flow(scraped.map(|_| scraper), scraped.as_slice()),
     ];
     traffic(inbound, Vec::new()).inbound
-}
-
-/// The object stores of a backup. A self-hosted one may have a private address. GCS and Azure take a workload identity from the
-/// metadata server (988 is GKE's port for it); S3 takes it from a token file.
-pub(super) fn to_stores(blueprint: &Blueprint, to: &[raw::Reference]) -> [Flow; 2] {
-    let destinations = || to.iter().filter_map(|reference| blueprint.spec.backup.get(reference.parts().1));
-    let own = destinations().any(|destination| destination.endpoint.is_some());
-    let asks = destinations().any(|destination| {
-        destination.access_key.is_none()
-            && matches!(destination.kind, raw::DestinationKind::Gcs | raw::DestinationKind::AzureBlob)
-    });
-    [
-        flow([if own { Peer::Anywhere } else { Peer::Internet }], &[443]),
-        flow(asks.then_some(Peer::Metadata), &[80, 988]),
-    ]
-}
-
-/// The Pushgateway: a Service in the namespace that its name gives, or else a host.
-pub(super) fn to_pushgateway(blueprint: &Blueprint) -> Option<Flow> {
-    let (host, port) = blueprint.spec.monitoring.as_ref()?.exporters.pushgateway.as_deref()?.rsplit_once(':')?;
-    let peer = match host.split('.').collect::<Vec<_>>().as_slice() {
-        [_, name] | [_, name, "svc", ..] => Peer::Namespace(Some((*name).to_owned())),
-        [_] => Peer::Namespace(None),
-        _ => Peer::Hosts(vec![host.to_owned()]),
-    };
-    Some(flow([peer], &[port.parse().ok()?]))
 }
 
 /// The traffic of the parts of a PostgreSQL cluster in a region.
@@ -149,8 +121,7 @@ impl OfPostgres<'_> {
         inbound.push(self.scraped(&[ports.rest, ports.exporter, names::PORT_PGBACKREST_EXPORTER]));
         let consensus = match spec.consensus.kind {
             raw::ConsensusKind::Etcd => flow(self.part(Kind::Etcd), &[spec.consensus.ports.client]),
-            // The API server has no labels, and listens on one of these ports.
-            raw::ConsensusKind::Kubernetes => flow([Peer::Anywhere], &[443, 6443]),
+            raw::ConsensusKind::Kubernetes => to_api_server(),
         };
         let mut outbound = vec![peers, consensus, self.to_primary_region()];
         outbound.extend(self.is_probed().then(|| match self.cluster.has_pool() {

@@ -55,6 +55,7 @@ pub(super) fn to_broker(blueprint: &Blueprint, region: &Region, to: &mut Connect
     to.ports = servers.iter().filter_map(|(_, port)| *port).collect();
     to.ports.sort_unstable();
     to.ports.dedup();
+    servers.iter().for_each(|(host, _)| to.add_namespace_of(blueprint, host));
     to.peer = match broker.kind {
         // Bootstrap servers name further brokers, at addresses that the blueprint does not know.
         raw::BrokerKind::Kafka => Peer::Anywhere,

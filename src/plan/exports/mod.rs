@@ -11,7 +11,7 @@ pub(super) use problems::problems;
 use super::component::{Flow, Peer};
 use super::connections::Client;
 use super::hosted::{self, Value};
-use super::{calls, platform, traffic};
+use super::{calls, egress, platform};
 use crate::blueprint::raw::{self, Cron, Destination, Encryption, ObjectStorageKind, SecretRef, SourceContent};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
@@ -238,11 +238,11 @@ impl<'a> Export<'a> {
             Subject::Database(cluster, _) => {
                 Some(Flow { peers: vec![Peer::Anywhere], ports: vec![cluster.spec.ports.postgres] })
             }
-            // The rule for the destinations covers it.
-            Subject::Objects(..) | Subject::Secrets => None,
+            Subject::Objects(..) => Some(Flow { peers: vec![Peer::Internet], ports: vec![443] }),
+            Subject::Secrets => None,
         };
-        let [stores, _] = traffic::to_stores(blueprint, self.to);
-        source.into_iter().chain([stores]).chain(traffic::to_pushgateway(blueprint)).collect()
+        let stores = egress::to_stores(blueprint, self.to);
+        source.into_iter().chain(stores).chain(egress::to_pushgateway(blueprint)).collect()
     }
 }
 

@@ -160,6 +160,6 @@ fn policy(site: &Site<'_>, kind: Kind) -> Policy {
         labels: site.labels(if is_pool { common::POOL } else { common::DATABASE }),
         selector: cluster.operator_selector(is_pool),
         ingress: flows::ingress(site.blueprint, &traffic.inbound),
-        egress: flows::egress(site.blueprint, &traffic.outbound),
+        egress: flows::operator_egress(site.blueprint, site.region, &traffic.outbound),
     }
 }

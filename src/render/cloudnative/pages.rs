@@ -165,7 +165,7 @@ fn restore(site: &Site<'_>) -> Restore {
         policy: Policy {
             selector: Labels::from([(CLUSTER_LABEL.to_owned(), name.clone())]),
             ingress: flows::ingress(blueprint, &traffic.inbound),
-            egress: flows::egress(blueprint, &traffic.outbound),
+            egress: flows::operator_egress(blueprint, site.region, &traffic.outbound),
         },
         name,
     }

@@ -188,8 +188,11 @@ pub(crate) fn address(host: &str) -> Option<Value> {
 }
 
 /// Network peers: every address, for what has no other limit than its port.
+///
+/// The private ranges look redundant, but EKS applies the exceptions of [`internet`] to every rule of the pod that has
+/// the same CIDR (F-K8-20).
 pub(crate) fn anywhere() -> Vec<Value> {
-    vec![json!({"ipBlock": {"cidr": "0.0.0.0/0"}}), json!({"ipBlock": {"cidr": "::/0"}})]
+    ["0.0.0.0/0", "::/0"].into_iter().map(|cidr| json!({"ipBlock": {"cidr": cidr}})).chain(private()).collect()
 }
 
 /// Network peers: one's own networks, from which other regions and load balancers come, and no pod of a public range.
@@ -252,6 +255,8 @@ pub(crate) fn network_policy(
     // The type alone forbids. An empty list says the same, but the API server drops it: each apply would be a change.
     for (key, rules) in [("ingress", ingress), ("egress", egress)] {
         if !rules.is_empty() {
+            let mut rules = rules.to_vec();
+            rules.iter_mut().for_each(drop_empty);
             policy["spec"][key] = json!(rules);
         }
     }

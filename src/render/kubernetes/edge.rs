@@ -227,7 +227,9 @@ struct Listener {
 struct GatewayPolicy {
     object: String,
     selector: Labels,
+    /// All backends in one rule. Only templates of earlier releases read its peers and ports.
     targets: Rule,
+    backends: Vec<Rule>,
     istio: bool,
     monitoring: Value,
 }
@@ -240,10 +242,12 @@ fn gateway(blueprint: &Blueprint, region: &Region, public: &[Public<'_>]) -> Gat
     let labels = common::base_labels(blueprint, region);
     let pods = public.iter().map(|p| common::pods(&common::selector(blueprint, Identity::service(&p.service.name))));
     let ports = public.iter().flat_map(|p| traffic::wire(blueprint, p.service.spec.port));
+    let backends = public.iter().map(|p| (p.service, vec![p.service.spec.port]));
     let policy =
         Rule::new("the public services", pods.collect(), ports).filter(|_| here).map(|targets| GatewayPolicy {
             object: mesh::proxy_object(settings.name.as_str()),
             selector: mesh::proxy_selector(settings.name.as_str()),
+            backends: traffic::to_backends(blueprint, &targets.why, backends),
             targets,
             istio,
             monitoring: serde_json::json!([common::monitoring(blueprint)]),

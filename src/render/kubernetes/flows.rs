@@ -3,25 +3,66 @@
 use serde_json::{Value, json};
 
 use super::common::{self, Identity};
-use super::{edge, mesh};
-use crate::blueprint::Blueprint;
+use super::{dns, edge, mesh};
+use crate::blueprint::cloudnative::{CLUSTER_LABEL, POOL_LABEL};
+use crate::blueprint::{Blueprint, Postgres, Region};
+use crate::plan::egress::to_api_server;
 use crate::plan::{Flow, Kind, Peer};
 
 /// The `ingress` rules for these flows.
 pub(crate) fn ingress(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value> {
-    flows.iter().filter_map(|flow| rule(blueprint, "from", flow)).collect()
+    let sources = |flow: &Flow| flow.peers.iter().flat_map(|peer| peers(blueprint, peer)).collect();
+    flows.iter().filter_map(|flow| rule("from", sources(flow), flow)).collect()
 }
 
-/// The `egress` rules for these flows.
+/// The `egress` rules for these flows. Each has `to`, because templates read it; that of the API server is empty.
 pub(crate) fn egress(blueprint: &Blueprint, flows: &[Flow]) -> Vec<Value> {
-    flows.iter().filter_map(|flow| rule(blueprint, "to", flow)).collect()
+    let api_server = to_api_server();
+    let rule_for = |flow: &Flow| match *flow == api_server {
+        // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
+        true => Some(json!({"to": [], "ports": common::tcp(flow.ports.iter().copied())})),
+        false => rule("to", destinations(blueprint, flow), flow),
+    };
+    flows.iter().filter_map(rule_for).collect()
+}
+
+/// The `egress` rules for pods that an operator creates and labels as its own.
+pub(crate) fn operator_egress(blueprint: &Blueprint, region: &Region, flows: &[Flow]) -> Vec<Value> {
+    let dns = dns::missing_rules(blueprint, region, &common::Labels::new());
+    let dns = dns.into_iter().map(|rule| json!({"to": rule.peers, "ports": rule.ports}));
+    egress(blueprint, flows).into_iter().chain(dns).collect()
 }
 
 /// A flow without peers or ports has no rule, because an empty list would admit everybody.
-fn rule(blueprint: &Blueprint, direction: &str, flow: &Flow) -> Option<Value> {
-    let peers: Vec<Value> = flow.peers.iter().flat_map(|peer| peers(blueprint, peer)).collect();
+fn rule(direction: &str, peers: Vec<Value>, flow: &Flow) -> Option<Value> {
     let ports = common::tcp(flow.ports.iter().copied());
     (!peers.is_empty() && !ports.is_empty()).then(|| json!({(direction): peers, "ports": ports}))
+}
+
+/// The peers of an egress rule. EKS opens the address of a Service only if a peer matches the Service's own selector
+/// (F-K8-19), so matching its pods is not enough.
+pub(super) fn destinations(blueprint: &Blueprint, flow: &Flow) -> Vec<Value> {
+    let selectors = |peer: &Peer| match peer {
+        // The operator's Services select by cluster and role. Its pools carry the cluster's label, too.
+        Peer::Store(Kind::Member, object) if cnpg_cluster(blueprint, object).is_some() => {
+            let no_pool = json!({"key": POOL_LABEL, "operator": "DoesNotExist"});
+            vec![json!({"podSelector": {"matchLabels": {(CLUSTER_LABEL): object}, "matchExpressions": [no_pool]}})]
+        }
+        Peer::Service(name) => peers(blueprint, peer).into_iter().chain(adopted_service(blueprint, name)).collect(),
+        _ => peers(blueprint, peer),
+    };
+    flow.peers.iter().flat_map(selectors).collect()
+}
+
+/// The peer for an adopted Service that has a selector of its own.
+fn adopted_service(blueprint: &Blueprint, name: &str) -> Option<Value> {
+    let service = blueprint.service(name)?.spec.adopted.as_ref()?.service.as_ref()?;
+    let selector = service.0.get("selector")?.as_object().filter(|labels| !labels.is_empty())?;
+    Some(json!({"podSelector": {"matchLabels": selector}}))
+}
+
+fn cnpg_cluster<'a>(blueprint: &'a Blueprint, object: &str) -> Option<&'a Postgres> {
+    blueprint.postgres(object.strip_prefix("postgres-")?).filter(|cluster| cluster.is_operated())
 }
 
 /// The other end of a connection, as a NetworkPolicy names it.
@@ -34,8 +75,7 @@ pub(super) fn peers(blueprint: &Blueprint, peer: &Peer) -> Vec<Value> {
             if let Some(labels) = super::test_restore::selector(blueprint, *part, object) {
                 return vec![common::pods(&labels)];
             }
-            let operated = object.strip_prefix("postgres-").and_then(|name| blueprint.postgres(name));
-            if let Some(cluster) = operated.filter(|cluster| cluster.is_operated()) {
+            if let Some(cluster) = cnpg_cluster(blueprint, object) {
                 return vec![common::pods(&cluster.operator_selector(*part == Kind::Pool))];
             }
             let (component, name) = match part {

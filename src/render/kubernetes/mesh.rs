@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::common::{self, Identity, Labels};
 use super::file::push;
-use super::traffic::{HBONE, Rule};
+use super::traffic::{HBONE, Rule, to_backends};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Need, Region, Service, names, raw};
 use crate::path;
@@ -215,7 +215,9 @@ struct Context {
     gateway_labels: Labels,
     proxy: Proxy,
     callers: Rule,
+    /// All backends in one rule. Only templates of earlier releases read its peers and ports.
     targets: Rule,
+    backends: Vec<Rule>,
     monitor: Option<MonitorContext>,
 }
 
@@ -304,6 +306,7 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let ports = reached.iter().flat_map(|service| service.ports()).chain([HBONE]);
     let targets = Rule::new("the services that are called", pods(&mut reached.iter().map(|s| s.name.as_str())), ports);
     let (Some(callers), Some(targets)) = (callers, targets) else { return };
+    let backends = to_backends(blueprint, &targets.why, reached.iter().map(|service| (*service, service.ports())));
     let labels = common::base_labels(blueprint, region);
     let read = platform::has_operator(blueprint) && reached.iter().any(|s| calls::counted_by_mesh(blueprint, s));
     let interval = blueprint.spec.monitoring.as_ref().filter(|_| read).map(|m| m.interval);
@@ -318,7 +321,7 @@ pub(super) fn job(blueprint: &Blueprint, region: &Region, jobs: &mut Jobs<'_>) {
     let mut gateway_labels = labels.clone();
     gateway_labels.insert("istio.io/waypoint-for".to_owned(), "service".to_owned());
     let namespace = blueprint.namespace.clone();
-    let context = Context { namespace, labels, gateway_labels, proxy, callers, targets, monitor };
+    let context = Context { namespace, labels, gateway_labels, proxy, callers, targets, backends, monitor };
     let file = ("30-mesh".to_owned(), "kubernetes/mesh.yaml.tera");
     push(jobs, region, file, &context, vec![path!["edge", "mesh"]]);
 }

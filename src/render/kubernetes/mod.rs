@@ -12,6 +12,7 @@ pub(crate) mod test_restore;
 mod adopted;
 mod composed;
 mod connections;
+mod dns;
 mod edge;
 mod file;
 mod job;
@@ -240,7 +241,7 @@ mod tests {
         let plan = Plan::new(&blueprint);
         let policy = |name: &str| {
             let client = plan.regions[0].clients.iter().find(|client| client.service.name == name).unwrap();
-            serde_json::to_value(network::policy(&blueprint, client)).unwrap()
+            serde_json::to_value(network::policy(&blueprint, blueprint.primary(), client)).unwrap()
         };
         let (api, web) = (policy("api"), policy("web"));
         let pods = |name: &str| common::pods(&common::selector(&blueprint, common::Identity::service(name)));

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
-use super::common::{self};
-use super::flows::peers;
+use super::common::{self, Identity};
+use super::flows::{destinations, peers};
 use super::traffic::{HBONE, Rule, wire};
-use super::{edge, mesh};
-use crate::blueprint::identity::Role;
-use crate::blueprint::{Blueprint, NeedTarget};
+use super::{dns, edge, mesh};
+use crate::blueprint::{Blueprint, NeedTarget, Region};
 use crate::plan::connections::Client;
+use crate::plan::egress::CredentialSource;
 use crate::plan::{Flow, Peer};
 
 /// Both directions of a service.
@@ -19,9 +19,12 @@ pub(super) struct Policy {
 }
 
 /// The NetworkPolicy of a service in a region.
-pub(super) fn policy(blueprint: &Blueprint, client: &Client<'_>) -> Policy {
+pub(super) fn policy(blueprint: &Blueprint, region: &Region, client: &Client<'_>) -> Policy {
     let ingress = client.inbound.iter().filter_map(|flow| ingress(blueprint, flow)).collect();
-    Policy { ingress, egress: egress(blueprint, client) }
+    let labels = common::labels(blueprint, region, Identity::service(&client.service.name));
+    let mut egress = egress(blueprint, client);
+    egress.extend(dns::missing_rules(blueprint, region, &labels));
+    Policy { ingress, egress }
 }
 
 /// The rule for an inbound flow, with the ports that the mesh adds.
@@ -51,13 +54,13 @@ fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
     let mut rules = Vec::new();
     let mut meshed = false;
     for connection in &client.connections {
-        let (reference, peers) = (&connection.need.reference, peers(blueprint, &connection.peer));
+        let (reference, peers) = (&connection.need.reference, destinations(blueprint, &connection.flow()));
         let mut ports = connection.ports.clone();
         if matches!(connection.peer, Peer::Service(_)) && mesh::is_ambient(blueprint) {
             ports.push(HBONE);
             meshed = true;
         }
-        let why = if peers == common::anywhere() {
+        let why = if peers.starts_with(&common::anywhere()) {
             format!("{reference}: limited by port only, as a NetworkPolicy cannot match a DNS name")
         } else if connection.need.target == NeedTarget::External && connection.peer == Peer::Internet {
             format!("{reference}: public addresses; `private: true` in the blueprint opens private ones")
@@ -66,14 +69,14 @@ fn egress(blueprint: &Blueprint, client: &Client<'_>) -> Vec<Rule> {
         };
         rules.push(Rule::new(why, peers, ports));
     }
-    if client.service.spec.workload_identity.as_ref().is_some_and(|identity| Role::parse(identity).is_none()) {
-        rules.push(Rule::new(
-            "the metadata server, which gives the identity",
-            peers(blueprint, &Peer::Metadata),
-            [80, 988],
-        ));
-    } else if client.service.spec.workload_identity.is_some() {
-        rules.push(Rule::new("STS, which gives the role", peers(blueprint, &Peer::Internet), [443]));
+    for source in CredentialSource::for_service(blueprint, client.service) {
+        let why = match source {
+            CredentialSource::TokenService => "STS, which gives the role, at a public or private endpoint",
+            CredentialSource::PodIdentity => "the agent of EKS Pod Identity",
+            CredentialSource::NodeRole | CredentialSource::Metadata => "the metadata server, which gives the identity",
+        };
+        let flow = source.flow();
+        rules.push(Rule::new(why, destinations(blueprint, &flow), flow.ports));
     }
     if meshed {
         rules.push(Rule::new("the waypoint, which applies timeouts", vec![mesh::waypoint_peer()], [HBONE]));

@@ -140,7 +140,7 @@ fn context(blueprint: &Blueprint, region: &Region, client: &Client<'_>) -> Conte
         near: near(blueprint.spec.platform.kubernetes.minor()),
         autoscaler: autoscaler(region, service),
         disruption: spec.disruption,
-        policy: network::policy(blueprint, client),
+        policy: network::policy(blueprint, region, client),
         monitor: monitor(blueprint, region, service, &labels),
         sidecars: mesh::has_sidecars(blueprint) && calls::counted_by_mesh(blueprint, service),
         mesh: mesh::of_service(blueprint, region, service),

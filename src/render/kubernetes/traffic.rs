@@ -1,10 +1,12 @@
 //! One rule of a NetworkPolicy, and the ports that traffic really uses.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use serde_json::Value;
 
-use super::common;
-use crate::blueprint::Blueprint;
+use super::common::{self, Identity};
+use crate::blueprint::{Blueprint, Service};
 
 /// The port that pods of an ambient mesh speak to each other on.
 pub(super) const HBONE: u16 = 15008;
@@ -23,6 +25,22 @@ impl Rule {
         let ports = common::tcp(ports);
         (!peers.is_empty() && !ports.is_empty()).then(|| Self { why: why.into(), peers, ports })
     }
+}
+
+/// The rules from a proxy to its services, one for each set of ports. A single rule would give every service the ports
+/// of all, and EKS keeps only 24 ports for an address (F-K8-20).
+pub(super) fn to_backends<'a>(
+    blueprint: &Blueprint,
+    why: &str,
+    backends: impl Iterator<Item = (&'a Service, Vec<u16>)>,
+) -> Vec<Rule> {
+    let mut by_ports: BTreeMap<Vec<u16>, Vec<Value>> = BTreeMap::new();
+    for (service, ports) in backends {
+        let ports = ports.into_iter().flat_map(|port| wire(blueprint, port)).collect();
+        let selector = common::selector(blueprint, Identity::service(&service.name));
+        by_ports.entry(ports).or_default().push(common::pods(&selector));
+    }
+    by_ports.into_iter().filter_map(|(ports, peers)| Rule::new(why, peers, ports)).collect()
 }
 
 /// The ports of a pod of the mesh as they are on the wire: in ambient mode everything comes through one tunnel.
