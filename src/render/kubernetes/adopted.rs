@@ -11,7 +11,8 @@ use super::{connections, workload};
 use crate::blueprint::cron;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, STARTUP};
-use crate::blueprint::{Blueprint, Region, Service, names};
+use crate::blueprint::{Blueprint, NeedTarget, Region, Service, names};
+use crate::plan::calls;
 
 /// One object of the file.
 #[derive(Serialize)]
@@ -90,8 +91,21 @@ impl Kept<'_> {
         all
     }
 
+    /// Whether a NetworkPolicy must admit it by its labels. Other jobs keep their pod template as it was adopted.
+    fn calls_confined_pods(&self) -> bool {
+        let blueprint = self.blueprint;
+        calls::needs(self.service).iter().any(|need| match need.target {
+            NeedTarget::Service => {
+                blueprint.service(&need.name).is_some_and(|it| it.on_kubernetes() && it.spec.adopted.is_none())
+            }
+            NeedTarget::Postgres => blueprint.postgres(&need.name).is_some_and(|it| it.is_own() && it.on_kubernetes()),
+            NeedTarget::Redis => blueprint.redis(&need.name).is_some_and(|it| it.on_kubernetes()),
+            NeedTarget::External | NeedTarget::Storage | NeedTarget::Broker => false,
+        })
+    }
+
     fn selector(&self) -> Labels {
-        match self.service.spec.is_job() {
+        match self.service.spec.is_job() && !self.calls_confined_pods() {
             true => Labels::new(),
             false => common::selector(self.blueprint, Identity::service(&self.service.name)),
         }

@@ -85,7 +85,15 @@ pub(crate) fn selector(blueprint: &Blueprint, what: Identity<'_>) -> Labels {
     let service = (what.component == "service").then(|| blueprint.service(what.name)).flatten();
     match service.map(|service| &service.spec.selector).filter(|written| !written.is_empty()) {
         Some(written) => written.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
-        None => own_selector(blueprint, what),
+        None => {
+            // An adopted job has no selector, and the labels that its pods already have win over hagen's.
+            let kept = service.and_then(|service| service.spec.adopted.as_ref()?.pod_metadata.0.get("labels"));
+            let label = |(key, own): (String, String)| {
+                let value = kept.and_then(|labels| labels.get(&key)?.as_str()).map_or(own, str::to_owned);
+                (key, value)
+            };
+            own_selector(blueprint, what).into_iter().map(label).collect()
+        }
     }
 }
 
