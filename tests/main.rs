@@ -11,6 +11,7 @@ mod check;
 mod cli;
 mod combinations;
 mod config;
+mod connections;
 mod contexts;
 mod dashboards;
 mod diff;

@@ -54,6 +54,7 @@ HELM_DIR=$CACHE/helm-${HELM_VERSIONS// /-}
 PGBACKREST_EXPORTER_DIR=$CACHE/pgbackrest-exporter-$PGBACKREST_EXPORTER_VERSION
 ACTIONLINT_DIR=$CACHE/actionlint-$ACTIONLINT_VERSION
 # shellcheck disable=SC2034
+NETWORK_VENV=$CACHE/network-$(fingerprint "$LAB/network.txt")
 PIPELINES_VENV=$CACHE/pipelines-$(fingerprint "$LAB/pipelines.txt")
 # shellcheck disable=SC2034
 TERRAFORM_DIR=$CACHE/terraform-$(fingerprint - <<< "$TERRAFORM_PACKAGES")

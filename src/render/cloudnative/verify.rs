@@ -86,7 +86,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         name: name.to_owned(),
         selector,
         ingress: flows::ingress(blueprint, &traffic.inbound),
-        egress: flows::egress(blueprint, &traffic.outbound),
+        egress: flows::operator_egress(blueprint, site.region, &traffic.outbound),
     };
     let objects = Objects {
         namespace: &blueprint.namespace,
