@@ -87,7 +87,9 @@ pub(crate) fn selector(blueprint: &Blueprint, what: Identity<'_>) -> Labels {
         Some(written) => written.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
         None => {
             // An adopted job has no selector, and the labels that its pods already have win over hagen's.
-            let kept = service.and_then(|service| service.spec.adopted.as_ref()?.pod_metadata.0.get("labels"));
+            let job = blueprint.jobs.binary_search_by(|job| job.name.as_str().cmp(what.name)).ok();
+            let job = job.filter(|_| what.component == "service").map(|at| &blueprint.jobs[at]);
+            let kept = job.and_then(|job| job.spec.adopted.as_ref()?.pod_metadata.0.get("labels"));
             let label = |(key, own): (String, String)| {
                 let value = kept.and_then(|labels| labels.get(&key)?.as_str()).map_or(own, str::to_owned);
                 (key, value)
