@@ -71,7 +71,8 @@ pub struct Destination {
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"))]
     #[schemars(extend("examples" = ["us-east-1"]))]
     pub region: Option<String>,
-    /// The address of the object store, if it is not the provider's default: `HOST` or `HOST:PORT`. It must serve HTTPS.
+    /// The address of the object store, if it is not the provider's default: `HOST` or `HOST:PORT`.
+    /// It must serve HTTPS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["s3.internal.example.com"]))]
     #[schemars(with = "Option<super::endpoint::StoreEndpoint>")]
