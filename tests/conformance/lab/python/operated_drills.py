@@ -82,7 +82,7 @@ def test_restore(me):
         return COPY not in east.kubectl("get", "clusters.postgresql.cnpg.io,pvc,pods", "--output=name")
 
     def reported():
-        return re.findall("^hagen_.*", fetch(f"http://{PUSHGATEWAY}/metrics"), re.M)
+        return re.findall("^hagen_.*", fetch(f"http://{PUSHGATEWAY}/metrics"), re.MULTILINE)
     before = archived()
     passed, log = run_job(east, "idle")
     expect(passed and log.count(" holds") == 2, "an idle database is restored to a random moment", log)
@@ -114,7 +114,7 @@ def test_restore(me):
 def chaos_targets(me):
     for region in me.east, me.west:
         directory = me.home / "out" / region.name / "chaos"
-        words = re.search(rf"primary-loss-{POSTGRES}\) set -- (.*?) ;;", (directory / "run.sh").read_text(encoding="utf-8"), re.S)[1]
+        words = re.search(rf"primary-loss-{POSTGRES}\) set -- (.*?) ;;", (directory / "run.sh").read_text(encoding="utf-8"), re.DOTALL)[1]
         selector, _, question = shlex.split(words.replace("\\\n", ""))[-3:]
         labels = objects(directory / f"consensus-loss-{POSTGRES}.yaml")[0]["spec"]["selector"]["labelSelectors"]
         for one in selector, ",".join(f"{key}={value}" for key, value in labels.items()):
