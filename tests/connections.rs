@@ -78,8 +78,8 @@ fn pods_reach_their_stores_and_only_the_credentials_that_they_use() {
         (hosts(&["169.254.169.254", "fd00:ec2::254"]), 80, "ledger main"),
         (Peer::Metadata, 988, "old"),
         (Peer::Anywhere, 443, "ledger main old with-role without-role"),
-        (hosts(&["pushgateway.internal"]), 9091, "cache ledger old"),
-        (namespace("storage"), 443, "cache"),
+        (hosts(&["pushgateway.internal"]), 9091, "cache ledger main old"),
+        (namespace("storage"), 9000, "cache"),
         (namespace("kafka"), 9092, "api"),
         (namespace("tools"), 9200, "api"),
     ] {

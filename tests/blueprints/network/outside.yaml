@@ -45,7 +45,7 @@ postgres:
   main:
     manager: cloudnative-pg
     storage: {size: 20Gi}
-    backup: {full: "0 2 * * *", to: [backup.bare]}
+    backup: {full: "0 2 * * *", verify: "0 5 1 * *", to: [backup.bare]}
   old:
     manager: patroni
     pool: {image: *image}
@@ -78,7 +78,7 @@ backup:
     kind: s3
     bucket: outside-minio
     region: us-east-1
-    endpoint: minio.storage.svc
+    endpoint: minio.storage.svc:9000
     accessKey: {secret: minio, key: access-key}
     secretKey: {secret: minio, key: secret-key}
 monitoring:

@@ -2,6 +2,8 @@
 import dataclasses
 from ipaddress import ip_address
 
+import yaml
+
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 # Patroni and the StatefulSet controller write these on running pods.
 RUNTIME_LABELS = {"role", "statefulset.kubernetes.io/pod-name"}
@@ -93,6 +95,9 @@ class Cluster:
             self.add_workload(f"gateway.{name}", [labels | {"gateway.networking.k8s.io/gateway-name": name}])
         elif kind == "Cluster":
             self.add_cnpg_cluster(name, spec)
+        elif kind == "ConfigMap" and "copy.yaml" in item.get("data", {}):
+            # The job of a test restore creates this Cluster.
+            self.add_object(yaml.safe_load(item["data"]["copy.yaml"]))
         elif kind == "Pooler":
             selector = {"cnpg.io/poolerName": name}
             labels = spec["template"]["metadata"]["labels"] | cnpg_labels(spec["cluster"]["name"], "pooler") | {"cnpg.io/podRole": "pooler"}

@@ -55,6 +55,11 @@ class Expected:
             if part["kind"] == "Member":
                 for pod in unplanned.pop(f"restored-{part['item']}", []):
                     self.add_restore(part, pod)
+                copy = f"verified-{part['item']}"
+                for pod in unplanned.pop(copy, []):
+                    self.groups["Store", "Member", copy].append(pod)
+                    self.add_restore(part, pod)
+                    self.add("inbound", pod, ["Store", "Job", part["name"]], [5432])
         assert not unplanned, f"not in the plan: {list(unplanned)}"
         self.add_dns()
         if not self.spec["platform"].get("sharedNamespace"):
