@@ -205,3 +205,10 @@ fn the_connection_budget_counts_a_job_as_one_pod() {
     with(80);
     shell.run("explain postgres.main.pool b.yaml o.yaml").ends(0).says("report: 1 pods × 80");
 }
+
+#[test]
+fn staging_must_not_inherit_the_reader_of_production() {
+    let shell = shell("");
+    shell.edit("b.yaml", "    pointInTime: 14d", "    readerEndpoint: reader.example.com\n    pointInTime: 14d");
+    shell.run("check b.yaml").ends(1).says("use the same database: reader.example.com");
+}

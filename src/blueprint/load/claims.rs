@@ -198,14 +198,22 @@ fn databases(blueprint: &Blueprint, claims: &mut Claims) {
     };
     let spec = &blueprint.spec;
     let postgres = spec.postgres.iter().map(|(name, it)| {
-        (path!["postgres", name], &it.endpoint, it.cross_region.as_ref().map(|cross| &cross.endpoints))
+        (
+            path!["postgres", name],
+            [&it.endpoint, &it.reader_endpoint],
+            it.cross_region.as_ref().map(|cross| &cross.endpoints),
+        )
     });
-    let redis = spec
-        .redis
-        .iter()
-        .map(|(name, it)| (path!["redis", name], &it.endpoint, it.cross_region.as_ref().map(|cross| &cross.endpoints)));
-    for (at, endpoint, by_region) in postgres.chain(redis) {
+    let redis = spec.redis.iter().map(|(name, it)| {
+        (
+            path!["redis", name],
+            [&it.endpoint, &it.reader_endpoint],
+            it.cross_region.as_ref().map(|cross| &cross.endpoints),
+        )
+    });
+    for (at, [endpoint, reader], by_region) in postgres.chain(redis) {
         endpoint.iter().for_each(|host| add(host.as_str(), at.key("endpoint"), "HOST"));
+        reader.iter().for_each(|host| add(host.as_str(), at.key("readerEndpoint"), "HOST"));
         for (region, host) in by_region.into_iter().flatten() {
             add(host.as_str(), at.key("crossRegion").key("endpoints").key(region), "HOST");
         }

@@ -3,7 +3,7 @@
 //! # What it finds
 //! A `retention` below the longest gap of its schedule: `full` of PostgreSQL, `snapshot` of Redis, or `copy` of a
 //! bucket or source. From one day on, the finding is a warning. The rule also reports any `retention`, `immutable`,
-//! `pointInTime` or `instance.snapshots` below one hour.
+//! `pointInTime` or `instance.snapshots` of two hours or less, from one hour on as a warning.
 //!
 //! # Why it matters
 //! `6m` is six minutes, not six months. The first run with such a value deletes the history that you meant to keep.
@@ -49,7 +49,8 @@ pub static RULE: Rule = Rule {
     check: Check::Blueprint(find_retention_below_interval),
 };
 
-const HOUR: Duration = Duration::from_secs(3600);
+/// Ten years, written as `120m`.
+const TWO_HOURS: Duration = Duration::from_secs(7200);
 
 /// The longest gap of a schedule, and its field.
 type Interval = (Duration, Path);
@@ -82,18 +83,20 @@ fn find_retention_below_interval(blueprint: &Blueprint, findings: &mut Vec<Diagn
 fn judge(at: &Path, period: Duration, interval: Option<Interval>) -> Option<Diagnostic> {
     let enough = interval.as_ref().map_or(0, |(gap, _)| 2 * gap.days()).max(7);
     let place = Place::Value(at.clone());
-    let mut finding = match interval.filter(|(gap, _)| period < *gap) {
+    let missed = interval.filter(|(gap, _)| period < *gap);
+    let plausible_from = if missed.is_some() { DAY } else { 3600 };
+    let mut finding = match missed {
         Some((gap, schedule)) => RULE
             .finding(place, format!("`{at}` is shorter than the time between two backups"))
             .also(Place::Value(schedule), format!("up to {gap} apart"))
             .because(format!("{period} < {gap}, so the newest full backup may be the only one left (X-PG-4)")),
-        None if period < HOUR => RULE
-            .finding(place, format!("`{at}` is less than an hour"))
-            .because("it is over before people can notice a loss and restore (X-PG-4)"),
+        None if period <= TWO_HOURS => RULE
+            .finding(place, format!("`{at}` is only {period}"))
+            .because("it may be over before people can notice a loss and restore (X-PG-4)"),
         None => return None,
     };
-    if period.secs() >= DAY {
-        lower(&mut finding, Level::Warning, "a period of days may be intended");
+    if period.secs() >= plausible_from {
+        lower(&mut finding, Level::Warning, "this period may be intended");
     }
     Some(finding.fix(period.months_help().unwrap_or_else(|| format!("write `{enough}d` or more"))))
 }
