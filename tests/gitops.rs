@@ -186,3 +186,30 @@ fn flux_substitutes_in_no_script_and_replaces_no_store() {
         assert_eq!(is_forced, id.starts_with("Job/") || id.starts_with("PriorityClass/"), "{id}");
     }
 }
+
+#[test]
+fn a_job_that_nobody_waits_for_pulls_no_service_ahead_of_the_migration() {
+    let tree = release("schedule: \"30 2 1 1 *\"", "job: {}, needs: {services.web: {timeout: 20s}}");
+    assert_eq!(wave(&tree["Deployment/web"]), 2);
+}
+
+#[test]
+fn a_new_mesh_serves_the_job_and_refuses_the_old_pods_only_with_the_rollout() {
+    let text = RELEASE.replace("    needs: {services.api: {timeout: 10s}}\n", "") + "edge: {mesh: {kind: istio}}\n";
+    let tree = release(RELEASE, &text);
+    assert_eq!((wave(&tree["Gateway/waypoint"]), wave(&tree["PeerAuthentication/flags"])), (0, 2));
+}
+
+#[test]
+fn flux_does_not_repeat_an_adopted_job_that_no_release_waits_for() {
+    let text = RELEASE.replace("schedule: \"30 2 1 1 *\"", "job: {}, adopted: {pod: {restartPolicy: Never}}");
+    let tree = release(RELEASE, &text.replace("platform:", "platform:\n  sharedNamespace: true"));
+    assert_eq!(annotation(&tree["Job/nightly"], "kustomize.toolkit.fluxcd.io/force"), "");
+}
+
+#[test]
+fn a_test_restore_leaves_its_name_to_a_job_of_the_user() {
+    let text = RELEASE.replace("nightly:", "postgres-main-verify:").replace("{full:", "{verify: '0 5 * * 7', full:");
+    let tree = release(RELEASE, &text);
+    assert!(tree.contains_key("CronJob/postgres-main-verify") && tree.contains_key("CronJob/postgres-main.verify"));
+}

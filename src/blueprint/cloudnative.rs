@@ -167,6 +167,12 @@ impl Postgres {
 }
 
 impl Blueprint {
+    /// The CronJob that tests a cluster's backups. A user's job may have the usual name, but none with a dot.
+    pub(crate) fn test_restore_name(&self, cluster: &str) -> String {
+        let usual = names::postgres_backup(cluster, "verify");
+        if self.spec.services.contains_key(usual.as_str()) { format!("postgres-{cluster}.verify") } else { usual }
+    }
+
     /// The PostgreSQL clusters that hagen renders for the CloudNativePG operator.
     pub fn postgres_operated(&self) -> impl Iterator<Item = &Postgres> {
         self.postgres.iter().filter(|cluster| cluster.is_operated())

@@ -54,7 +54,7 @@ pub(super) fn postgres(plan: &mut Builder<'_>, cluster: &Postgres) {
         plan.add_after(backup, &[&members, &stores]);
     }
     if cluster.verify_schedule().is_some() {
-        let name = names::postgres_backup(&cluster.name, "verify");
+        let name = plan.blueprint.test_restore_name(&cluster.name);
         let job = plan.pods(Kind::Job, &name, &at.key("backup").key("verify"), 0);
         let traffic = test_restore_job(plan.blueprint, cluster);
         plan.add_after(Component { traffic, ..job }, &[&secrets, &members, &stores]);

@@ -35,8 +35,9 @@ pub fn ingress(blueprint: &Blueprint) -> raw::Ingress {
     if public(blueprint).is_empty() { raw::Ingress::None } else { blueprint.spec.edge.ingress }
 }
 
-/// Whether the namespace has a waypoint: in ambient mode, as soon as one service calls another.
+/// Whether the namespace has a waypoint: in ambient mode, as soon as a service or a job calls a service.
 pub fn has_waypoint(blueprint: &Blueprint) -> bool {
-    let mut called = blueprint.callers.keys().filter_map(|reference| reference.strip_prefix("services."));
+    let references = blueprint.callers.keys().chain(blueprint.calling_jobs.keys());
+    let mut called = references.filter_map(|reference| reference.strip_prefix("services."));
     blueprint.spec.edge.is_ambient() && called.any(|name| blueprint.service(name).is_some_and(Service::on_kubernetes))
 }

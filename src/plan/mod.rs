@@ -39,6 +39,7 @@ mod projects;
 mod region;
 mod secrets;
 mod serving;
+mod sync_problems;
 mod traffic;
 
 pub use crate::blueprint::programs::Program;

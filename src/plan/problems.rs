@@ -17,6 +17,7 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         super::hosted::problems(blueprint),
         super::exports::problems(blueprint),
         super::backups::problems(blueprint),
+        super::sync_problems::problems(blueprint),
     ]
     .concat()
 }

@@ -12,12 +12,25 @@ use crate::blueprint::{NeedTarget, Service};
 use crate::document::Path;
 use crate::path;
 
+pub(crate) const ARGO_WAVE: &str = "argocd.argoproj.io/sync-wave";
+
 /// A phase of a release. Each begins when the one before it is ready.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
     Prerequisites,
     Jobs,
     Rollout,
+}
+
+impl Phase {
+    /// Argo CD's sync wave. An object without one is in wave 0.
+    pub(crate) const fn wave(self) -> i32 {
+        match self {
+            Self::Prerequisites => 0,
+            Self::Jobs => 1,
+            Self::Rollout => 2,
+        }
+    }
 }
 
 /// The phases of a region's services and stores, by paths such as `postgres.main`.
@@ -30,7 +43,11 @@ pub(crate) struct ReleaseOrder {
 
 /// Whether a service waits for this job.
 pub(crate) fn is_awaited(job: &Service) -> bool {
-    job.spec.job.as_ref().is_some_and(|settings| !settings.before.is_empty())
+    waiting_services(job).next().is_some()
+}
+
+pub(super) fn waiting_services(job: &Service) -> impl Iterator<Item = &str> {
+    job.spec.job.iter().flat_map(|settings| &settings.before).map(|reference| reference.parts().1)
 }
 
 impl ReleaseOrder {
@@ -44,15 +61,16 @@ impl ReleaseOrder {
         let jobs = || pending.iter().map(|job| job.service);
         let awaited_jobs: BTreeSet<Path> =
             jobs().filter(|job| is_awaited(job)).map(|job| path!["services", &job.name]).collect();
-        let waiting: BTreeSet<&str> =
-            jobs().flat_map(|job| &job.spec.job).flat_map(|job| &job.before).map(|it| it.parts().1).collect();
+        let waiting: BTreeSet<&str> = jobs().flat_map(waiting_services).collect();
         let mut unvisited: BTreeMap<&str, &Client<'_>> =
             here.clients.iter().map(|client| (client.service.name.as_str(), client)).collect();
         let (stores, mut reached) = (here.stores_in_pods(), BTreeMap::new());
         while let Some(client) = pending.pop() {
+            // A job that nobody waits for goes with the rollout, and must not pull services ahead of a migration.
+            let precedes_rollout = !client.service.spec.is_job() || is_awaited(client.service);
             for connection in &client.connections {
                 let name = connection.need.name.as_str();
-                if matches!(connection.peer, Peer::Service(_)) {
+                if precedes_rollout && matches!(connection.peer, Peer::Service(_)) {
                     // A service that waits for a job answers it with its former release.
                     let phase = if waiting.contains(name) { Phase::Rollout } else { Phase::Prerequisites };
                     pending.extend(unvisited.remove(name).filter(|_| phase == Phase::Prerequisites));

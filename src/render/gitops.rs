@@ -9,7 +9,7 @@ use crate::blueprint::{Blueprint, names};
 use crate::document::Path;
 use crate::path;
 use crate::plan::RegionPlan;
-use crate::plan::release::{Phase, ReleaseOrder};
+use crate::plan::release::{ARGO_WAVE, Phase, ReleaseOrder};
 
 /// The label of the objects that are applied before the rollout.
 pub(super) const PHASE: &str = "hagen.dev/release-phase";
@@ -18,7 +18,6 @@ pub(super) const AFTER_JOBS: &str = "hagen.dev/after-jobs";
 /// The label of the early copy of a NetworkPolicy.
 const NEXT_RELEASE: &str = "hagen.dev/next-release";
 
-const ARGO_WAVE: &str = "argocd.argoproj.io/sync-wave";
 const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
 const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
@@ -72,8 +71,7 @@ impl<'a> SyncRules<'a> {
             if object.text().contains("${") || object.text().contains("$$") {
                 object.annotate(FLUX_SUBSTITUTE, "disabled");
             }
-            // These cannot change in place and hold no state, so Flux may replace them.
-            if matches!(object.kind(), "PriorityClass" | "Job") {
+            if self.is_replaceable(item, &object) {
                 object.annotate(FLUX_FORCE, "enabled");
             }
             if self.survives_prune(owner, &object) {
@@ -105,6 +103,19 @@ impl<'a> SyncRules<'a> {
         }
     }
 
+    /// Whether the object cannot change in place, and is safe to delete and create again.
+    fn is_replaceable(&self, item: &Path, object: &Manifest<'_>) -> bool {
+        match object.kind() {
+            "PriorityClass" => true,
+            // An adopted Job may be meant to run once, unless releases wait for it.
+            "Job" => {
+                object.value()["metadata"]["annotations"][names::ADOPTED].is_null()
+                    || self.order.as_ref().is_some_and(|order| order.phase(item) == Phase::Jobs)
+            }
+            _ => false,
+        }
+    }
+
     /// Whether the members of a store need the object to restart, replicate and archive.
     fn survives_prune(&self, owner: Owner<'_>, object: &Manifest<'_>) -> bool {
         match (owner, object.kind()) {
@@ -128,7 +139,7 @@ impl<'a> SyncRules<'a> {
             Owner::Secrets => Phase::Rollout,
             Owner::Store(_) if is_load_balancer(object) => Phase::Rollout,
             Owner::Store(item) | Owner::Other(item) => match order.phase(item) {
-                Phase::Prerequisites if is_auxiliary(object) || object.kind() == "NetworkPolicy" => Phase::Rollout,
+                Phase::Prerequisites if is_auxiliary(object) || restricts_callers(object) => Phase::Rollout,
                 phase => phase,
             },
         }
@@ -148,6 +159,10 @@ fn is_auxiliary(object: &Manifest<'_>) -> bool {
     KINDS.contains(&object.kind())
 }
 
+fn restricts_callers(object: &Manifest<'_>) -> bool {
+    matches!(object.kind(), "NetworkPolicy" | "PeerAuthentication")
+}
+
 fn is_load_balancer(object: &Manifest<'_>) -> bool {
     object.kind() == "Service" && object.value()["spec"]["type"] == "LoadBalancer"
 }
@@ -155,14 +170,11 @@ fn is_load_balancer(object: &Manifest<'_>) -> bool {
 fn mark_phase(phase: Phase, object: &mut Manifest<'_>) {
     match phase {
         Phase::Prerequisites => object.label(PHASE, "prerequisites"),
-        Phase::Jobs => {
-            object.label(PHASE, "jobs");
-            object.annotate(ARGO_WAVE, "'1'");
-        }
-        Phase::Rollout => {
-            object.label(AFTER_JOBS, "'true'");
-            object.annotate(ARGO_WAVE, "'2'");
-        }
+        Phase::Jobs => object.label(PHASE, "jobs"),
+        Phase::Rollout => object.label(AFTER_JOBS, "'true'"),
+    }
+    if phase.wave() != 0 {
+        object.annotate(ARGO_WAVE, &format!("'{}'", phase.wave()));
     }
     // Argo CD prunes in the reverse order of waves. It would delete what the old pods use before the jobs have run.
     if phase != Phase::Jobs && object.kind() != "Job" {

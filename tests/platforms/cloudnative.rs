@@ -102,7 +102,7 @@ fn a_replaced_template_with_a_schedule_of_five_fields_is_not_written() {
 #[test]
 fn the_rendered_objects_raise_no_alarm_and_the_rules_know_the_cluster() {
     let shell = rendered(REGIONS);
-    shell.run("check out/us-east-1/kubernetes").lacks("postgres-main.yaml");
+    shell.run("check --files out/us-east-1/kubernetes").ends(0).lacks("postgres-main.yaml");
     shell.run("check b.yaml").lacks("BK013").lacks("Patroni");
     shell.write(
         "b.yaml",

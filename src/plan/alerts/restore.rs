@@ -36,7 +36,7 @@ pub fn last_success(context: &Context<'_>, cluster: &Postgres) -> Option<(Scope,
         return Some((pushed(context, &cluster.name), names::METRIC_RESTORE));
     }
     let scope = Scope::default().is("namespace", &context.blueprint.namespace);
-    let scope = scope.is("cronjob", &names::postgres_backup(&cluster.name, "verify")).instance(&[]);
+    let scope = scope.is("cronjob", &context.blueprint.test_restore_name(&cluster.name)).instance(&[]);
     cluster.is_operated().then_some((scope, "kube_cronjob_status_last_successful_time"))
 }
 

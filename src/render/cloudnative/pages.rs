@@ -145,7 +145,7 @@ fn page<'a>(site: &Site<'a>) -> Page<'a> {
             identity: store.workload_identity.clone(),
             verify: backup.verify.as_ref().map(|schedule| TestRestore {
                 schedule: schedule.to_string(),
-                job: names::postgres_backup(&cluster.name, "verify"),
+                job: blueprint.test_restore_name(&cluster.name),
                 copy: cloudnative::verified(&cluster.name),
             }),
         }),

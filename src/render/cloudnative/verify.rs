@@ -92,7 +92,7 @@ pub(super) fn job(site: &Site<'_>, jobs: &mut Jobs<'_>) {
         namespace: &blueprint.namespace,
         labels: site.labels(JOB),
         original: cluster.object(),
-        cron_job: names::postgres_backup(&cluster.name, "verify"),
+        cron_job: blueprint.test_restore_name(&cluster.name),
         schedule: cron::portable(schedule.as_str()),
         suspended: !site.region.is_primary(),
         deadline: DEADLINE,
