@@ -1,6 +1,6 @@
 #!/bin/sh
-# Releases shop in eu-central-1: it applies the jobs, waits until they have succeeded, and then applies the services that wait
-# for them. If a job fails, those services keep their former release. Run it again to repeat the job.
+# Releases shop in eu-central-1: it applies what the jobs need, then the jobs that services wait for, and then
+# everything else. If such a job fails, the services keep their former release. Run it again to repeat the job.
 #
 #   release.sh [--dry-run] [KUSTOMIZATION]
 #
@@ -40,10 +40,15 @@ apply() { cluster apply --server-side --field-manager=hagen --validate=strict --
 # conditions JOB: prints the conditions that hold, such as Complete or Failed.
 conditions() { k get job "$1" --ignore-not-found --output='jsonpath={.status.conditions[?(@.status=="True")].type}'; }
 
-# A Job that has failed never runs again, so it makes room for a new one.
+# renew JOB: a Job can neither run again nor change, so one that has failed or differs makes room for a new one.
 renew() {
   case $(conditions "$1") in
   *Failed*) k delete job "$1" --cascade=foreground ;;
+  *Complete*)
+    case $(apply --dry-run=server --selector=hagen.dev/release-phase=jobs 2>&1) in
+    *"\"$1\" is invalid"*'field is immutable'*) k delete job "$1" --cascade=foreground ;;
+    esac
+    ;;
   esac
 }
 
@@ -71,7 +76,8 @@ if [ "$dry_run" = yes ]; then
   apply --dry-run=server
   exit 0
 fi
-renew migrate-ab6815c6
-apply --selector='!'hagen.dev/after-jobs
-await migrate-ab6815c6 migrate 600
+apply --selector='!'hagen.dev/after-jobs,hagen.dev/release-phase'!=jobs'
+renew migrate-b5daa518
+apply --selector=hagen.dev/release-phase=jobs
+await migrate-b5daa518 migrate 600
 apply

@@ -11,9 +11,11 @@
 #   --jobs N         so many calls at a time (8)
 #
 # It needs bash, jq and the AWS CLI (1 or 2), whose credentials and endpoint (AWS_ENDPOINT_URL) it uses.
-# Exit status: 0 done; 1 a call or an object failed; 2 wrong usage, or a program is missing; 3 the bucket cannot go back that far.
+# Exit status: 0 done; 1 a call or an object failed; 2 wrong usage, or a program is missing or too old; 3 the bucket cannot go back that far.
 set -euo pipefail
 export LC_ALL=C AWS_PAGER="" AWS_RETRY_MODE="${AWS_RETRY_MODE:-standard}"
+# Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
+export AWS_STS_REGIONAL_ENDPOINTS=regional
 
 # The comment at the top of this file is the help text. The shell reads it itself, so --help needs no program.
 usage() {
@@ -62,7 +64,27 @@ while [ $# -gt 0 ]; do
 done
 [ -n "$mode" ] || die 2 "give --dry-run or --apply; see --help"
 case $jobs in *[!0-9]* | 0* | "") die 2 "--jobs: '$jobs' is not a number above 0" ;; esac
-for program in aws jq; do command -v "$program" >/dev/null || die 2 "$program is not installed"; done
+# require_version MINIMUM COMMAND...: fails if the program is missing, or the command prints a version below MINIMUM.
+# A wrapper that prints no version passes, because a doubt must stop no backup and no restore.
+require_version() (
+  minimum=$1 found=none
+  shift
+  if command -v "$1" >/dev/null; then
+    found=$("$@" 2>/dev/null </dev/null | awk -v minimum="$minimum" '
+      !seen && match($0, /[0-9]+(\.[0-9]+)+/) { seen = substr($0, RSTART, RLENGTH) }
+      END {
+        split(seen, have, "."); split(minimum, want, ".")
+        for (i = 1; i < 3 && have[i] + 0 == want[i] + 0; i++) continue
+        if (have[i] + 0 < want[i] + 0) print seen
+      }') || :
+  fi
+  [ -n "$found" ] || exit 0
+  echo "${0##*/}: install $1 $minimum or later; found $found" >&2
+  exit 1
+)
+
+require_version 1.17 aws --version || exit 2
+require_version 1.5 jq --version || exit 2
 age=$(jq -en --arg moment "$moment" '$moment | fromdate | select(todate == $moment) | (now | floor) - .' 2>/dev/null) ||
   die 2 "--to: '$moment' is not a time such as 2026-01-31T14:05:00Z"
 [ "$age" -ge 0 ] || die 2 "--to: $moment lies in the future; the time is in UTC"
@@ -72,8 +94,10 @@ age=$(jq -en --arg moment "$moment" '$moment | fromdate | select(todate == $mome
 work=$(mktemp -d)
 trap 'rm -rf -- "$work"' EXIT
 
+# Before 1.29 and 2.13, the CLI ignores these variables and would call AWS.
+endpoint=${AWS_ENDPOINT_URL_S3:-${AWS_ENDPOINT_URL:-}}
 # Keys travel only as JSON, because the CLI reads an argument such as file://NAME as a file.
-s3() { aws s3api "$1" --cli-input-json "$2" --region "$region" --output json --cli-connect-timeout 10; }
+s3() { aws s3api "$1" --cli-input-json "$2" --region "$region" ${endpoint:+"--endpoint-url=$endpoint"} --output json --cli-connect-timeout 10; }
 
 # Without versions, a copy would overwrite an object and a deletion would be final.
 state=$(s3 get-bucket-versioning "$(jq -cn --arg bucket "$bucket" '{Bucket: $bucket}')") || die 1 "$bucket cannot be read"
@@ -81,7 +105,8 @@ state=$(s3 get-bucket-versioning "$(jq -cn --arg bucket "$bucket" '{Bucket: $buc
 s3 list-object-versions "$(jq -cn --arg bucket "$bucket" --arg prefix "$prefix" '{Bucket: $bucket, Prefix: $prefix}')" \
   >"$work/versions" || die 1 "the versions cannot be listed"
 
-# One line for each object that differs: the call, its request, and the key for people.
+# One line for each object that differs: the call, its request, and the key for people. If only the metadata can differ,
+# the line ends with the former version.
 # S3 gives times in seconds. Within one second the latest entry wins, then a version, then the order of the list (newest first).
 jq -r --arg bucket "$bucket" --arg moment "${moment%Z}" --argjson keep "$keep_new" '
   [((.Versions // [])[] | .live = true), ((.DeleteMarkers // [])[] | .live = false)]
@@ -90,12 +115,20 @@ jq -r --arg bucket "$bucket" --arg moment "${moment%Z}" --argjson keep "$keep_ne
   | (map(select(.LastModified[:19] <= $moment)) | max_by([.LastModified[:19], .IsLatest, .live, -.place])) as $past
   | {Bucket: $bucket, Key: $now.Key} as $object
   | if $past.live then
-      select($now.live and $now.ETag == $past.ETag and $now.Size == $past.Size | not)
-      | ["copy-object", $object + {CopySource: "\($bucket)/\($now.Key)?versionId=\($past.VersionId)"}]
+      select($past.IsLatest | not)
+      | ["copy-object",
+         $object + {CopySource: "\($bucket)/\($now.Key)?versionId=\($past.VersionId)", StorageClass: ($past.StorageClass // "STANDARD")},
+         (select($now.live and $now.ETag == $past.ETag and $now.Size == $past.Size) | $past.VersionId)]
     else
       select($now.live and ($keep | not)) | ["delete-object", $object]
     end
-  | "\(.[0])\t\(.[1] | tojson)\t\($now.Key | tojson)"' "$work/versions" >"$work/plan"
+  | "\(.[0])\t\(.[1] | tojson)\t\($now.Key | tojson)\t\(.[2] // "")"' "$work/versions" >"$work/plan"
+
+# metadata REQUEST [VERSION]: the headers that a copy brings back. No listing has them.
+metadata() {
+  s3 head-object "$(jq -c --arg id "${2:-}" '{Bucket, Key} + if $id == "" then {} else {VersionId: $id} end' <<<"$1")" </dev/null |
+    jq -cS '{CacheControl, ContentDisposition, ContentEncoding, ContentLanguage, ContentType, Expires, Metadata}'
+}
 
 change() {
   if s3 "$1" "$2" >/dev/null </dev/null; then printf '%s\n' "$3"; else printf '%s\n' "$3" >>"$work/failed"; fi
@@ -103,7 +136,8 @@ change() {
 
 : >"$work/failed"
 count=0
-while IFS=$'\t' read -r call request key; do
+while IFS=$'\t' read -r call request key version; do
+  if [ -n "$version" ] && former=$(metadata "$request" "$version") && [ "$former" = "$(metadata "$request")" ]; then continue; fi
   if [ "$call" = copy-object ]; then line="restore $key"; else line="hide $key"; fi
   count=$((count + 1))
   if [ "$mode" = dry-run ]; then

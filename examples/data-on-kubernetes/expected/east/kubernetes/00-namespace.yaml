@@ -46,6 +46,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector: {}
   policyTypes: [Egress]

@@ -14,6 +14,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 automountServiceAccountToken: false
 ---
 # Members must find each other before any of them is ready.
@@ -31,6 +33,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -275,6 +279,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:

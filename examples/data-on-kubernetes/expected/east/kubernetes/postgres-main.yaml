@@ -15,6 +15,8 @@ metadata:
   # The identity of the members at the object stores that hold the WAL archive.
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/store-backup
 automountServiceAccountToken: false
 ---
@@ -33,6 +35,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -67,6 +71,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   type: ClusterIP
   selector:
@@ -94,6 +100,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   type: ClusterIP
   selector:
@@ -150,6 +158,9 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   patroni.yml: |
     # Name, addresses and passwords come from PATRONI_… in each pod's environment. PostgreSQL parameters are in bootstrap.dcs:
@@ -905,6 +916,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:
@@ -976,19 +989,26 @@ spec:
     - to:
         - ipBlock:
             cidr: '0.0.0.0/0'
-            except:
-              - '10.0.0.0/8'
-              - '172.16.0.0/12'
-              - '192.168.0.0/16'
-              - '100.64.0.0/10'
-              - '169.254.0.0/16'
-              - '127.0.0.0/8'
         - ipBlock:
             cidr: '::/0'
-            except:
-              - fc00::/7
-              - fe80::/10
-              - '::1/128'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 443
+    - to:
+        - ipBlock:
+            cidr: '169.254.170.23/32'
+        - ipBlock:
+            cidr: fd00:ec2::23/128
+      ports:
+        - protocol: TCP
+          port: 80

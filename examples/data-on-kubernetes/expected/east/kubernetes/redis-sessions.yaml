@@ -16,6 +16,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -47,6 +49,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   selector:
     app.kubernetes.io/component: cache
@@ -72,6 +76,9 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   start.sh: |
     #!/bin/sh
@@ -1307,10 +1314,30 @@ data:
     covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
     [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
 
+    # require_version MINIMUM COMMAND...: fails if the program is missing, or the command prints a version below MINIMUM.
+    # A wrapper that prints no version passes, because a doubt must stop no backup and no restore.
+    require_version() (
+      minimum=$1 found=none
+      shift
+      if command -v "$1" >/dev/null; then
+        found=$("$@" 2>/dev/null </dev/null | awk -v minimum="$minimum" '
+          !seen && match($0, /[0-9]+(\.[0-9]+)+/) { seen = substr($0, RSTART, RLENGTH) }
+          END {
+            split(seen, have, "."); split(minimum, want, ".")
+            for (i = 1; i < 3 && have[i] + 0 == want[i] + 0; i++) continue
+            if (have[i] + 0 < want[i] + 0) print seen
+          }') || :
+      fi
+      [ -n "$found" ] || exit 0
+      echo "${0##*/}: install $1 $minimum or later; found $found" >&2
+      exit 1
+    )
+
     if [ "$dry_run" = yes ]; then
       failed=0
       while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
       printf 'would write to %s at %s\n' far s3://store-backups-west/redis/store/east/sessions
+      require_version 1.17 aws --version && require_version 1.1.1 openssl version || failed=$((failed + 1))
       [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
     fi
     would 'delete the expired sets, except in a destination that is immutable'
@@ -1349,6 +1376,8 @@ data:
 
     # --- 3. Upload to every destination; one failure does not stop the others
     failed=0
+    # Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
+    export AWS_STS_REGIONAL_ENDPOINTS=regional
 
     # far: an S3 bucket
     upload_1() (
@@ -1357,6 +1386,8 @@ data:
       export BACKUP_PASSPHRASE
       to=far
       base=s3://store-backups-west/redis/store/east/sessions
+      require_version 1.17 aws --version
+      require_version 1.1.1 openssl version
       object() { aws s3 cp --no-progress --region eu-west-1 "$1" "$base/$2"; }
       while read -r shard rest; do
         file="$set_dir/shard-$shard.rdb"
@@ -1391,6 +1422,8 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:
@@ -1473,22 +1506,29 @@ spec:
     - to:
         - ipBlock:
             cidr: '0.0.0.0/0'
-            except:
-              - '10.0.0.0/8'
-              - '172.16.0.0/12'
-              - '192.168.0.0/16'
-              - '100.64.0.0/10'
-              - '169.254.0.0/16'
-              - '127.0.0.0/8'
         - ipBlock:
             cidr: '::/0'
-            except:
-              - fc00::/7
-              - fe80::/10
-              - '::1/128'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 443
+    - to:
+        - ipBlock:
+            cidr: '169.254.170.23/32'
+        - ipBlock:
+            cidr: fd00:ec2::23/128
+      ports:
+        - protocol: TCP
+          port: 80
 ---
 # One budget per shard allows one eviction in each, so that a whole zone can be drained at once. A single budget for all nodes
 # would evict pods one by one and then block.
@@ -1591,6 +1631,8 @@ metadata:
     topology.kubernetes.io/zone: east-a
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-0, primary of shard 0 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -1939,6 +1981,8 @@ metadata:
     topology.kubernetes.io/zone: east-b
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-1, primary of shard 1 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2287,6 +2331,8 @@ metadata:
     topology.kubernetes.io/zone: east-c
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-2, primary of shard 2 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -2635,6 +2681,8 @@ metadata:
     topology.kubernetes.io/zone: east-b
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-3, replica of shard 0 of sessions, zone east-b. Written by hagen: change the blueprint, not this file.
@@ -2983,6 +3031,8 @@ metadata:
     topology.kubernetes.io/zone: east-c
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-4, replica of shard 1 of sessions, zone east-c. Written by hagen: change the blueprint, not this file.
@@ -3331,6 +3381,8 @@ metadata:
     topology.kubernetes.io/zone: east-a
   annotations:
     hagen.dev/epoch: '0'
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 data:
   redis.conf: |
     # redis-sessions-5, replica of shard 2 of sessions, zone east-a. Written by hagen: change the blueprint, not this file.
@@ -3668,7 +3720,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-af8de54ccf
+  name: redis-sessions-bootstrap-1aab4cee86
   namespace: store
   labels:
     app.kubernetes.io/component: job
@@ -3679,6 +3731,7 @@ metadata:
     hagen.dev/region: east
   annotations:
     hagen.dev/epoch: '0'
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   backoffLimit: 6
   template:

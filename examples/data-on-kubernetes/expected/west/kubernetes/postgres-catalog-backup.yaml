@@ -32,6 +32,7 @@ metadata:
     hagen.dev/region: west
   annotations:
     hagen.dev/epoch: '0'
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   pgbackrest.conf: |
     [global]
@@ -130,6 +131,7 @@ data:
     set -euo pipefail
     # shellcheck source=/dev/null
     . /etc/pgbackrest/job/push.sh
+    /etc/pgbackrest/job/versions.sh || echo "trying the backup anyway" >&2
     # If two backups start together, let the full one go first.
     [ "$TYPE" = full ] || sleep 30
     # Does nothing if the stanza exists, and refuses if it belongs to another cluster.
@@ -176,6 +178,39 @@ data:
         fi
     done
     exit "$failed"
+  versions.sh: |
+    #!/bin/sh
+    # Fails if the image's pgBackRest is too old for the repositories.
+    set -eu
+    complain() {
+        echo "$*" >&2
+        exit 1
+    }
+
+    # version PROGRAM ARGUMENT: prints the version that the program reports.
+    version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
+    # older HAS LEAST: succeeds if version HAS is older than LEAST.
+    older() {
+        awk -v has="$1" -v least="$2" 'BEGIN {
+            split(has, h, "."); n = split(least, l, ".")
+            for (i = 1; i <= n; i++) if (h[i] + 0 != l[i] + 0) exit !(h[i] + 0 < l[i] + 0)
+            exit 1
+        }'
+    }
+    # at_least LEAST NAME WHY PROGRAM ARGUMENT: checks the version. Skips a program that is not installed.
+    at_least() {
+        least=$1 name=$2 why=$3
+        shift 3
+        command -v "$1" >/dev/null || return 0
+        has=$(version "$@") || has=
+        if [ -z "$has" ]; then
+            complain "$name does not report its version ($*); $least or newer is needed: $why"
+        elif older "$has" "$least"; then
+            complain "$name $has is installed, and $least or newer is needed: $why"
+        fi
+    }
+
+    at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
   verify.sh: |
     #!/bin/bash
     # Restores each repository to a random moment. Starts PostgreSQL on the copy without a TCP port, reads every row of every database,
@@ -188,6 +223,32 @@ data:
     read -r -a repositories <<< "${REPOSITORIES:?}"
     say() { printf '%s\n' "$*"; }
     fail() { printf 'verify.sh: %s\n' "$*" >&2; exit 1; }
+    complain() { fail "$@"; }
+
+    # version PROGRAM ARGUMENT: prints the version that the program reports.
+    version() { "$@" 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
+    # older HAS LEAST: succeeds if version HAS is older than LEAST.
+    older() {
+        awk -v has="$1" -v least="$2" 'BEGIN {
+            split(has, h, "."); n = split(least, l, ".")
+            for (i = 1; i <= n; i++) if (h[i] + 0 != l[i] + 0) exit !(h[i] + 0 < l[i] + 0)
+            exit 1
+        }'
+    }
+    # at_least LEAST NAME WHY PROGRAM ARGUMENT: checks the version. Skips a program that is not installed.
+    at_least() {
+        least=$1 name=$2 why=$3
+        shift 3
+        command -v "$1" >/dev/null || return 0
+        has=$(version "$@") || has=
+        if [ -z "$has" ]; then
+            complain "$name does not report its version ($*); $least or newer is needed: $why"
+        elif older "$has" "$least"; then
+            complain "$name $has is installed, and $least or newer is needed: $why"
+        fi
+    }
+
+    at_least 2.37 pgBackRest 'older versions lack the TLS server that backups use to read a standby' pgbackrest version
 
     # --- Choose the backup
     # pgBackRest would take the newest backup, on any timeline. PostgreSQL cannot start from a backup outside the requested history,
@@ -683,19 +744,26 @@ spec:
     - to:
         - ipBlock:
             cidr: '0.0.0.0/0'
-            except:
-              - '10.0.0.0/8'
-              - '172.16.0.0/12'
-              - '192.168.0.0/16'
-              - '100.64.0.0/10'
-              - '169.254.0.0/16'
-              - '127.0.0.0/8'
         - ipBlock:
             cidr: '::/0'
-            except:
-              - fc00::/7
-              - fe80::/10
-              - '::1/128'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 443
+    - to:
+        - ipBlock:
+            cidr: '169.254.170.23/32'
+        - ipBlock:
+            cidr: fd00:ec2::23/128
+      ports:
+        - protocol: TCP
+          port: 80

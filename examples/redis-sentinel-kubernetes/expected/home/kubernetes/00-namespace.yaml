@@ -41,6 +41,9 @@ metadata:
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector: {}
   policyTypes: [Egress]

@@ -14,6 +14,9 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -44,6 +47,9 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   selector:
     app.kubernetes.io/component: cache
@@ -67,6 +73,10 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   probe.sh: |
     #!/bin/sh
@@ -1003,6 +1013,9 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   podSelector:
     matchLabels:
@@ -1136,6 +1149,10 @@ metadata:
     hagen.dev/region: home
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-a
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   redis.conf: |
     # redis-pages-0, declared primary of pages, zone zone-a. Written by hagen: change the blueprint, not this file.
@@ -1828,6 +1845,10 @@ metadata:
     hagen.dev/region: home
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-b
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   redis.conf: |
     # redis-pages-1, declared replica of pages, zone zone-b. Written by hagen: change the blueprint, not this file.
@@ -2520,6 +2541,10 @@ metadata:
     hagen.dev/region: home
     hagen.dev/shard: '0'
     topology.kubernetes.io/zone: zone-c
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kustomize.toolkit.fluxcd.io/substitute: disabled
 data:
   redis.conf: |
     # redis-pages-2, declared replica of pages, zone zone-c. Written by hagen: change the blueprint, not this file.
@@ -3203,7 +3228,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-pages-bootstrap-1f2deb7d00
+  name: redis-pages-bootstrap-f891b3e2d7
   namespace: cache
   labels:
     app.kubernetes.io/component: job
@@ -3212,6 +3237,8 @@ metadata:
     app.kubernetes.io/name: redis
     app.kubernetes.io/part-of: cache
     hagen.dev/region: home
+  annotations:
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   backoffLimit: 6
   template:

@@ -4,6 +4,7 @@ kind: Namespace
 metadata:
   name: shop
   labels:
+    hagen.dev/release-phase: prerequisites
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     elbv2.k8s.aws/pod-readiness-gate-inject: enabled
@@ -26,9 +27,12 @@ metadata:
   name: namespace.default-deny
   namespace: shop
   labels:
+    hagen.dev/release-phase: prerequisites
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
@@ -39,9 +43,12 @@ metadata:
   name: namespace.allow-dns
   namespace: shop
   labels:
+    hagen.dev/release-phase: prerequisites
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 spec:
   podSelector: {}
   policyTypes: [Egress]

@@ -6,9 +6,13 @@ metadata:
   name: payments
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   refreshInterval: '1h'
   secretStoreRef:
@@ -31,9 +35,12 @@ metadata:
   name: postgres-main
   namespace: shop
   labels:
+    hagen.dev/release-phase: prerequisites
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
 spec:
   refreshInterval: '1h'
   secretStoreRef:
@@ -56,9 +63,13 @@ metadata:
   name: redis-sessions
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   refreshInterval: '1h'
   secretStoreRef:

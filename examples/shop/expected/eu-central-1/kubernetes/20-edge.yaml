@@ -7,9 +7,13 @@ metadata:
   name: public
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   gatewayClassName: istio
   infrastructure:
@@ -50,9 +54,13 @@ metadata:
   name: redirect.https
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   parentRefs:
     - name: public
@@ -70,11 +78,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   parentRefs:
     - name: public
@@ -100,9 +112,13 @@ metadata:
   name: rate-limits
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   workloadSelector:
     labels:
@@ -172,9 +188,13 @@ metadata:
   name: gateway.public
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 data:
   deployment: |
     spec:
@@ -251,9 +271,13 @@ metadata:
   name: gateway.public
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   podSelector:
     matchLabels:

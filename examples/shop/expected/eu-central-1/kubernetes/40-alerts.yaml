@@ -6,10 +6,14 @@ metadata:
   name: shop-slo
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: slo-0.999-http_requests_total-code
@@ -500,10 +504,14 @@ metadata:
   name: shop-kubernetes
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: kubernetes
@@ -830,10 +838,14 @@ metadata:
   name: shop-providers
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: providers
@@ -924,10 +936,14 @@ metadata:
   name: shop-dns
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: dns
@@ -958,10 +974,14 @@ metadata:
   name: shop-certificates
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: certificates
@@ -989,10 +1009,14 @@ metadata:
   name: shop-monitoring
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: monitoring
@@ -1119,10 +1143,14 @@ metadata:
   name: shop-dead-man
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   groups:
     - name: dead-man
@@ -1149,10 +1177,14 @@ metadata:
   name: shop-probe-public-shop-example-com
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   scrapeInterval: '30s'
   metricsPath: /probe
@@ -1180,10 +1212,14 @@ metadata:
   name: shop-cloudwatch
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/name: shop
     app.kubernetes.io/component: monitoring
     app.kubernetes.io/part-of: shop
     app.kubernetes.io/managed-by: hagen
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   scrapeInterval: '30s'
   metricsPath: /metrics

@@ -5,12 +5,15 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
     eks.amazonaws.com/role-arn: arn:aws:iam::204817395516:role/shop-api
 automountServiceAccountToken: false
 ---
@@ -21,13 +24,14 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 data:
   IMAGES_BUCKET: shop-example-images
@@ -56,13 +60,14 @@ metadata:
   name: env.api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 spec:
   refreshInterval: '1h'
@@ -89,13 +94,14 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 spec:
   # The HorizontalPodAutoscaler sets replicas.
@@ -261,11 +267,15 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   type: ClusterIP
   selector:
@@ -291,13 +301,14 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 spec:
   scaleTargetRef:
@@ -334,11 +345,15 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   maxUnavailable: 1
   # A crashing pod must not block a node drain.
@@ -356,11 +371,15 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   podSelector:
     matchLabels:
@@ -416,49 +435,66 @@ spec:
             cidr: '0.0.0.0/0'
         - ipBlock:
             cidr: '::/0'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 5432
-    # storage.images
+    # storage.images: limited by port only, as a NetworkPolicy cannot match a DNS name
     - to:
         - ipBlock:
             cidr: '0.0.0.0/0'
-            except:
-              - '10.0.0.0/8'
-              - '172.16.0.0/12'
-              - '192.168.0.0/16'
-              - '100.64.0.0/10'
-              - '169.254.0.0/16'
-              - '127.0.0.0/8'
         - ipBlock:
             cidr: '::/0'
-            except:
-              - fc00::/7
-              - fe80::/10
-              - '::1/128'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 443
-    # STS, which gives the role
+    # STS, which gives the role, at a public or private endpoint
     - to:
         - ipBlock:
             cidr: '0.0.0.0/0'
-            except:
-              - '10.0.0.0/8'
-              - '172.16.0.0/12'
-              - '192.168.0.0/16'
-              - '100.64.0.0/10'
-              - '169.254.0.0/16'
-              - '127.0.0.0/8'
         - ipBlock:
             cidr: '::/0'
-            except:
-              - fc00::/7
-              - fe80::/10
-              - '::1/128'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 443
+    # the agent of EKS Pod Identity
+    - to:
+        - ipBlock:
+            cidr: '169.254.170.23/32'
+        - ipBlock:
+            cidr: fd00:ec2::23/128
+      ports:
+        - protocol: TCP
+          port: 80
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -466,11 +502,15 @@ metadata:
   name: api
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   selector:
     matchLabels:

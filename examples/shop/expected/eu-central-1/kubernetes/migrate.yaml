@@ -5,11 +5,14 @@ metadata:
   name: migrate
   namespace: shop
   labels:
+    hagen.dev/release-phase: jobs
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: migrate
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-wave: '1'
 automountServiceAccountToken: false
 ---
 # A change restarts the pods (config-checksum).
@@ -19,11 +22,14 @@ metadata:
   name: migrate
   namespace: shop
   labels:
+    hagen.dev/release-phase: jobs
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: migrate
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-wave: '1'
 data:
   MAIN_CA_FILE: /etc/hagen/tls/main/ca.crt
   MAIN_DATABASE: shop
@@ -40,11 +46,14 @@ metadata:
   name: env.migrate
   namespace: shop
   labels:
+    hagen.dev/release-phase: jobs
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: migrate
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-wave: '1'
 spec:
   refreshInterval: '1h'
   secretStoreRef:
@@ -68,9 +77,10 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: migrate-ab6815c6
+  name: migrate-b5daa518
   namespace: shop
   labels:
+    hagen.dev/release-phase: jobs
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: migrate
@@ -78,6 +88,7 @@ metadata:
     hagen.dev/region: eu-central-1
   annotations:
     argocd.argoproj.io/sync-wave: '1'
+    kustomize.toolkit.fluxcd.io/force: enabled
 spec:
   suspend: false
   activeDeadlineSeconds: 600
@@ -91,7 +102,9 @@ spec:
         app.kubernetes.io/part-of: shop
         hagen.dev/region: eu-central-1
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'
         hagen.dev/config-checksum: '4fb9d82acbb2075adae18e1428a58e49'
+        karpenter.sh/do-not-disrupt: 'true'
     spec:
       restartPolicy: Never
       serviceAccountName: migrate
@@ -160,11 +173,14 @@ metadata:
   name: migrate
   namespace: shop
   labels:
+    hagen.dev/release-phase: jobs
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: migrate
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-wave: '1'
 spec:
   podSelector:
     matchLabels:
@@ -179,6 +195,16 @@ spec:
             cidr: '0.0.0.0/0'
         - ipBlock:
             cidr: '::/0'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 5432

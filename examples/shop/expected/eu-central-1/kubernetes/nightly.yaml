@@ -5,11 +5,15 @@ metadata:
   name: nightly
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: nightly
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 automountServiceAccountToken: false
 ---
 # A change restarts the pods (config-checksum).
@@ -19,11 +23,15 @@ metadata:
   name: nightly
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: nightly
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 data:
   MAIN_CA_FILE: /etc/hagen/tls/main/ca.crt
   MAIN_DATABASE: shop
@@ -40,11 +48,15 @@ metadata:
   name: env.nightly
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: nightly
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   refreshInterval: '1h'
   secretStoreRef:
@@ -70,11 +82,15 @@ metadata:
   name: nightly
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: nightly
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   schedule: '30 2 * * *'
   timeZone: Etc/UTC
@@ -97,7 +113,9 @@ spec:
             app.kubernetes.io/part-of: shop
             hagen.dev/region: eu-central-1
           annotations:
+            cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'
             hagen.dev/config-checksum: '4fb9d82acbb2075adae18e1428a58e49'
+            karpenter.sh/do-not-disrupt: 'true'
         spec:
           restartPolicy: Never
           serviceAccountName: nightly
@@ -166,11 +184,15 @@ metadata:
   name: nightly
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: nightly
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   podSelector:
     matchLabels:
@@ -185,6 +207,16 @@ spec:
             cidr: '0.0.0.0/0'
         - ipBlock:
             cidr: '::/0'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 5432

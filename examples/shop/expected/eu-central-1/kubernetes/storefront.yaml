@@ -5,11 +5,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 automountServiceAccountToken: false
 ---
 # A change restarts the pods (config-checksum).
@@ -19,11 +23,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 data:
   API_BASE: http://api:8080/v1
   API_HOST: api
@@ -42,11 +50,15 @@ metadata:
   name: files.storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 data:
   '__etc__storefront__features.toml': |
     wishlist = true
@@ -58,11 +70,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   replicas: 3
   revisionHistoryLimit: 5
@@ -212,11 +228,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   type: ClusterIP
   selector:
@@ -238,11 +258,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   maxUnavailable: 1
   # A crashing pod must not block a node drain.
@@ -260,11 +284,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   podSelector:
     matchLabels:
@@ -296,6 +324,16 @@ spec:
             cidr: '0.0.0.0/0'
         - ipBlock:
             cidr: '::/0'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 6379
@@ -318,11 +356,15 @@ metadata:
   name: storefront
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   selector:
     matchLabels:

@@ -5,11 +5,15 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 automountServiceAccountToken: false
 ---
 # A change restarts the pods (config-checksum).
@@ -19,13 +23,14 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 data:
   MAIL_BREAKER_FAILURES: '5'
@@ -50,13 +55,14 @@ metadata:
   name: env.worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 spec:
   refreshInterval: '1h'
@@ -83,13 +89,14 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
-    hagen.dev/after-jobs: 'true'
     hagen.dev/region: eu-central-1
   annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
     argocd.argoproj.io/sync-wave: '2'
 spec:
   replicas: 2
@@ -240,11 +247,15 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   maxUnavailable: 1
   # A crashing pod must not block a node drain.
@@ -262,11 +273,15 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   podSelector:
     matchLabels:
@@ -305,6 +320,16 @@ spec:
             cidr: '0.0.0.0/0'
         - ipBlock:
             cidr: '::/0'
+        - ipBlock:
+            cidr: '10.0.0.0/8'
+        - ipBlock:
+            cidr: '172.16.0.0/12'
+        - ipBlock:
+            cidr: '192.168.0.0/16'
+        - ipBlock:
+            cidr: '100.64.0.0/10'
+        - ipBlock:
+            cidr: fc00::/7
       ports:
         - protocol: TCP
           port: 5432
@@ -315,11 +340,15 @@ metadata:
   name: worker
   namespace: shop
   labels:
+    hagen.dev/after-jobs: 'true'
     app.kubernetes.io/component: service
     app.kubernetes.io/managed-by: hagen
     app.kubernetes.io/name: worker
     app.kubernetes.io/part-of: shop
     hagen.dev/region: eu-central-1
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-wave: '2'
 spec:
   selector:
     matchLabels:

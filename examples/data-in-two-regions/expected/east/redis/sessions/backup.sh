@@ -195,10 +195,30 @@ done <"$work/shards"
 covered=$(awk '{ n = split($3, range, ","); for (i = 1; i <= n; i++) { split(range[i], end, "-"); sum += (end[2] == "" ? 1 : end[2] - end[1] + 1) } } END { print sum + 0 }' "$work/sources")
 [ "$covered" -eq 16384 ] || fail "only $covered of 16384 slots are held"
 
+# require_version MINIMUM COMMAND...: fails if the program is missing, or the command prints a version below MINIMUM.
+# A wrapper that prints no version passes, because a doubt must stop no backup and no restore.
+require_version() (
+  minimum=$1 found=none
+  shift
+  if command -v "$1" >/dev/null; then
+    found=$("$@" 2>/dev/null </dev/null | awk -v minimum="$minimum" '
+      !seen && match($0, /[0-9]+(\.[0-9]+)+/) { seen = substr($0, RSTART, RLENGTH) }
+      END {
+        split(seen, have, "."); split(minimum, want, ".")
+        for (i = 1; i < 3 && have[i] + 0 == want[i] + 0; i++) continue
+        if (have[i] + 0 < want[i] + 0) print seen
+      }') || :
+  fi
+  [ -n "$found" ] || exit 0
+  echo "${0##*/}: install $1 $minimum or later; found $found" >&2
+  exit 1
+)
+
 if [ "$dry_run" = yes ]; then
   failed=0
   while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
   printf 'would write to %s at %s\n' far s3://orders-backups-west/redis/orders/east/sessions
+  require_version 1.17 aws --version || failed=$((failed + 1))
   [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
 fi
 would 'delete the expired sets, except in a destination that is immutable'
@@ -237,6 +257,8 @@ for pid in $pids; do wait "$pid" || fail "a shard could not be read: no backup";
 
 # --- 3. Upload to every destination; one failure does not stop the others
 failed=0
+# Opt-in regions refuse the tokens of the global STS, which also fails with us-east-1.
+export AWS_STS_REGIONAL_ENDPOINTS=regional
 
 # far: an S3 bucket
 upload_1() (
@@ -247,6 +269,7 @@ upload_1() (
   export AWS_SECRET_ACCESS_KEY
   to=far
   base=s3://orders-backups-west/redis/orders/east/sessions
+  require_version 1.17 aws --version
   object() { aws s3 cp --no-progress --region eu-west-1 --sse aws:kms "$1" "$base/$2"; }
   while read -r shard rest; do
     file="$set_dir/shard-$shard.rdb"

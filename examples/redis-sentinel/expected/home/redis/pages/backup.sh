@@ -234,11 +234,30 @@ writable() {
   return 1
 }
 
+# require_version MINIMUM COMMAND...: fails if the program is missing, or the command prints a version below MINIMUM.
+# A wrapper that prints no version passes, because a doubt must stop no backup and no restore.
+require_version() (
+  minimum=$1 found=none
+  shift
+  if command -v "$1" >/dev/null; then
+    found=$("$@" 2>/dev/null </dev/null | awk -v minimum="$minimum" '
+      !seen && match($0, /[0-9]+(\.[0-9]+)+/) { seen = substr($0, RSTART, RLENGTH) }
+      END {
+        split(seen, have, "."); split(minimum, want, ".")
+        for (i = 1; i < 3 && have[i] + 0 == want[i] + 0; i++) continue
+        if (have[i] + 0 < want[i] + 0) print seen
+      }') || :
+  fi
+  [ -n "$found" ] || exit 0
+  echo "${0##*/}: install $1 $minimum or later; found $found" >&2
+  exit 1
+)
+
 if [ "$dry_run" = yes ]; then
   failed=0
   while read -r shard source slots; do say "would take a snapshot of shard $shard from $source"; done <"$work/sources"
   printf 'would write to %s at %s\n' disk /srv/redis-backup/redis/cache/home/pages
-  writable disk /srv/redis-backup/redis/cache/home/pages || failed=$((failed + 1))
+  require_version 1.1.1 openssl version && writable disk /srv/redis-backup/redis/cache/home/pages || failed=$((failed + 1))
   [ "$failed" = 0 ] || fail "$failed of 1 destinations would fail"
 fi
 would 'delete the expired sets, except in a destination that is immutable'
@@ -285,6 +304,7 @@ upload_1() (
   export BACKUP_PASSPHRASE
   to=disk
   base=/srv/redis-backup/redis/cache/home/pages
+  require_version 1.1.1 openssl version
   writable "$to" "$base"
   # Other stores may keep their backups below the same directories, so only the last one is private.
   (umask 022 && mkdir -p "$(dirname "$base")")

@@ -177,6 +177,10 @@ done
 [ -z "$silent" ] || say "no answer from$silent: that proves nothing; $old_region must be fenced"
 if at=$(leader standby-leader); then
     say "received $(position "$at" received_location), replayed $(position "$at" replayed_location) (bytes of WAL): this is the recovery point"
+    if [[ $(curl --silent --fail --max-time 5 --insecure "$at/patroni") == *'"paused": true'* ]]; then
+        say 'replay is paused: if a limit such as max_connections is too low, a promotion shuts the server down (F-PG-20)'
+        [ "$1" = --plan ] || refuse 'follow "Replay is paused" in the runbook replica-lost.md first'
+    fi
 else
     configured=$(ctl show-config "$scope") || fail 'the configuration of this region cannot be read'
     case $configured in
