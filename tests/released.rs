@@ -100,3 +100,12 @@ fn another_version_that_renders_the_same_fails_no_check() {
     shell.edit("out/hagen.lock.json", "\"format\": ", "\"format\": 9");
     shell.run("render good.yaml -o out --force").ends(2).says("install hagen 9.0.0");
 }
+
+#[test]
+fn the_check_of_paths_keeps_its_first_name() {
+    let mut files = crate::examples::rendered(&data("blueprints/one-service.yaml"), None);
+    assert!(hagen::write::paths::check(&files).is_ok());
+    let outside = hagen::render::Artifact { path: "../README.md".to_owned(), ..files["README.md"].clone() };
+    files.insert(outside.path.clone(), outside);
+    assert!(hagen::write::paths::check(&files).is_err());
+}

@@ -3,6 +3,9 @@
 use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
+// 0.1.0 released it under this name.
+pub use self::refuse_unsafe as check;
+
 /// Whether every path can stand in the directory.
 pub fn refuse_unsafe(files: &ArtifactSet) -> Result<(), WriteError> {
     for path in files.keys() {
