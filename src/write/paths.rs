@@ -3,7 +3,7 @@
 use super::{LOCK, WriteError};
 use crate::render::ArtifactSet;
 
-// 0.1.0 released it under this name.
+#[allow(clippy::unsafe_removed_from_name, reason = "0.1.0 released it under this name")]
 pub use self::refuse_unsafe as check;
 
 /// Whether every path can stand in the directory.
