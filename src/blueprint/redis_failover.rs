@@ -63,7 +63,7 @@ mod tests {
         super::total_millis(&serde_json::from_value(spec).unwrap())
     }
 
-    /// The pauses are those of docs/upgrades.md.
+    /// The pauses are those of "Machines" in docs/recovery-times.md.
     #[test]
     fn the_bound_covers_the_measured_power_cuts() {
         assert!(total(json!({})) >= 14_100);

@@ -87,8 +87,9 @@ fn the_commands_of_the_pages_succeed_on_the_starter_blueprint() {
 
 #[test]
 fn the_documented_settings_are_in_the_rendered_files() {
-    let text = read("docs/data-settings.md");
-    for section in text.split("\n## ").skip(1) {
+    for page in ["docs/patroni.md", "docs/redis.md"] {
+        let text = read(page);
+        let section = text.split_once("\n## Settings in ").unwrap().1;
         let file = section.split_once("](../").unwrap().1.split(')').next().unwrap();
         let rendered = read(file);
         for cell in section.lines().filter_map(|line| line.split('|').nth(1)) {

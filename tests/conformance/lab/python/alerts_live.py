@@ -23,7 +23,7 @@ EMPTY = {
     "pg_replication_slot_wal_status": ("wal_status", "only a slot that is about to be lost has these values"),
 }
 
-PAGE = pathlib.Path(__file__).resolve().parents[4] / "docs/failures.md"
+PAGE = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring.md"
 SEPARATOR = "|---|---|\n"
 # Scrapes and evaluations are late by so many seconds when two cores run all of this.
 BUSY = 2
@@ -227,7 +227,7 @@ class Judge:
         page = PAGE.read_text()
         fired = {alert.name for failure in self.made for alert in failure.alerts} | {"Watchdog"}
         never = sorted({alert.name for alert in self.tier.rules.alerts} - fired)
-        head = re.sub(r"(?m)^No failure here .*$", f"No failure here makes these fire: {', '.join(f'`{name}`' for name in never)}.", page.split(SEPARATOR)[0])
+        head = re.sub(r"(?m)^No failure here .*$", f"No failure here makes these fire: {', '.join(f'`{name}`' for name in never)}.", page.rsplit(SEPARATOR, 1)[0])
         should = f"{head}{SEPARATOR}{table(self.made)}\n"
         if os.environ.get("HAGEN_BLESS") == "1":
             PAGE.write_text(should)

@@ -251,7 +251,7 @@ def handed(pods, figures):
 def broken(pods, figures):
     """A container that is killed, a lost volume, a pod that is alone."""
     count = int(pods.cli(pods.first, "dbsize"))
-    # A sentinel that is not asked for its vote can start a second failover. docs/data-tier.md names that limit.
+    # A sentinel that is not asked for its vote can start a second failover. docs/redis.md names that limit.
     wait("the sentinels do not reach each other", pods.in_touch)
     step("the container of the primary is killed and started again by its kubelet: there is one primary, and it has all keys")
     pods.kill_container(pods.first)
