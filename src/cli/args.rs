@@ -107,7 +107,7 @@ pub enum Command {
     Diff(Diff),
     /// Plan and run the failover and rebuild of a region.
     ///
-    /// Exit status: 0 done, 1 a step waits for a person or a check does not hold, 2 hagen could not do its work.
+    /// Exit status: 0 done, 1 a step waits for a person or a check fails, 2 hagen could not do its work.
     #[command(subcommand)]
     Recover(recover::Recover),
     /// Draw the services, the stores and who needs whom.

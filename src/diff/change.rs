@@ -72,10 +72,10 @@ impl RiskRating {
     pub(super) fn demotion() -> Self {
         Self::new(
             Risk::DataLoss,
-            "this region takes the writes, but the tree leads it to another region, which may lack its data",
+            "this region holds the primary, but the tree makes it a standby of another region, which may lack its data",
         )
-        .by("do not apply it: write `role: primary` in this region, or move the primary with `hagen recover plan \
-             --planned`")
+        .by("do not apply this tree: write `role: primary` in this region, or move the primary with `hagen \
+                      recover plan --planned`")
     }
 
     /// Sets the instructions.

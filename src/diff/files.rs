@@ -83,8 +83,8 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
     match &tree.written {
         Written::Later => comparison.notes.push(format!("{source} has no tree of {ours} yet: everything is new")),
         Written::InsteadOf(lock) => comparison.unknown.push(format!(
-            "{source} has no tree of {ours}, but it has {lock}, which is gone here. If this tree replaces that one, \
-             compare them: `--against git:REVISION:DIRECTORY`"
+            "{source} has no tree of {ours}, but it has {lock}, which no longer exists here. If this tree replaces \
+             that one, compare them: `--against git:REVISION:DIRECTORY`"
         )),
         Written::Nowhere => comparison.unknown.push(format!(
             "{source} has no tree of {ours}, so everything counts as new: commit what `hagen render` writes"
@@ -98,8 +98,8 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
             }
             if hagen != VERSION {
                 comparison.notes.push(format!(
-                    "another version wrote {source}: hagen {hagen}, and this is hagen {VERSION}; differences may come \
-                     from that"
+                    "hagen {hagen} rendered {source}, and this is hagen {VERSION}; the change of version may cause \
+                     differences"
                 ));
             }
         }

@@ -67,7 +67,7 @@ pub(crate) fn compare_layout(set: &ArtifactSet, live: &Layout) -> Result<Compari
     counted.sort_by_key(|(count, layout)| (std::cmp::Reverse(*count), layout.artifact.clone()));
     let Some((_, declared)) = counted.first().filter(|(count, _)| *count > 0) else {
         let some: Vec<String> = live.nodes.iter().take(3).map(member_address).collect();
-        return Err(format!("{}: no rendered Redis cluster has its nodes: {}", live.source, some.join(", ")));
+        return Err(format!("{}: these nodes belong to no rendered Redis cluster: {}", live.source, some.join(", ")));
     };
     let changes = layout_changes(declared, live);
     if changes.is_empty() {
@@ -125,28 +125,27 @@ fn membership_changes(
             None => {
                 let rating = RiskRating::new(Risk::Reload, "the shard has one copy fewer than the blueprint declares")
                     .by(if declared.uses_sentinel() {
-                        "start it: it rejoins automatically, with its old data directory or an empty one"
+                        "start the node: it rejoins automatically, with its old data directory or an empty one"
                     } else {
-                        "start it: with its old data directory it rejoins automatically; runbooks/replica-lost.md \
-                         explains how to add an empty node"
+                        "start the node: with its old data directory it rejoins automatically; \
+                         runbooks/replica-lost.md explains how to add an empty node"
                     });
                 push(at, None, Some(node.clone()), rating);
             }
             Some(member) if member.failed => {
-                let rating = RiskRating::new(Risk::None, "the other nodes report that it does not answer");
+                let rating = RiskRating::new(Risk::None, "the other nodes report that this node does not answer");
                 push(format!("{at}.state"), Some(Value::from("failed")), Some(Value::from("ok")), rating);
             }
             Some(_) => {}
         }
     }
     for member in live.nodes.iter().filter(|member| !names.contains_key(member.id.as_str())) {
-        let rating = RiskRating::new(Risk::Reload, "it is a member of the cluster, but is not in the blueprint").by(
-            if declared.uses_sentinel() {
+        let rating = RiskRating::new(Risk::Reload, "this node is a member of the cluster, but is not in the blueprint")
+            .by(if declared.uses_sentinel() {
                 "once it is stopped, run `SENTINEL RESET` on one sentinel at a time"
             } else {
                 "once it serves no slots, run `CLUSTER FORGET` with its id on every node"
-            },
-        );
+            });
         push(format!("nodes[{}]", member_address(member)), Some(Value::from(member.id.clone())), None, rating);
     }
     changes
@@ -214,14 +213,16 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
         let copies: BTreeSet<String> =
             live.nodes.iter().filter(|member| member.primary.as_ref() == Some(&primary.id)).map(called).collect();
         if copies != replicas {
-            let rating = RiskRating::new(Risk::Reload, "a different node replicates the shard, or none does").by(
-                if declared.uses_sentinel() {
-                    "Sentinel makes it follow the primary; bootstrap.sh says what it waits for"
-                } else {
-                    "run `CLUSTER REPLICATE` on the declared replica; bootstrap.sh does this for a node that has no \
+            let rating = RiskRating::new(
+                Risk::Reload,
+                "the shard's replicas are not the declared ones, or it has none",
+            )
+            .by(if declared.uses_sentinel() {
+                "Sentinel makes the replica follow the primary; bootstrap.sh prints what is still missing"
+            } else {
+                "run `CLUSTER REPLICATE` on the declared replica; bootstrap.sh does this for a node that has no \
                      primary"
-                },
-            );
+            });
             push(format!("shards[{number}].replicas"), Some(json!(copies)), Some(json!(replicas)), rating);
         }
     }

@@ -43,7 +43,7 @@ pub(crate) fn compare_config(set: &ArtifactSet, live: &Dynamic) -> Result<Compar
             .collect();
         return Err(match names.len() {
             0 => format!("{}: this is a Patroni configuration, but none is rendered", live.source),
-            _ => format!("{}: its cluster is unknown; write one of: {}", live.source, names.join(", ")),
+            _ => format!("{}: hagen cannot tell which cluster this is; pass one of: {}", live.source, names.join(", ")),
         });
     };
     let [deployed, wanted] = [&live.config, &rendered.dcs].map(|config| without_nulls(config.clone()));

@@ -124,7 +124,11 @@ fn infer_region(blueprint: &Blueprint, set: &ArtifactSet, loaded: &Loaded) -> Re
                 .iter()
                 .map(|region| format!("{}={}", region.as_deref().unwrap_or("global"), loaded.source))
                 .collect();
-            Err(format!("{}: the region of these rules is unknown; write one of: {}", loaded.source, names.join(", ")))
+            Err(format!(
+                "{}: hagen cannot tell which region these rules are from; pass one of: {}",
+                loaded.source,
+                names.join(", ")
+            ))
         }
     }
 }
@@ -140,7 +144,9 @@ fn compare_region(
     let RestoredGroups { groups, external } = restore_sources(blueprint, region.as_deref(), &rendered, sources);
     if !external.is_empty() {
         let (region, names) = (region.as_deref().unwrap_or("global"), Vec::from_iter(external).join(", "));
-        all.notes.push(format!("not compared, as external labels that every rule of {region} has: {names}"));
+        all.notes.push(format!(
+            "these labels are not compared, because every rule of {region} has them as external labels: {names}"
+        ));
     }
     let live = index_groups(&groups);
     for (name, group) in &rendered {
@@ -173,7 +179,7 @@ fn compare_region(
                 others.next().filter(|_| others.next().is_none())
             };
             let Some(other) = exact.or_else(named) else {
-                let rating = RiskRating::new(Risk::Reload, "it raises no alert until it is loaded");
+                let rating = RiskRating::new(Risk::Reload, "this rule raises no alert until Prometheus loads it");
                 let after = Some(Value::Object(wanted.fields.clone()));
                 let change = Change {
                     at: String::new(),
@@ -209,7 +215,7 @@ fn compare_region(
             let own = rule.labels.get("system").and_then(Value::as_str) == Some(blueprint.name.as_str())
                 && region.as_deref().is_none_or(|region| rule.labels.get("region").is_none_or(|own| own == region));
             if own && !known.contains(rule.name.as_str()) {
-                let rating = RiskRating::new(Risk::Reload, "it can still fire until its file is removed");
+                let rating = RiskRating::new(Risk::Reload, "this rule can still fire until its file is removed");
                 let before = Some(Value::Object(rule.fields));
                 let change = Change {
                     at: String::new(),
@@ -355,7 +361,7 @@ fn field_change(at: &str, before: Option<Value>, after: Option<Value>) -> Change
     };
     let rating = match at {
         at if at.starts_with("annotations.") => RiskRating::new(Risk::Metadata, "only descriptive text changes"),
-        _ => RiskRating::new(Risk::Reload, "it takes effect when Prometheus reloads its rules"),
+        _ => RiskRating::new(Risk::Reload, "the change takes effect when Prometheus reloads its rules"),
     };
     Change { at: at.to_owned(), what: kind, before, after, owner: None, graded: rating }
 }

@@ -199,7 +199,9 @@ impl<'a> RegionSnapshot<'a> {
         } else {
             let wanted = self.alerts.iter().filter(|(alert, labels)| is_gating(alert, labels));
             let mut absent = wanted.filter(|(alert, _)| rules.iter().all(|(loaded, ..)| loaded != alert));
-            obstacles.extend(absent.next().map(|(alert, _)| format!("Prometheus has not loaded its alert {alert}")));
+            obstacles.extend(
+                absent.next().map(|(alert, _)| format!("Prometheus has not loaded this store's alert {alert}")),
+            );
         }
         StoreReadiness {
             name: format!("{section}.{name} in {}", self.region.name),
@@ -226,7 +228,10 @@ impl<'a> RegionSnapshot<'a> {
         let ready = live["status"][ready].as_u64().unwrap_or(0);
         let mut conditions = live["status"]["conditions"].as_array().into_iter().flatten();
         if ready < wanted {
-            return Some(format!("{shown} has {ready} of {wanted} members ready"));
+            return Some(match wanted {
+                1 => format!("the only member of {shown} is not ready"),
+                _ => format!("{shown} has {ready} of {wanted} members ready"),
+            });
         }
         conditions
             .any(|condition| condition["type"] == "ContinuousArchiving" && condition["status"] == "False")
@@ -258,8 +263,9 @@ impl<'a> RegionSnapshot<'a> {
         let Some(age) = newest.map(|at| self.now.saturating_sub(at)) else {
             return Some("the sources show no successful backup".to_owned());
         };
-        (age > limit)
-            .then(|| format!("its newest backup is {} old, and may be {}", whole_minutes(age), whole_minutes(limit)))
+        (age > limit).then(|| {
+            format!("its newest backup is {} old, but the limit is {}", whole_minutes(age), whole_minutes(limit))
+        })
     }
 }
 

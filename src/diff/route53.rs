@@ -78,8 +78,9 @@ fn check_change_budget(
     let touched = changed + gone;
     (there >= FEW && touched * 100 > there * budget).then(|| {
         format!(
-            "of {there} record sets {changed} would change and {gone} are left over: {} %, more than the change \
-             budget of {budget} %. Is it the right zone, and the right blueprint? `--change-budget {}` lets it pass",
+            "{} % of the {there} record sets differ (changed: {changed}, left over: {gone}), which exceeds the change \
+             budget of {budget} %. Check that the zone and the blueprint are the right ones; if so, pass \
+             `--change-budget {}`",
             touched * 100 / there,
             (touched * 100).div_ceil(there)
         )

@@ -94,7 +94,8 @@ impl StageObjects<'_> {
         if self.site.part == SiteRole::New && self.gitops.is_none() {
             return self.server_side("diff").into_check(Expect::Applied, format!("the objects equal the stage {name}"));
         }
-        let description = format!("the objects have what the stage {name} changes, and the command prints nothing");
+        let description =
+            format!("the cluster has all changes of the stage \"{name}\", and the command prints nothing");
         self.change_command(&["--check"]).into_check(Expect::Applied, description)
     }
 }

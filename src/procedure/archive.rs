@@ -22,11 +22,11 @@ fn count_lost_archives(here: SiteDatabase<'_>, lost: &str) -> usize {
 pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
     let (Some(archives), Some(lost)) = (SiteArchives::new(here), &script.intent.lost) else { return };
     let id = here.site.step_id(here.step_id(StepKind::PgReplay));
-    let mut step = RecoveryStep::new(id, format!("{} reads only the archives that answer", here.title()))
+    let mut step = RecoveryStep::new(id, format!("Make {} skip WAL archives that do not answer", here.title()))
         .at_site(here.site)
         .note(
-            "PostgreSQL would wait about 20 minutes for an archive that is gone. If all answer, these commands change \
-             and print nothing.",
+            "PostgreSQL would wait about 20 minutes for an archive that is gone. If all archives answer, these \
+             commands change nothing and print nothing.",
         )
         .with_action(StepAction::Warn(archives.choose_command()))
         .with_action(StepAction::Warn(archives.release_command()));
@@ -51,7 +51,7 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>) {
             let replay = site.step_id(here.step_id(StepKind::PgReplay));
             let has_left = script.steps.iter().any(|step| step.id == replay);
             let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else { continue };
-            let title = format!("{} reads the archives that answer again", here.title());
+            let title = format!("Make {} read the WAL archives that answer again", here.title());
             let step = RecoveryStep::new(site.step_id(here.step_id(StepKind::PgFetch)), title).at_site(&site);
             script.add_step(step.with_action(StepAction::Warn(archives.resume_command())).non_blocking());
         }

@@ -8,8 +8,8 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
     let (blueprint, intent) = (script.blueprint, script.intent);
     let Some(lost) = &intent.lost else { return };
     let mut step = script
-        .manual_step(StepKind::Tell, "Tell people")
-        .note("Send the first messages of runbooks/incident.md now. The run goes on meanwhile.");
+        .manual_step(StepKind::Tell, "Announce the incident")
+        .note("Send the first messages of runbooks/incident.md now. The recovery continues in the meantime.");
     step.notes.extend(blueprint.spec.operations.channels.status.iter().map(|status| format!("Update {status}.")));
     if intent.to.is_some() && !blueprint.is_run_by_providers() {
         step = step.note(
@@ -17,8 +17,10 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
              alone/runbooks.",
         );
         if blueprint.spec.prometheus().is_some() {
-            step =
-                step.note(format!("Have alone/global/alerts deployed then, so that {lost} pages only if it writes."));
+            step = step.note(format!(
+                "Also deploy alone/global/alerts after the failover, so that {lost} pages you only if it accepts \
+                 writes."
+            ));
         }
     }
     let (copied, alone): (Vec<_>, Vec<_>) = blueprint.redis.iter().partition(|store| store.spec.is_replicated());
@@ -29,8 +31,8 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
     let jobs: Vec<&str> = blueprint.jobs.iter().map(|job| job.name.as_str()).collect();
     if !jobs.is_empty() && script.moves_primary() {
         step = step.note(format!(
-            "Tell the owners of these jobs that they move with the primary region: {}. The job of a release runs \
-             again.",
+            "Tell the owners of these jobs that they move with the primary region: {}. A job that belongs to a \
+             release runs again.",
             jobs.join(", ")
         ));
     }
@@ -41,5 +43,5 @@ pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
 pub(super) fn project_warning(script: &ProcedureBuilder<'_>) -> Option<String> {
     let lost = script.blueprint.region(script.intent.lost.as_deref()?)?;
     lost.is_called(&script.blueprint.spec.platform.supabase.as_ref()?.region)
-        .then(|| format!("The Supabase project lies in {}. A new one has another URL and other keys.", lost.name))
+        .then(|| format!("The Supabase project is in {}. A new project has another URL and other keys.", lost.name))
 }

@@ -32,7 +32,7 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
         _ => format!("{} public names", names.len()),
     };
     let title = match script.intent.lost.as_ref().filter(|_| !script.moves_primary()) {
-        Some(lost) => format!("Take {lost} out of {subject}, if it has clients"),
+        Some(lost) => format!("Remove {lost} from {subject}, if it gets clients"),
         None => format!("Point {subject} at {}", to.region),
     };
     let balancer = script.blueprint.region(&to.region).and_then(|region| region.spec.load_balancer.as_ref());
@@ -43,7 +43,8 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
         .manual_step(StepKind::DnsMove, title)
         .note(format!("hagen does not manage {}, so no other step moves those clients.", names.join(", ")))
         .note(format!(
-            "At your DNS provider or CDN, lead them to the load balancer of {}{}. Approve when they answer from there.",
+            "At your DNS provider or CDN, point the names to the load balancer of {}{}. Approve when they answer from \
+             there.",
             to.region,
             address.unwrap_or_default()
         ))
@@ -58,8 +59,11 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, to: &RecoverySite) {
 pub(super) fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
     let names = unmanaged_names(script);
     if !names.is_empty() {
-        let title = format!("Give {} its place at your DNS provider", new.region);
-        let note = format!("hagen does not manage {}. If only the primary region serves, approve.", names.join(", "));
+        let title = format!("Add {} at your DNS provider", new.region);
+        let note = format!(
+            "hagen does not manage {}. If only the primary region should get clients, just approve.",
+            names.join(", ")
+        );
         script.add_step(script.manual_step(StepKind::DnsMove.qualified(&new.region), title).note(note).non_blocking());
     }
 }

@@ -20,7 +20,7 @@ pub(crate) fn release_role_step(
     let description = "the Cluster has no promotion token, and the command prints nothing";
     RecoveryStep::new(
         database.site.step_id(database.step_id(StepKind::PgRelease)),
-        format!("Only the tree sets the role of {}", database.title()),
+        format!("Remove the promotion token of {}", database.title()),
     )
     .at_site(database.site)
     .before([applied.into_check(Expect::Epoch(epoch, u32::MAX), format!("the Cluster has reached epoch {epoch}"))])
@@ -37,21 +37,22 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
     let phase = here
         .get("jsonpath={.status.phase}")
         .into_check(Expect::Prints(healthy.into()), format!("the command prints {healthy}"));
-    RecoveryStep::new(database.step_id(StepKind::PgSettled), format!("The operator has restarted {}", database.title()))
-        .at_site(database.site)
-        .note(
-            "It does so by itself after a promotion. The primary is last, so writes fail once more, for one \
-             switchover.",
-        )
-        .after(
-            [mode.into_check(Expect::PrintsNot("always".into()), "no member prints always"), phase]
-                .map(|check| check.check_once().overrulable()),
-        )
-        .with_estimate(
-            times::pod_start_time(database.member_count() as u64).then(times::promotion_time(database.cluster)),
-        )
-        .cause_with_command("Read what the operator waits for.", here.phase_command())
-        .non_blocking()
+    RecoveryStep::new(
+        database.step_id(StepKind::PgSettled),
+        format!("Wait for the operator to restart {}", database.title()),
+    )
+    .at_site(database.site)
+    .note(
+        "The operator restarts every member after a promotion. The primary comes last, so writes fail once more, for \
+         the length of one switchover.",
+    )
+    .after(
+        [mode.into_check(Expect::PrintsNot("always".into()), "no member prints always"), phase]
+            .map(|check| check.check_once().overrulable()),
+    )
+    .with_estimate(times::pod_start_time(database.member_count() as u64).then(times::promotion_time(database.cluster)))
+    .cause_with_command("See what the operator is waiting for.", here.phase_command())
+    .non_blocking()
 }
 
 /// Starts a full backup.
@@ -64,7 +65,7 @@ pub(crate) fn start_backup_step(
     let (database, (backup, create)) = (here.0, here.backup_command(script.epoch(stage))?);
     let exists =
         database.site.kubectl(&["get", &backup, "--output=name"]).into_check(Expect::Succeeds, "the Backup exists");
-    let step = RecoveryStep::new(database.step_id(step), format!("A full backup of {} starts", database.title()))
+    let step = RecoveryStep::new(database.step_id(step), format!("Start a full backup of {}", database.title()))
         .at_site(database.site);
     Some(step.before([database.check_writer()]).with_command(create).after([exists]).non_blocking())
 }
@@ -82,7 +83,7 @@ pub(crate) fn await_backup_step(
         r#"go-template={{if eq (print .status.phase) "completed"}}Complete"#,
         r#"{{else if eq (print .status.phase) "failed"}}Failed{{end}}"#
     );
-    let step = RecoveryStep::new(database.step_id(step), format!("{} has a full backup", database.title()))
+    let step = RecoveryStep::new(database.step_id(step), format!("Wait for the full backup of {}", database.title()))
         .at_site(database.site)
         .after([get(phase).into_check(Expect::Completed, "the command prints Complete").check_once().overrulable()])
         .with_estimate(times::copy_time(database.cluster).then(times::pod_start_time(1)))

@@ -112,7 +112,10 @@ impl StoreMove<'_> {
         let services: Vec<&str> = self.store.services.iter().map(|name| name.as_str()).collect();
         match &self.store.url {
             _ if !services.is_empty() => {
-                format!("Start only {} for this. Keep its callers stopped until it has the data.", services.join(", "))
+                format!(
+                    "Start only {} for this step. Keep the store's callers stopped until it has the data.",
+                    services.join(", ")
+                )
             }
             Some(_) => format!(
                 "The callers use {}.url. Point its host name to the new primary. If you cannot, change that field and \
@@ -143,7 +146,7 @@ pub(super) fn add_stop(script: &mut ProcedureBuilder<'_>) {
     let title = format!("Stop the writes to {} in {}", items.join(", "), first.from);
     let step = match script.intent.lost {
         Some(_) => script.manual_step(StepKind::FenceProvided.qualified("stores"), title).note(
-            "Stop each former primary, or cut it off, so that it takes no write if the region returns. hagen does not \
+            "Stop each old primary, or cut it off, so that it takes no write if the region returns. hagen does not \
              watch it, and two stores that both take writes cannot be merged.",
         ),
         None => script
@@ -188,7 +191,7 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
             })
             .with_estimate(time.clone()),
         StoreMethod::Restore(backup, time) => {
-            let place = store.backups.get(backup.as_str()).map(|it| format!(", which lies {}", it.describe_place()));
+            let place = store.backups.get(backup.as_str()).map(|it| format!(", which is kept {}", it.describe_place()));
             script
                 .manual_step(change.succession()?, format!("Restore {item} in {to}"))
                 .note(format!("Take the newest copy of the backup {backup}{}.", place.unwrap_or_default()))
@@ -207,7 +210,7 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
 fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requirement) -> RecoveryStep {
     let (item, StoreMove { name, from, to, .. }) = (change.item(), change);
     let step = script
-        .manual_step(StepKind::StoreLost.qualified(name), format!("Go on without the data of {item}?"))
+        .manual_step(StepKind::StoreLost.qualified(name), format!("Continue without the data of {item}?"))
         .note(format!("hagen knows no way to bring it back: {}.", need.reason))
         .note(format!(
             "If you have another copy, restore it in {to} now. Otherwise ALL ITS DATA IS LOST unless {from} returns: \
@@ -222,22 +225,27 @@ pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
     let intent = script.intent;
     for change in list_moves(script.blueprint, intent) {
         let (item, StoreMove { name, store, from, to, method, .. }) = (change.item(), &change);
-        let mut step = script.manual_step(StepKind::StoreProtect.qualified(name), format!("Protect {item} again"));
+        let mut step = script.manual_step(
+            StepKind::StoreProtect.qualified(name),
+            format!("Set up the backups and standbys of {item} again"),
+        );
         if !matches!(method, StoreMethod::Stay) && !store.cache {
             step = step.note(format!("Turn on its backups in {to}, and take the first one."));
         } else if intent.lost.as_ref().is_some_and(|lost| !change.backups_in(lost).is_empty()) {
-            step = step.note("Its backups went to the lost region. Give them another place, and take one.");
+            step = step.note("Its backups went to the lost region. Choose another destination, and take a backup.");
         }
         if change.loses_standby(intent) {
             step = step.note(match intent.new.as_ref().filter(|new| new.name != *to) {
                 Some(new) => format!("Build a standby in {} from a new copy. A planned move there needs it.", new.name),
-                None => "It has one standby less. Make sure that the primary keeps no log for that one.".to_owned(),
+                None => "The store has lost a standby. Make sure that the primary no longer retains its log for that \
+                         standby."
+                    .to_owned(),
             });
         }
         if intent.lost.is_some() && change.succession().is_some() {
-            step = step.note(format!("Never start the former primary in {from} unchanged. Keep its data aside."));
+            step = step.note(format!("Never start the old primary in {from} as it is. Keep its data aside."));
         } else if matches!(method, StoreMethod::Promote(_)) {
-            step = step.note(format!("Make the former primary in {from} a standby. The move back needs it."));
+            step = step.note(format!("Make the old primary in {from} a standby. The move back needs it."));
         }
         if !step.notes.is_empty() {
             script.add_step(step.non_blocking());

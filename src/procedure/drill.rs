@@ -43,7 +43,7 @@ fn push_metrics(
 }
 
 pub(super) fn add_announcement(script: &mut ProcedureBuilder<'_>) {
-    let step = RecoveryStep::new(StepKind::DrillAnnounce, "Alerts say that a drill is running");
+    let step = RecoveryStep::new(StepKind::DrillAnnounce, "Mark the alerts as part of a drill");
     let by_hand = RecoveryStep {
         mode: Mode::Drill,
         ..script.manual_step(StepKind::DrillAnnounce, "Tell everybody on call that a drill begins")
@@ -54,14 +54,14 @@ pub(super) fn add_announcement(script: &mut ProcedureBuilder<'_>) {
 
 pub(super) fn add_result(script: &mut ProcedureBuilder<'_>) {
     let metrics = format!("{} {{now}}\nhagen_drill_duration_seconds {{outage}}\n", names::METRIC_DRILL);
-    let step = RecoveryStep::new(StepKind::DrillRecord, "The drill and its outage are recorded").non_blocking();
+    let step = RecoveryStep::new(StepKind::DrillRecord, "Record the drill and its outage").non_blocking();
     if let Some(step) = push_metrics(script, step, &[SiteRole::Primary, SiteRole::Living], &metrics) {
         script.add_step(step);
     }
 }
 
 pub(super) fn add_end(script: &mut ProcedureBuilder<'_>) {
-    let step = RecoveryStep::new(StepKind::DrillEnd, "Alerts no longer mention the drill");
+    let step = RecoveryStep::new(StepKind::DrillEnd, "Remove the drill mark from the alerts");
     if let Some(step) =
         push_metrics(script, step, &[SiteRole::Primary, SiteRole::Living], &format!("{UNTIL} {{now}}\n"))
     {

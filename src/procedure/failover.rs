@@ -50,14 +50,15 @@ fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     let Some(region) = blueprint.region(&lost.region) else { return };
     for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, it)| region.is_called(it.home_region(blueprint))) {
         let Some(replica) = &bucket.replica_bucket else { continue };
-        let step =
-            script.manual_step(StepKind::Bucket.qualified(name), format!("The services use the bucket {replica}"));
+        let step = script
+            .manual_step(StepKind::Bucket.qualified(name), format!("Switch the services to the bucket {replica}"));
         let step = step.note(format!(
-            "{stage}/ gives them its name. Apply its services in every region that does not have them yet."
+            "The services in the plan's {stage}/ use this bucket. Apply them in every region that does not have them \
+             yet."
         ));
         script.add_step(
             step.note(format!(
-                "End the replication from {}: see runbooks/bucket-{name}.md of the former tree.",
+                "End the replication from {}: see runbooks/bucket-{name}.md of the previous tree.",
                 lost.region
             ))
             .non_blocking(),
@@ -108,7 +109,7 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
     }
     let count = checks.len();
     if count > 0 {
-        let step = RecoveryStep::new(StepKind::SeeLost, format!("{} is silent", lost.region))
+        let step = RecoveryStep::new(StepKind::SeeLost, format!("Confirm that {} is silent", lost.region))
             .note(
                 "Silence does not prove that the region is down. Its own clients may still reach it. Look at the \
                  provider's status page.",
@@ -126,8 +127,9 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
             );
         let step = match step.after.iter().any(|check| matches!(check.expect, Expect::Members(_))) {
             true => step.note(
-                "No standby's `committed` may advance in that time: a primary that is only cut off still writes \
-                 through the archive. After any sign of life, see the old primary stopped before you promote.",
+                "While you wait, the value of committed must not advance on any standby: a primary that is only cut \
+                 off still sends its writes through the archive. After any sign of life, make sure that the old \
+                 primary is stopped before you promote.",
             ),
             false => step,
         };
@@ -145,9 +147,11 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
         .flat_map(|site| script.standby_clusters(site).into_iter().map(|p| script.database(p, site)))
         .collect();
     for &here in &standbys {
-        let step =
-            RecoveryStep::new(here.step_id(StepKind::PgHealthy), format!("{} is ready to take over", here.title()))
-                .at_site(here.site);
+        let step = RecoveryStep::new(
+            here.step_id(StepKind::PgHealthy),
+            format!("Check that {} is ready to take over", here.title()),
+        )
+        .at_site(here.site);
         let step = step
             .after([here.check_follows(script.database(here.cluster, lost))])
             .superseded_by([here.step_id(StepKind::FenceTry)])
@@ -160,10 +164,10 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
     }
     let cost = match lost.region == script.blueprint.primary().name {
         true => {
-            "Writes that have not left the region are lost. If it will be back sooner than this procedure ends, \
+            "Writes that have not left the region are lost. If the region will be back before this recovery ends, \
              waiting loses nothing."
         }
-        false => "The primary stops keeping WAL for it, so it will need a new copy.",
+        false => "The primary stops keeping WAL for that region, so the region will need a new copy of the data.",
     };
     let step = script.loss_decision(&lost.region).note(cost);
     let progress = standbys.iter().map(|here| here.last_commit()).collect();
@@ -193,7 +197,9 @@ fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, si
                     step = step.before([third.check_standby(1).overrulable(), here.has_caught_up(third).overrulable()]);
                     step = step.cause(format!("If {0} is ahead or promoted, plan with --to {0}.", third.site.region));
                 }
-                script.add_step(step.cause("If WAL still arrives, the old primary runs. Stop it, or cut it off."));
+                script.add_step(
+                    step.cause("If WAL still arrives, the old primary is still running. Stop it, or cut it off."),
+                );
             }
             None if restore::restores_itself(cluster) => {}
             _ => {
@@ -231,12 +237,13 @@ fn drop_slot(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, lost: &R
 
 /// Records the positions from which the report derives the data loss.
 fn note_position(here: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep {
-    let mut step = RecoveryStep::new(here.step_id(StepKind::PgFar), format!("Note how far {} has come", here.title()))
-        .at_site(here.site)
-        .note("The highest position and the time of the last commit are your recovery point.")
-        .before([here.check_standby(1)])
-        .with_action(StepAction::Note("members".to_owned(), here.member_status()))
-        .superseded_by([here.step_id(StepKind::PgPromote)]);
+    let mut step =
+        RecoveryStep::new(here.step_id(StepKind::PgFar), format!("Record the WAL position of {}", here.title()))
+            .at_site(here.site)
+            .note("The highest position and the time of the last commit are your recovery point.")
+            .before([here.check_standby(1)])
+            .with_action(StepAction::Note("members".to_owned(), here.member_status()))
+            .superseded_by([here.step_id(StepKind::PgPromote)]);
     if let Some(address) = &here.blueprint.spec.operations.recovery.prometheus {
         match here.cluster.runtime() {
             PostgresRuntime::Cnpg => {

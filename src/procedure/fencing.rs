@@ -22,27 +22,25 @@ pub(super) fn add_fencing(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
     let returns = script.intent.rebuilds_in_place();
     for cluster in clusters {
         let here = script.database(cluster, lost);
-        let mut step = RecoveryStep::new(
-            here.step_id(StepKind::FenceTry),
-            format!("{} is stopped, or cannot be reached", here.title()),
-        )
-        .at_site(lost);
+        let mut step =
+            RecoveryStep::new(here.step_id(StepKind::FenceTry), format!("Stop {}, if it can be reached", here.title()))
+                .at_site(lost);
         step.actions.extend(script.suspend_command(lost, true).map(StepAction::Try));
         let step = step
-            .note("If the cluster is silent, go on. Cut the region off at the provider as soon as you can.")
+            .note("If the cluster does not answer, continue. Cut the region off at the provider as soon as you can.")
             .note(
                 "A returning region elects its old primary again, so repeat this step until that cannot happen. hagen \
                  does so every 10 s for as long as it runs.",
             )
-            .note("You can go back only before a promotion. After it, the old primary would be a second one.")
+            .note("You can go back only before a promotion. After that, the old primary would be a second primary.")
             .with_action(StepAction::Try(here.fence_command(true)))
             .after([here.is_fenced()])
             .with_estimate(times::stop_time(here.cluster))
             .superseded_by([if returns { StepKind::NewReady } else { StepKind::FenceEnd }])
             .cause(match cluster.runtime() {
                 PostgresRuntime::Cnpg => {
-                    "The fence needs the operator: its webhook admits the change, and it counts the ready members. If \
-                     it is down, power the nodes off at the provider, and approve."
+                    "Fencing needs the CloudNativePG operator, which admits the change and counts the ready members. \
+                     If the operator is down, power the nodes off at the provider, and approve."
                 }
                 PostgresRuntime::Patroni | PostgresRuntime::External => {
                     "Pods on dead nodes stay Terminating. Power those nodes off at the provider, and approve."
@@ -74,11 +72,12 @@ fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     if commands.is_empty() {
         return;
     }
-    let title = format!("The services and jobs of {} are stopped, or cannot be reached", lost.region);
+    let title = format!("Stop the services and jobs of {}, if they can be reached", lost.region);
     let mut step = RecoveryStep::new(StepKind::FenceWork, title)
         .at_site(lost)
         .note(
-            "If the cluster is silent, go on. Repeat this step when it returns; hagen does so for as long as it runs.",
+            "If the cluster does not answer, continue. Repeat this step when it returns; hagen does so for as long as \
+             it runs.",
         )
         .note("Pods get their grace period to end. Runs of jobs that have not succeeded are deleted.")
         .after([workloads.check_stopped(blueprint.spec.metadata.epoch)])
@@ -94,9 +93,12 @@ pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySi
     let Some(tool) = script.blueprint.spec.operations.gitops.as_ref().filter(|_| lost.on_kubernetes) else { return };
     let (region, stage) = (&lost.region, script.first_stage());
     let step = script
-        .manual_step(StepKind::GitFence, format!("Merge the stage {}, which keeps {region} stopped", stage.name()))
+        .manual_step(
+            StepKind::GitFence,
+            format!("Merge the tree {}/ into your repository to keep {region} stopped", stage.name()),
+        )
         .note(format!(
-            "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there runs the former tree \
+            "Do it now. Until the repository has {}/{region}/kubernetes, the GitOps tool there runs the previous tree \
              when the region returns. Add a copy of overlays/{0}.yaml to your blueprint's overlays.",
             stage.name()
         ))
@@ -122,7 +124,7 @@ pub(super) fn lift_fence(
         return apply;
     }
     script.add_step(apply.with_estimate(times::pod_start_time(1)));
-    let step = RecoveryStep::new(StepKind::FenceLift, format!("The stopped workloads of {} run again", site.region))
+    let step = RecoveryStep::new(StepKind::FenceLift, format!("Start the stopped workloads of {} again", site.region))
         .at_site(site)
         .note("An autoscaler does not start a workload that has no pods.")
         .after([workloads.check_started()]);

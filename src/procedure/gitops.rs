@@ -20,10 +20,10 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
     for site in live_clusters(script) {
         let step = RecoveryStep::new(
             site.step_id(StepKind::GitopsHold),
-            format!("Automatic deployments to {} are paused", site.region),
+            format!("Pause automatic deployments to {}", site.region),
         )
         .at_site(&site)
-        .note("A GitOps tool would apply the former tree again and undo the next steps.");
+        .note("A GitOps tool would apply the previous tree again and undo the next steps.");
         let step = match script.gitops_hold(&site) {
             Some(hold) => {
                 let advice = "If the tool ran in the lost region, make sure that it stays off, and approve.";
@@ -47,7 +47,9 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
                 let free = site
                     .kubectl(&["get", "namespace", &site.namespace, marks])
                     .into_check(Expect::Prints(String::new()), description);
-                let step = step.cause("Suspend the tool yourself and approve. With operations.gitops, hagen does it.");
+                let step = step.cause(
+                    "Suspend the tool yourself and approve. If you set operations.gitops, hagen suspends it for you.",
+                );
                 RecoveryStep { strict: true, ..step.after([free.check_once().overrulable().required_in_dry_run()]) }
             }
         };
@@ -65,7 +67,9 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
     let same = CommandCall::new(&["git", "rev-parse", &format!("origin/{branch}:{path}/hagen.lock.json")])
         .into_check(
             Expect::Same,
-            format!("{path} on origin/{branch} is the stage {name}: both commands print the same"),
+            format!(
+                "{path} on origin/{branch} holds the tree of the stage \"{name}\", so both commands print the same"
+            ),
         )
         .compared_with(CommandCall::new(&["git", "hash-object", &format!("{name}/hagen.lock.json")]));
     [
@@ -77,10 +81,12 @@ pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck;
 /// Makes the last stage the blueprint of the repository, and resumes the tool.
 pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
     let name = stage.name();
-    let merge = script.manual_step(StepKind::GitMerge, format!("Make the stage {name} your blueprint")).note(format!(
-        "Add a copy of overlays/{name}.yaml to your blueprint's overlays, render and commit. The clusters refuse the \
-         former tree. Then plan again for the loss of each region."
-    ));
+    let merge =
+        script.manual_step(StepKind::GitMerge, format!("Add overlays/{name}.yaml to your blueprint")).note(format!(
+            "The plan's overlays/{name}.yaml describes the system as it is after this recovery. Copy it to your \
+             blueprint's overlays, render and commit, because the clusters now refuse the previous tree. Then plan \
+             again for the loss of each region."
+        ));
     let Some(gitops) = &script.blueprint.spec.operations.gitops else { return script.add_step(merge) };
     script.add_step(merge.with_action(StepAction::Publish(stage)).after(check_merged(gitops, stage)));
     for site in script.kubernetes_sites().into_iter().filter(|site| site.part != SiteRole::Lost) {
@@ -88,7 +94,7 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>, stage: Recover
         let applied = script.stage_objects(&site, stage, None).check_applied().overrulable();
         let step = RecoveryStep::new(
             site.step_id(StepKind::GitopsRelease),
-            format!("The GitOps tool applies to {} again", site.region),
+            format!("Resume automatic deployments to {}", site.region),
         );
         let step = step.note("The tool will undo what people have changed in the cluster and not in git.");
         script.add_step(

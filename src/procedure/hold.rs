@@ -70,7 +70,7 @@ impl GitOpsHold {
         let owner = r#"--output=jsonpath={.metadata.ownerReferences[?(@.kind=="ApplicationSet")].name}"#;
         let kept = jsonpath_per_item("{.metadata.name} {.spec.preservedFields.annotations[*]}");
         let sets = self.hub.kubectl(&["get", "applicationsets.argoproj.io", &kept]).with_timeout(10);
-        let description = format!("no ApplicationSet would remove the hold of {}", self.hub.region);
+        let description = format!("no ApplicationSet would undo the pause of deployments to {}", self.hub.region);
         let check = sets.into_check(Expect::Preserves(SKIP_RECONCILE.to_owned()), description);
         match self.tool {
             GitOpsTool::ArgoCd => Some(check.compared_with(self.kubectl("get", &[owner]))),

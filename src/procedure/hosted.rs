@@ -75,8 +75,8 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     // Without a reserve or --as, people choose.
     let region = if script.intent.rebuilds_in_place() { "REGION" } else { &new.region };
     script.add_step(script.loss_decision(&lost.region).note(
-        "hagen has no witness here: read the providers' status pages. If the region will be back in time, waiting \
-         loses no data.",
+        "hagen cannot check whether the region is down: read the providers' status pages. If the region will be back \
+         in time, waiting loses no data.",
     ));
     turn_switches_on(script);
     own::add_steps(script, OwnPhase::Fence);
@@ -99,9 +99,10 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     if !replaces_project(blueprint) {
         return drill::add_result(script);
     }
-    let protect = script
-        .manual_step(StepKind::ProjectProtect, "Back up and watch the new project")
-        .note("Give your backup jobs and your monitoring its secrets. If the old project returns, keep clients away.");
+    let protect = script.manual_step(StepKind::ProjectProtect, "Back up and watch the new project").note(
+        "Give the new project's secrets to your backup jobs and your monitoring. If the old project returns, keep \
+         clients away.",
+    );
     script.add_step(protect.note(section_note(5)).with_mark(Mark::Redundant));
     // Everything but the copy concerns production.
     for (_, step) in
@@ -112,7 +113,7 @@ pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     drill::add_result(script);
     let delete = script
         .manual_step(StepKind::ProjectDelete, "Delete the project that this drill created")
-        .note("Until then only read it, because its webhooks call the real receivers.");
+        .note("Until you delete it, only read from it, because its webhooks call the real receivers.");
     script.add_step(RecoveryStep { mode: Mode::Drill, ..delete });
 }
 
@@ -120,7 +121,7 @@ fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
     let bash = |line: &str| CommandCall::of_user(&["bash", "-c", line]).with_timeout(60);
     for (name, switch) in maintenance_switches(script.blueprint) {
         let is_on = bash(&switch.check).into_check(Expect::Passes, "the check of the switch ends with status 0");
-        let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("The switch {name} is on"))
+        let mut step = RecoveryStep::new(StepKind::SwitchOn.qualified(name), format!("Turn on the switch {name}"))
             .with_command(bash(&switch.on))
             .after([is_on.check_once().overrulable()])
             .superseded_by([StepKind::ProjectRepoint])
@@ -150,7 +151,7 @@ fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
                 .note(section_note(2))
                 .by_hand(restore_lines(export, region))
                 .with_estimate(dump::load_time(blueprint, cluster).into()),
-            None => step.note("No dump of your own survives. Read the head of runbooks/supabase-lost.md."),
+            None => step.note("None of your own dumps survives the loss. Read the start of runbooks/supabase-lost.md."),
         };
         // A drill ends here, so this is its result.
         script.add_step(step.with_mark(Mark::Serves));
@@ -170,14 +171,17 @@ fn repoint_step(script: &ProcedureBuilder<'_>) -> RecoveryStep {
     let blueprint = script.blueprint;
     let step = if replaces_project(blueprint) {
         let step = script
-            .manual_step(StepKind::ProjectRepoint, "Set what no dump holds, and point everything at the new project")
+            .manual_step(
+                StepKind::ProjectRepoint,
+                "Redo the settings that no dump holds, and point everything at the new project",
+            )
             .note("Follow sections 3 and 4 of runbooks/supabase-lost.md. Users must sign in again.")
             .note("That changes the blueprint, so from here on run this plan with --keep-plan.");
         RecoveryStep { irreversible: true, ..step.with_mark(Mark::Writes) }
     } else {
         let how = match blueprint.on_vercel() {
             Some(_) => "Follow \"Vercel is down\" in runbooks/vercel.md.",
-            None => "The Supabase project lies in another region. If it fails too, follow runbooks/supabase.md.",
+            None => "The Supabase project is in another region. If it fails too, follow runbooks/supabase.md.",
         };
         let step = script.manual_step(StepKind::FunctionsMove, "Make the functions run outside the lost region");
         step.note(how).with_mark(Mark::Serves)
@@ -194,7 +198,7 @@ fn admit_clients(script: &mut ProcedureBuilder<'_>) {
     }
     if let Some(url) = health_url(script.blueprint) {
         let request = CommandCall::curl(10, &["--output", "/dev/null", &url]);
-        let step = RecoveryStep::new(StepKind::EdgeAnswers, "The site answers")
+        let step = RecoveryStep::new(StepKind::EdgeAnswers, "Check that the site answers")
             .after([request.into_check(Expect::Succeeds, format!("{url} answers")).check_once().overrulable()])
             .cause("A deployment keeps its old variables and its region until you redeploy: runbooks/vercel.md.");
         script.add_step(step.with_mark(Mark::Serves));

@@ -114,7 +114,10 @@ pub(super) fn add_promotions(script: &mut ProcedureBuilder<'_>) {
         let title = format!("Stop the writes to your own stores in {}", script.blueprint.primary().name);
         let step = script
             .manual_step(StepKind::StoresStop, title)
-            .note("Your next steps promote their copies, and two stores that both take writes cannot be merged.")
+            .note(
+                "Your steps of the phase promote come next and promote the copies of these stores, and two stores \
+                 that both take writes cannot be merged.",
+            )
             .note(format!("A step of the phase {name} in operations.recovery.steps would replace this one."));
         script.add_step(step.with_estimate(script.constant_time(constants::INTERVENTION)));
     }
@@ -127,7 +130,7 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
         OwnPhase::Fence => (StepKind::FenceOwn, Some(Mark::Stops), format!("fences {from}")),
         OwnPhase::Demote => (StepKind::Own, Some(Mark::Stops), format!("stops the writes in {from}")),
         OwnPhase::Promote => (StepKind::Own, Some(Mark::Writes), format!("promotes {to}")),
-        OwnPhase::Dns => (StepKind::Own, Some(Mark::Serves), format!("leads the clients to {to}")),
+        OwnPhase::Dns => (StepKind::Own, Some(Mark::Serves), format!("sends the clients to {to}")),
         OwnPhase::Rebuild => (StepKind::Own, Some(Mark::Redundant), format!("prepares {}", regions.new.region)),
         OwnPhase::Finish => (StepKind::Own, None, "is done".to_owned()),
     };
@@ -136,8 +139,10 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
         Some(call) => RecoveryStep::new(id, title)
             .with_action(StepAction::Run(call.clone()))
             .cause_with_command("Its output may hold secrets and is not kept. To see it, run the command.", call)
-            .cause("If you do the work in another way, use hagen recover skip. You may then overrule the check."),
-        None => script.manual_step(id, title).note("It has no command, so do it by hand. hagen waits for its check."),
+            .cause("If you do this step in another way, use hagen recover skip. You may then overrule the check."),
+        None => script
+            .manual_step(id, title)
+            .note("This step has no command, so do it by hand. hagen waits until its check passes."),
     };
     if let Some(call) = regions.command(&own.check, seconds.min(CHECK_LIMIT)) {
         let check = call.clone().into_check(Expect::Passes, format!("the check of {name} ends with status 0"));

@@ -22,9 +22,11 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let clusters = script.standby_clusters(&site);
     let pairs: Vec<_> = clusters.iter().map(|c| (script.database(c, &home), script.database(c, &site))).collect();
     for &(old, new) in &pairs {
-        let step =
-            RecoveryStep::new(new.step_id(StepKind::PgHealthy), format!("{} is ready to take over", new.title()))
-                .at_site(&site);
+        let step = RecoveryStep::new(
+            new.step_id(StepKind::PgHealthy),
+            format!("Check that {} is ready to take over", new.title()),
+        )
+        .at_site(&site);
         let step = step.after([old.check_writer(), new.check_follows(old), new.has_caught_up(old)]);
         script.add_step(
             step.superseded_by([new.step_id(StepKind::PgDemote)])
@@ -33,7 +35,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     }
     let decide = script.manual_step(StepKind::DecideMove, format!("Move the primary to {}?", site.region));
     let decide = decide
-        .note("Writes fail from the step pg.demote until the pools lead to the new primary. Clients must retry.")
+        .note("Writes fail from the step pg.demote until the pools connect to the new primary. Clients must retry.")
         .note("Tell people about that pause before you approve.");
     script.add_step(RecoveryStep { confirm: Some(site.region.clone()), ..decide });
     gitops::add_suspend_steps(script);
@@ -46,7 +48,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     own::add_steps(script, OwnPhase::Demote);
     declared::add_stop(script);
     for &(old, new) in &pairs {
-        let step = RecoveryStep::new(old.step_id(StepKind::PgDemote), format!("{} becomes a standby", old.title()))
+        let step = RecoveryStep::new(old.step_id(StepKind::PgDemote), format!("Demote {} to a standby", old.title()))
             .at_site(&home)
             .note("You can undo this only before the step pg.promote.")
             .before([new.check_follows(old)])
@@ -69,7 +71,8 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         let undo = Some(old.promote_command());
         script.add_step(RecoveryStep { again: RepeatPolicy::Once, undo: undo.clone(), ..step.with_mark(Mark::Stops) });
         let step =
-            RecoveryStep::new(new.step_id(StepKind::PgFar), format!("{} has every row", new.title())).at_site(&site);
+            RecoveryStep::new(new.step_id(StepKind::PgFar), format!("Wait until {} has every write", new.title()))
+                .at_site(&site);
         let wait = match old.cluster.runtime() {
             PostgresRuntime::Cnpg => times::pod_start_time(1),
             PostgresRuntime::Patroni | PostgresRuntime::External => times::restart_time(old.cluster),
@@ -131,13 +134,16 @@ fn router_step(script: &ProcedureBuilder<'_>, old: SiteDatabase<'_>, new: SiteDa
     let router = script.stage_objects(old.site, RecoveryStage::Moved, Some(&labels));
     // With a later epoch, the router would refuse the deployed tree after an abort.
     let applied = router.change_command(&["--keep-epoch", "--check"]);
-    let applied = applied.into_check(Expect::Applied, "the router has what the stage moved changes").check_once();
+    let applied = applied.into_check(Expect::Applied, "the router has all changes of the stage \"moved\"").check_once();
     let step = RecoveryStep::new(
         old.step_id(StepKind::PgRoute),
-        format!("The router of {} also leads to a standby", old.title()),
+        format!("Let the router of {} also route to a standby", old.title()),
     )
     .at_site(old.site)
-    .note("The last WAL leaves through it. Its pods are replaced, so clients reconnect once.")
+    .note(
+        "The last WAL reaches the other region through this router after the demotion. Its pods are replaced, so \
+         clients reconnect once.",
+    )
     .with_command(router.change_command(&["--keep-epoch"]))
     .after([applied, old.site.check_available("router", "every router has"), new.check_follows(old)])
     .with_estimate(times::pod_start_time(3))

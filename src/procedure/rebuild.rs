@@ -58,20 +58,21 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         let (region, name) = (&site.region, &cluster.name);
         let what = match (&primary, &cluster.spec.backup) {
             (Some(_), _) => {
-                format!("Start it and wait until it has the data: joining/{region}/patroni/{name}/README.md.")
+                format!("Start it and wait until it has the data; see joining/{region}/patroni/{name}/README.md.")
             }
             (None, Some(_)) => {
-                format!("Restore the newest backup: joining/runbooks/postgres-{name}/{region}/data-corruption.md.")
+                format!("Restore the newest backup; see joining/runbooks/postgres-{name}/{region}/data-corruption.md.")
             }
             (None, None) => {
                 "It has no backup and no other region, so ALL ITS DATA IS LOST. Approve to start it empty.".to_owned()
             }
         };
         let step = script
-            .manual_step(here.step_id(StepKind::PgSeed), format!("Fill {}", here.title()))
+            .manual_step(here.step_id(StepKind::PgSeed), format!("Load the data into {}", here.title()))
             .with_mark(Mark::Redundant);
         let step = script.with_restore_time(step, here.cluster);
-        script.add_step(step.note(what).note("Lead no client there before that, or it writes into an empty database."));
+        script
+            .add_step(step.note(what).note("Send no clients there before that, or they write into an empty database."));
     }
     for cluster in blueprint.postgres.iter().filter(|p| primary.is_none() && !runs_store(model, "postgres", &p.name)) {
         script.add_step(takeover::promote_by_hand(script, script.database(cluster, &site)));
@@ -86,7 +87,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         waves::add_redis_steps(script, &site, store, RecoveryStage::Joining);
     }
     if site.on_kubernetes {
-        let step = RecoveryStep::new(StepKind::SvcStart, format!("Everything runs in {}", site.region));
+        let step = RecoveryStep::new(StepKind::SvcStart, format!("Start the remaining workloads in {}", site.region));
         let step = step.before(pairs.iter().map(|(here, source)| here.check_follows(*source))).before(filled);
         let cnpg: Vec<_> = blueprint.cnpg_clusters().filter(|p| runs_store(model, "postgres", &p.name)).collect();
         let pools: Vec<StepCheck> = cnpg.iter().filter_map(|p| script.database(p, &site).pool_is_available()).collect();
@@ -139,10 +140,10 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         }
         step.at_site(site)
     };
-    let infra = infra.note(format!("A Kubernetes cluster with the context {}.", site.context));
+    let infra = infra.note(format!("Provide a Kubernetes cluster with the context {}.", site.context));
     let is_replicated = script.blueprint.spec.backup.values().any(|store| store.replicate_to.is_some());
     let infra = if is_replicated {
-        infra.note("Copy the existing backups into a new replica bucket. Replication brings only new objects.")
+        infra.note("Copy the existing backups into a new replica bucket. Replication copies only new objects.")
     } else {
         infra
     };
@@ -165,7 +166,8 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
     .after(is_autoscaled.then(|| metrics.check_once().overrulable()));
     let operators = match script.suspend_command(site, true) {
         Some(_) => operators.note(
-            "Suspend the GitOps object of this region, or create it so. hagen resumes it after the data is there.",
+            "Suspend the GitOps object of this region, or create it suspended. hagen resumes it once the data is \
+             there.",
         ),
         None => operators,
     };
@@ -178,7 +180,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         listed(step.note(format!("Create the namespace first. {values}")), Layer::Authority).after([check])
     });
     let claims = site.selector(&format!("{}=database", names::COMPONENT));
-    let mut ready = RecoveryStep::new(StepKind::NewReady, format!("{} is empty", site.region))
+    let mut ready = RecoveryStep::new(StepKind::NewReady, format!("Check that {} holds no old data", site.region))
         .at_site(site)
         .after([waves::has_no_volumes(site, &claims)])
         .superseded_by([StepKind::NewBase])
@@ -186,9 +188,9 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
             match script.blueprint.postgres_in_pods().next().is_none()
                 && script.blueprint.cnpg_clusters().next().is_some()
             {
-                true => "Old data, or a tree with a renamed region, starts a second primary. Lead no client there.",
+                true => "Old data, or a tree with a renamed region, starts a second primary. Send no clients there.",
                 false => {
-                    "Old data, or a tree with a renamed region, starts a second primary. Lead no client there. Follow \
+                    "Old data, or a tree with a renamed region, starts a second primary. Send no clients there. Follow \
                      \"Start over, with the old volumes kept\" on the cluster's page in joining/."
                 }
             },
@@ -208,8 +210,10 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
 fn admit_new_region(script: &mut ProcedureBuilder<'_>, new: &RecoverySite) {
     for site in script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]).iter().filter(|site| site.on_kubernetes)
     {
-        let mut step =
-            RecoveryStep::new(site.step_id(StepKind::OldOpen), format!("{} accepts {}", site.region, new.region));
+        let mut step = RecoveryStep::new(
+            site.step_id(StepKind::OldOpen),
+            format!("Prepare {} for the new region {}", site.region, new.region),
+        );
         if site.part == SiteRole::Primary {
             step =
                 step.before(script.blueprint.postgres_on_kubernetes().map(|p| script.database(p, site).check_writer()));
@@ -228,8 +232,8 @@ fn new_archive(script: &mut ProcedureBuilder<'_>, source: CnpgDatabase<'_>) {
     }
     let ids = (StepKind::PgRebase, StepKind::PgRebased);
     if let Some(step) = cnpg::start_backup_step(script, source, ids.0, RecoveryStage::Joining) {
-        let why =
-            "The stage joining archives to a new path. Until this backup ends, only the former path can be restored.";
+        let why = "From the stage \"joining\" on, WAL is archived to a new path. Until this backup ends, you can \
+                   restore only from the previous path.";
         script.add_step(step.note(why).superseded_by([source.0.step_id(ids.1)]));
     }
     if let Some(step) = cnpg::await_backup_step(script, source, ids, RecoveryStage::Joining) {
@@ -242,11 +246,14 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
     let labels = waves::database_selector(cluster);
     let step = RecoveryStep::new(
         here.step_id(StepKind::PgSeed),
-        format!("{} copies {}", here.title(), source.site.region),
+        format!("Create {} as a copy of {}", here.title(), source.site.region),
     )
     .before([source.check_writer(), here.check_no_divergence(source)])
     .with_estimate(times::copy_time(cluster).then(times::pod_start_time(2)))
-    .cause("A member that writes or has another system is a second database. Lead no client there, and start it over.")
+    .cause(
+        "A member that is writable or has another system identifier is a second database. Send no clients there, and \
+         start it over.",
+    )
     .cause_with_command(
         format!("The new region must reach {}, with the same passwords and certificate authority.", source.endpoint()),
         here.logs_command(),
@@ -258,13 +265,18 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
     let zones = here.member_count().min(site.zones.len());
     let spread = site.kubectl(&["get", "pods", &here.selector(), &jsonpath_per_item("{.spec.nodeName}")]);
     let spread = spread
-        .into_check(Expect::Spread(zones), format!("the members run in {zones} zones"))
+        .into_check(
+            Expect::Spread(zones),
+            format!("the members run in {zones} zone{}", if zones == 1 { "" } else { "s" }),
+        )
         .compared_with(site.list_nodes());
-    let step =
-        RecoveryStep::new(here.step_id(StepKind::PgMembers), format!("All members of {} are up to date", here.title()))
-            .at_site(site)
-            .after([here.has_caught_up(source).overrulable(), spread.check_once().overrulable()])
-            .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)));
+    let step = RecoveryStep::new(
+        here.step_id(StepKind::PgMembers),
+        format!("Wait until all members of {} are up to date", here.title()),
+    )
+    .at_site(site)
+    .after([here.has_caught_up(source).overrulable(), spread.check_once().overrulable()])
+    .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)));
     let step = match here.as_cnpg() {
         // The operator copies one member after the other.
         Some(cnpg) => (2..here.member_count())

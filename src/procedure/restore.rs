@@ -37,16 +37,19 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
     }
     let empty =
         clusters.iter().map(|cluster| waves::has_no_volumes(site, &script.database(cluster, site).volume_selector()));
-    let ready = RecoveryStep::new(StepKind::RestoreReady, format!("{} can take the restored data", site.region))
-        .at_site(site)
-        .after(empty.chain(waves::check_secrets(site, model, Maker::People)).map(|check| check.required_in_dry_run()))
-        .after(waves::storage_classes(script, site))
-        .superseded_by([StepKind::RestoreBase])
-        .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
-        .cause(
-            "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
+    let ready = RecoveryStep::new(
+        StepKind::RestoreReady,
+        format!("Check that {} can take the restored data", site.region),
+    )
+    .at_site(site)
+    .after(empty.chain(waves::check_secrets(site, model, Maker::People)).map(|check| check.required_in_dry_run()))
+    .after(waves::storage_classes(script, site))
+    .superseded_by([StepKind::RestoreBase])
+    .cause("Create the Secrets that alone/README.md lists, with the passwords of the lost region.")
+    .cause(
+        "Old volumes would start with old data. Follow \"Start over, with the old volumes kept\" on the cluster's \
              page in alone/.",
-        );
+    );
     script.add_step(RecoveryStep { strict: true, ..ready });
     script.add_step(
         waves::base_wave(script, StepKind::RestoreBase, site, model, RecoveryStage::Alone)
@@ -74,7 +77,7 @@ pub(super) fn restore_step(
         .filter(|_| !script.intent.rebuilds_in_place() || stage == RecoveryStage::Alone);
     let data = restore::data_restore_time(script.blueprint, here.cluster, false).unwrap_or_default();
     let step =
-        RecoveryStep::new(here.step_id(StepKind::PgRestore), format!("{} starts from its backups", here.title()))
+        RecoveryStep::new(here.step_id(StepKind::PgRestore), format!("Restore {} from its backups", here.title()))
             .note(
                 "Writes that the archive lacks are lost. Without a readable backup the cluster does not start; it \
                  never starts empty.",

@@ -279,7 +279,7 @@ impl<'a> ProcedureBuilder<'a> {
         title: impl Into<String>,
         stage: RecoveryStage,
     ) -> RecoveryStep {
-        let description = format!("Route 53 has the records of the stage {}", stage.name());
+        let description = format!("Route 53 has the records of the stage \"{}\"", stage.name());
         let step = match self.dns_change(stage) {
             Some(change) => RecoveryStep::new(id, title).with_command(change.with_timeout(600)),
             None => self
@@ -290,7 +290,7 @@ impl<'a> ProcedureBuilder<'a> {
                      apply there, with the existing state.",
                     stage.name()
                 ))
-                .note("To go back, apply the former stage in the same way."),
+                .note("To go back, apply the previous tree in the same way."),
         };
         step.after([Self::dns_script(stage, &["--check"]).into_check(Expect::Succeeds, description).check_once()])
             .with_estimate(times::dns_change())

@@ -51,12 +51,12 @@ fn decision_step(script: &ProcedureBuilder<'_>, to: &str) -> RecoveryStep {
     let Some(lost) = &script.intent.lost else {
         let step = script
             .manual_step(StepKind::DecideMove, format!("Move the clients to {to}?"))
-            .note("Tell people first. The keys and messages in Memorystore do not move along.");
+            .note("Tell people first. The keys and messages in Memorystore do not move with the clients.");
         return RecoveryStep { confirm: Some(to.to_owned()), ..step };
     };
     let step = script.loss_decision(lost).note(
-        "hagen has no witness here: trust the alerts and Google's status page. If the trouble began with a release, \
-         roll that back instead.",
+        "hagen cannot check whether the region is down: trust the alerts and Google's status page. If the trouble \
+         began with a release, roll that back instead.",
     );
     if script.intent.to.is_none() && script.blueprint.regions.len() > 1 {
         return RecoveryStep { title: format!("Give up EVERY running region for {to}?"), ..step };
@@ -75,7 +75,7 @@ fn prepare_region(script: &mut ProcedureBuilder<'_>, name: &str) {
                 .manual_step(StepKind::NewName, format!("Add {name} as a reserve, or wait for Google"))
                 .note("Write it into the blueprint with the role reserve, render, and plan again."),
         };
-        let source = "no reserve is used, and nothing bounds Google's repair".to_owned();
+        let source = "no reserve is used, and Google's repair has no time limit".to_owned();
         let time = script.constant_time(PROVIDER_REPAIR);
         script.add_step(step.with_estimate(if time.seconds.is_some() { time } else { Estimate { source, ..time } }));
     }

@@ -18,11 +18,11 @@ pub(crate) fn promotion_step(
     promotion: CommandCall,
     guards: impl IntoIterator<Item = StepCheck>,
 ) -> RecoveryStep {
-    let step = RecoveryStep::new(here.step_id(StepKind::PgPromote), format!("{} takes writes", here.title()))
+    let step = RecoveryStep::new(here.step_id(StepKind::PgPromote), format!("Promote {}", here.title()))
         .at_site(here.site)
         .note(
             "Do this only after the decision. Two regions that both accept writes cannot be merged again. After this \
-             step, never start the old primary unchanged.",
+             step, never start the old primary as it is.",
         )
         .note(
             "If PostgresReplayPaused fires here, follow its runbook first. A standby with a lower limit than its \
@@ -35,7 +35,10 @@ pub(crate) fn promotion_step(
         .with_estimate(times::promotion_time(here.cluster));
     let step = match here.as_cnpg() {
         Some(cnpg) => step
-            .cause_with_command("The operator must run: its webhook admits the change.", cnpg.phase_command())
+            .cause_with_command(
+                "The operator must be running, because its webhook admits the change.",
+                cnpg.phase_command(),
+            )
             .cause_with_command("WAL may still be replayed, or the archive does not answer.", here.logs_command()),
         None => step
             .cause("Patroni promotes nothing while it is paused. Run patronictl resume in a member.")
@@ -72,11 +75,10 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
              that is deployed."
                 .to_owned()
         }
-        (false, None) if script.intent.to.is_none() => {
-            "It has no copy here. Restore a backup that has left the lost region, with the tools of its operator or \
-             provider. Without one, ALL ITS DATA IS LOST unless that region returns."
-                .to_owned()
-        }
+        (false, None) if script.intent.to.is_none() => "It has no copy here. Restore a backup that is stored outside \
+                                                        the lost region, with the tools of its operator or provider. \
+                                                        Without one, ALL ITS DATA IS LOST unless that region returns."
+            .to_owned(),
         (false, _) => {
             "hagen does not run this database. Fail it over with the tools of its operator or provider.".to_owned()
         }
@@ -102,7 +104,7 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
     // A project has no copy to promote, so there is no old primary to fence either.
     let is_project = script.blueprint.supabase_database().is_some_and(|database| database.name == here.cluster.name);
     let kind = if is_project && script.intent.to.is_none() { StepKind::PgReplace } else { StepKind::PgPromote };
-    let step = script.manual_step(here.step_id(kind), format!("Make {} take writes", here.title())).note(how);
+    let step = script.manual_step(here.step_id(kind), format!("Make {} the primary", here.title())).note(how);
     let step = if script.initial_role(here.cluster, here.site).is_none() {
         script.with_restore_time(step, here.cluster)
     } else {
@@ -117,12 +119,13 @@ pub(crate) fn create_slots(kind: StepKind, here: SiteDatabase<'_>, regions: &[&s
     let settings: Vec<String> = slots.iter().map(|slot| format!("slots.{slot}.type=physical")).collect();
     let description = format!("the slots include {}", slots.join(", "));
     let undo = Some(here.edit_config(&slots.iter().map(|slot| format!("slots.{slot}=null")).collect::<Vec<_>>()));
-    let step = RecoveryStep::new(here.step_id(kind), format!("{} keeps WAL for {}", here.title(), regions.join(", ")))
-        .at_site(here.site)
-        .note("Without its slot, a standby becomes Ready and receives nothing.")
-        .with_command(here.edit_config(&settings))
-        .after([here.list_slots().into_check(Expect::Lists(slots), description)])
-        .with_estimate(times::patroni_reload_time(here.cluster));
+    let step =
+        RecoveryStep::new(here.step_id(kind), format!("Make {} keep WAL for {}", here.title(), regions.join(", ")))
+            .at_site(here.site)
+            .note("Without its slot, a standby becomes Ready and receives nothing.")
+            .with_command(here.edit_config(&settings))
+            .after([here.list_slots().into_check(Expect::Lists(slots), description)])
+            .with_estimate(times::patroni_reload_time(here.cluster));
     RecoveryStep { undo, ..step }
 }
 
@@ -134,12 +137,15 @@ pub(crate) fn drop_slots(here: SiteDatabase<'_>, slots: &[String]) -> RecoverySt
             .into_check(Expect::PrintsNot(slot.clone()), format!("the slots do not include {slot}"))
             .check_once()
     };
-    RecoveryStep::new(here.step_id(StepKind::PgRelease), format!("{} drops its unused slots", here.title()))
-        .at_site(here.site)
-        .with_command(here.edit_config(&settings))
-        .after(slots.iter().map(gone))
-        .with_estimate(times::patroni_reload_time(here.cluster))
-        .non_blocking()
+    RecoveryStep::new(
+        here.step_id(StepKind::PgRelease),
+        format!("Drop the unused replication slots of {}", here.title()),
+    )
+    .at_site(here.site)
+    .with_command(here.edit_config(&settings))
+    .after(slots.iter().map(gone))
+    .with_estimate(times::patroni_reload_time(here.cluster))
+    .non_blocking()
 }
 
 /// Creates the slots of the living regions that will follow this one. Under the operator they stream without one.
@@ -164,8 +170,11 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
         let step =
             script.manual_step(StepKind::HostsFiles, format!("Install the files of {}/ on the hosts", stage.name()));
         script.add_step(
-            step.note(format!("{}/README.md lists the files. The pools then lead to the new primary.", stage.name()))
-                .with_mark(Mark::Writes),
+            step.note(format!(
+                "{}/README.md lists the files. The pools then connect to the new primary.",
+                stage.name()
+            ))
+            .with_mark(Mark::Writes),
         );
     }
     if !site.on_kubernetes {
@@ -175,13 +184,15 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     let pools = databases.iter().filter(|db| db.cluster.has_pool()).map(|db| u64::from(db.cluster.spec.pool.replicas));
     let note = match !databases.is_empty() && databases.iter().all(|db| db.cluster.uses_cnpg()) {
         true => {
-            "This leads the region's services to its own database, and restarts them for that. It needs no DNS change."
+            "This points the region's services to the database in the same region, which restarts them. It needs no \
+             DNS change."
         }
         false => {
-            "This leads the region's clients to its own database, and turns its backups on. It needs no DNS change."
+            "This points the region's clients to the database in the same region, and turns on its backups. It needs \
+             no DNS change."
         }
     };
-    let step = RecoveryStep::new(StepKind::PgClients, format!("{} runs as the primary region", site.region))
+    let step = RecoveryStep::new(StepKind::PgClients, format!("Configure {} as the primary region", site.region))
         .note(note)
         .before(databases.iter().map(|db| db.check_writer()));
     let step =
@@ -196,11 +207,11 @@ pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &Recover
     }
     if script.has_component(Kind::Service) {
         let step =
-            RecoveryStep::new(StepKind::SvcSize, format!("The services of {} have their full size", site.region))
+            RecoveryStep::new(StepKind::SvcSize, format!("Wait for the services of {} to scale up", site.region))
                 .at_site(site)
                 .after([site.check_available("service", "every service has")])
                 .with_estimate(times::scale_up_time(blueprint, &site.region))
-                .cause("Pending pods need more nodes or quota. Images may lie in a registry of the lost region.");
+                .cause("Pending pods need more nodes or quota. Images may be in a registry of the lost region.");
         script.add_step(RecoveryStep { progress: site.diagnostic_commands(), ..step.with_mark(Mark::Serves) });
     }
 }
@@ -214,7 +225,7 @@ pub(crate) fn stops_services_last(script: &ProcedureBuilder<'_>) -> bool {
 pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
     let (blueprint, stage) = (script.blueprint, script.first_stage());
     for site in script.sites_with_roles(&[SiteRole::Living]).iter().filter(|site| site.on_kubernetes) {
-        let title = format!("{} follows {}", site.region, primary.region);
+        let title = format!("Make {} follow {}", site.region, primary.region);
         let mut step = RecoveryStep::new(StepKind::PgFollow.qualified(&site.region), title);
         step.needs.push(site.step_id(StepKind::GitopsHold));
         let mut streams = Vec::new();
@@ -274,7 +285,7 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         )));
     }
     let change = script
-        .dns_step(StepKind::DnsOut, "The records match the new roles", script.first_stage())
+        .dns_step(StepKind::DnsOut, "Update the DNS records for the new roles", script.first_stage())
         .superseded_by([StepKind::DnsName]);
     let balancer = script.blueprint.region(&site.region).and_then(|region| region.spec.load_balancer.as_ref());
     let ways = || balancer.map(|balancer| Some(balancer.dns_name.as_str())).into_iter().chain([None]);
@@ -286,9 +297,9 @@ pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySit
         && !script.has_cold_standby()
         && wait.seconds <= Some(script.blueprint.spec.operations.recovery.witness.secs())
     {
-        wait = Estimate::up_to(0, "DNS has moved while the witnesses waited (X-DN-2)");
+        wait = Estimate::up_to(0, "DNS has moved while hagen confirmed the loss (X-DN-2)");
     }
-    let answers = RecoveryStep::new(StepKind::EdgeAnswers, "The public names answer")
+    let answers = RecoveryStep::new(StepKind::EdgeAnswers, "Check that the public names answer")
         .after(records.iter().flat_map(|record| ways().map(|way| edge::check_health(record, way))))
         .with_estimate(wait)
         .cause_with_command(
@@ -354,7 +365,7 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         if let Some(has_left) = here.has_left_archive().filter(|_| script.intent.lost.is_some() && was_standby) {
             let step = RecoveryStep::new(
                 here.step_id(StepKind::PgArchive),
-                format!("{} archives to a new path", here.title()),
+                format!("Move the WAL archive of {} to a new path", here.title()),
             )
             .at_site(site);
             let mut step =
@@ -366,7 +377,7 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         let exists =
             site.kubectl(&["get", "job", &job, "--output=name"]).into_check(Expect::Succeeds, "the job exists");
         let step =
-            RecoveryStep::new(here.step_id(StepKind::PgBackup), format!("A full backup of {} starts", here.title()))
+            RecoveryStep::new(here.step_id(StepKind::PgBackup), format!("Start a full backup of {}", here.title()))
                 .at_site(site);
         let create = site.kubectl(&["create", "job", &job, &format!("--from=cronjob/{schedule}")]);
         script.add_step(
@@ -391,12 +402,13 @@ pub(crate) fn await_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
         let Some((_, job)) = backup_job(script, here) else { continue };
         let state = site.kubectl(&["get", "job", &job, "--output=jsonpath={.status.conditions[*].type}"]);
         let done = state.into_check(Expect::Completed, "the job is Complete");
-        let step = RecoveryStep::new(here.step_id(StepKind::PgSaved), format!("{} has a full backup", here.title()))
-            .at_site(site)
-            .after([done.check_once().overrulable()])
-            .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)))
-            .cause_with_command("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
-            .cause(format!("To try again, delete the job {job} and run again."));
+        let step =
+            RecoveryStep::new(here.step_id(StepKind::PgSaved), format!("Wait for the full backup of {}", here.title()))
+                .at_site(site)
+                .after([done.check_once().overrulable()])
+                .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)))
+                .cause_with_command("Read the log.", site.kubectl(&["logs", &format!("job/{job}")]))
+                .cause(format!("To try again, delete the job {job} and run again."));
         script.add_step(RecoveryStep {
             progress: site.diagnostic_commands(),
             needs: vec![here.step_id(StepKind::PgBackup)],

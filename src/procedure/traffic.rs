@@ -51,7 +51,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     retire_lost_region(script, last);
     gitops::add_resume_steps(script, last);
     if let (Some(new), Some(primary)) = (new, primary) {
-        let step = script.manual_step(StepKind::DecideHome, format!("Does the primary stay in {}?", primary.region));
+        let step = script.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));
         script.add_step(step.note(format!("To move it later without loss, plan with --planned --to {}.", new.region)));
     }
 }
@@ -73,7 +73,7 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         ])),
         Ingress::None | Ingress::GoogleGlobal => None,
     };
-    let (name, title) = (known.unwrap_or("BALANCER"), format!("The plan knows the load balancer of {}", site.region));
+    let (name, title) = (known.unwrap_or("BALANCER"), format!("Add the load balancer of {} to the plan", site.region));
     let by_hand = "Plan again with --again --balancer and the DNS name of the load balancer.";
     match address {
         Some(command) => {
@@ -97,7 +97,8 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     if !will_serve(script) {
         return;
     }
-    let step = RecoveryStep::new(StepKind::EdgeReady, format!("The load balancer of {} serves", site.region));
+    let step =
+        RecoveryStep::new(StepKind::EdgeReady, format!("Check that the load balancer of {} serves", site.region));
     // With the name, the stage has gained the probe of the region.
     let step = if site.on_kubernetes { script.with_apply(step, site, RecoveryStage::Joining, None) } else { step }
         .after(script.dns_records().iter().map(|record| edge::check_health(record, Some(name))))
@@ -115,7 +116,7 @@ pub(crate) fn smoke_tests(script: &ProcedureBuilder<'_>, site: &RecoverySite) ->
         let passes = call.into_check(Expect::Passes, "the test ends with status 0").check_once().overrulable();
         let step = RecoveryStep::new(
             StepKind::Check.qualified(name).qualified(&site.region),
-            format!("Your smoke test {name} passes in {}", site.region),
+            format!("Run your smoke test {name} in {}", site.region),
         )
         .after([StepCheck { writes: true, ..passes }])
         .with_estimate(Estimate::from_field(Some(test.timeout), &path!["operations", "checks", name, "timeout"]));
@@ -127,7 +128,7 @@ pub(crate) fn smoke_tests(script: &ProcedureBuilder<'_>, site: &RecoverySite) ->
 fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let step = script.dns_step(
         StepKind::DnsName,
-        format!("{} has its own name and health check", site.region),
+        format!("Create the DNS name and health check of {}", site.region),
         RecoveryStage::Joining,
     );
     let ids: Vec<StepId> =
@@ -151,7 +152,7 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     for (at, percent) in SHARES.into_iter().enumerate().filter(|_| shares) {
         let step = script.dns_step(
             &ids[at],
-            format!("{} gets {percent}% of its clients", site.region),
+            format!("Give {} {percent}% of its clients", site.region),
             RecoveryStage::Share(percent),
         );
         script.add_step(RecoveryStep {
@@ -165,7 +166,7 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     }
     let step = script.dns_step(
         StepKind::DnsApply,
-        format!("{} has its full place in DNS", site.region),
+        format!("Give {} its full share in DNS", site.region),
         RecoveryStage::Serving,
     );
     let step = step.before(shares.then_some(healthy)).before(still(SHARES.len())).with_mark(if survives {
@@ -187,7 +188,7 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     let regional = blueprint.spec.prometheus().and_then(|m| m.prometheus.endpoints.get(&site.region));
     let address =
         recovery.prometheus.as_ref().map(ToString::to_string).or(regional.map(|host| format!("http://{host}")));
-    let title = format!("The error budget of {} holds for {}", site.region, recovery.watch);
+    let title = format!("Watch the error budget of {} for {}", site.region, recovery.watch);
     let Some(address) = address else {
         return script
             .manual_step(id, title)
@@ -203,7 +204,8 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     let quiet = CommandCall::prometheus_query(&address, &query)
         .into_check(Expect::Below(BURN), format!("the highest burn rate is below {BURN}"));
     let step = RecoveryStep::new(id, title).after([quiet.check_once().overrulable()]).with_estimate(time);
-    let step = step.cause("Without a value, the region has no requests yet or this Prometheus does not scrape it.");
+    let step =
+        step.cause("If the query has no value, the region has no requests yet, or this Prometheus does not scrape it.");
     RecoveryStep { hold: recovery.watch.secs(), strict: true, ..step }
 }
 
@@ -214,7 +216,7 @@ fn add_monitoring_step(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         CommandCall::prometheus_query(url.as_str(), &query)
             .into_check(Expect::Below(1.0), "the region's Watchdog arrives")
     });
-    let step = script.manual_step(StepKind::MonGlobal, format!("The global monitoring knows {}", site.region));
+    let step = script.manual_step(StepKind::MonGlobal, format!("Add {} to the global monitoring", site.region));
     script
         .add_step(step.note("Deploy serving/global/alerts.").after(arrives.map(StepCheck::overrulable)).non_blocking());
 }
@@ -241,7 +243,7 @@ fn retire_lost_region(script: &mut ProcedureBuilder<'_>, stage: RecoveryStage) {
         let prune = ProcedureBuilder::dns_script(stage, &["--prune", lost]).with_timeout(600);
         let gone =
             prune.clone().with_args(&["--check"]).into_check(Expect::Succeeds, "none of them is left").check_once();
-        let step = RecoveryStep::new(StepKind::Clean, format!("The records and health checks of {lost} are deleted"))
+        let step = RecoveryStep::new(StepKind::Clean, format!("Delete the DNS records and health checks of {lost}"))
             .note(format!("To list them first, run: {}", prune.clone().with_args(&["--dry-run"]).shell_line()))
             .with_command(prune)
             .after([gone])

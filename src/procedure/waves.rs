@@ -54,7 +54,7 @@ pub(crate) fn add_redis_steps(
     let several = script.blueprint.redis.len() > 1;
     let id = |kind: StepKind| if several { kind.qualified(&store.name) } else { kind.into() };
     let page = format!("{}/{}/redis/{}/README.md", stage.name(), site.region, store.name);
-    let title = format!("Redis {} runs in {}", store.name, site.region);
+    let title = format!("Start Redis {} in {}", store.name, site.region);
     if store.on_kubernetes() {
         let labels = format!("{}={}", names::INSTANCE, store.object());
         // Of the store's Jobs, only the one that forms it has no CronJob as its owner.
@@ -71,7 +71,7 @@ pub(crate) fn add_redis_steps(
     }
     let lost = script.intent.lost.as_deref().and_then(|name| script.blueprint.region(name));
     if let (Some(backup), Some(lost)) = (store.spec.backup.as_ref(), lost) {
-        let mut step = script.manual_step(id(StepKind::RedisData), format!("Does Redis {} start empty?", store.name));
+        let mut step = script.manual_step(id(StepKind::RedisData), format!("Start Redis {} empty?", store.name));
         step = step.note(format!("Approve to start it empty. Otherwise restore a snapshot first: {page}."));
         for name in backup.to.iter().map(|to| to.parts().1) {
             let path = script.blueprint.spec.backup.get(name).map(|to| store.snapshots(&site.system, lost, to));
@@ -96,7 +96,7 @@ pub(crate) fn base_wave(
     model: &RegionPlan<'_>,
     stage: RecoveryStage,
 ) -> RecoveryStep {
-    let step = RecoveryStep::new(kind, format!("{} has its namespace, policies and Secrets", site.region));
+    let step = RecoveryStep::new(kind, format!("Create the namespace, policies and Secrets in {}", site.region));
     let labels = format!("{} notin ({LATER})", names::COMPONENT);
     let step =
         script.with_apply(step, site, stage, Some(&labels)).after(check_secrets(site, model, Maker::ExternalSecrets));

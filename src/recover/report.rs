@@ -246,12 +246,12 @@ impl RecoveryReport {
         );
         let _ = writeln!(text, "Times count from: {}.\n", self.from.unwrap_or("no outage has begun"));
         text.push_str(
-            "| | target | expected | achieved | of it people and alerting | of it witnesses |\n\
-             |---|---|---|---|---|---|\n",
+            "| | target | expected | achieved | spent on people and alerting | spent confirming the loss \
+             |\n|---|---|---|---|---|---|\n",
         );
         let dash = |millis: Option<u64>| millis.map_or_else(|| "-".to_owned(), format_millis);
         for (name, figure) in
-            [("first write", &self.first_write), ("RTO", &self.rto), ("redundancy back", &self.redundancy)]
+            [("first write", &self.first_write), ("RTO", &self.rto), ("redundancy restored", &self.redundancy)]
         {
             let MilestoneTimes { target, expected, achieved, at_least, people, witnesses } = *figure;
             if name != "RTO" && achieved.is_none() {
@@ -269,7 +269,7 @@ impl RecoveryReport {
             let _ = writeln!(text, "| {name} | {} |", cells.join(" | "));
         }
         text.push_str(&self.describe_losses());
-        text.push_str("\n| step | who | state | expected | measured | said |\n|---|---|---|---|---|---|\n");
+        text.push_str("\n| step | who | state | expected | measured | notes |\n|---|---|---|---|---|---|\n");
         for step in &self.steps {
             let who = step.people.as_deref().unwrap_or("hagen");
             let measured = step.measured.map(format_millis).unwrap_or_default();
@@ -285,7 +285,7 @@ impl RecoveryReport {
         }
         let slow: Vec<&str> = self.steps.iter().filter(|step| step.slow).map(|step| step.id.as_str()).collect();
         if !slow.is_empty() {
-            let _ = writeln!(text, "\nThese steps took more than twice their expectation: {}.", slow.join(", "));
+            let _ = writeln!(text, "\nThese steps took more than twice the expected time: {}.", slow.join(", "));
         }
         text + &self.measured_overrides()
     }
@@ -304,7 +304,9 @@ impl RecoveryReport {
             let bytes = match (loss.bytes_at_least, self.kind) {
                 (Some(bytes), _) => format!("{bytes} bytes of WAL are known to be lost"),
                 (None, RunKind::PlannedMove) => "hagen did not compare the positions".to_owned(),
-                (None, _) => "bytes unknown without an answer of operations.recovery.prometheus".to_owned(),
+                (None, _) => "the lost bytes are unknown, because hagen has no answer from \
+                              operations.recovery.prometheus"
+                    .to_owned(),
             };
             let step = escape_cell(&loss.step);
             let _ = writeln!(text, "| RPO ({step}) | {target} | - | {time}{warning}; {bytes} | - | - |");
@@ -314,8 +316,8 @@ impl RecoveryReport {
         }
         if self.kind != RunKind::PlannedMove && self.losses.iter().any(|loss| loss.at_most.is_none()) {
             text.push_str(
-                "\nA bound needs the time at which the old primary stopped. A region that is only cut off goes on \
-                 writing. Its volumes can tell.\n",
+                "\nhagen cannot give an upper limit for the loss, because it does not know when the old primary \
+                 stopped. A region that is only cut off keeps writing. Check its volumes to find out.\n",
             );
         }
         if self.kind == RunKind::Incident && !self.signs_of_life.is_empty() {
@@ -340,8 +342,8 @@ impl RecoveryReport {
             return lines;
         }
         format!(
-            "\nCopy the times that you expect again into the blueprint. `hagen assess` and the next plan use them.\n\n\
-             ```yaml\nassessment:\n  constants:\n{lines}```\n"
+            "\nIf you expect these times again, copy them into the blueprint. `hagen assess` and the next plan use \
+             them.\n\n```yaml\nassessment:\n  constants:\n{lines}```\n"
         )
     }
 }

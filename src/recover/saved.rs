@@ -48,7 +48,7 @@ impl SavedPlan {
     pub(crate) fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         let value: serde_json::Value = serde_json::from_slice(bytes)?;
         if value["format"].as_u64().is_some_and(|format| format > u64::from(FORMAT)) {
-            bail!("hagen {} wrote it, and this is hagen {VERSION}", value["hagen"]);
+            bail!("hagen {} wrote it in a format that this hagen, {VERSION}, cannot read", value["hagen"]);
         }
         let mut saved: Self = serde_json::from_value(value)?;
         if saved.format == 1 {

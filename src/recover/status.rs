@@ -78,7 +78,9 @@ impl<'a> RecoveryStatus<'a> {
         let current = open().find(|row| row.step.blocks).filter(is_free).or_else(|| open().next());
         let target = procedure.rto.map(|rto| format!(" (target {})", format_millis(rto * 1000))).unwrap_or_default();
         let headline = match (current, outage_began(procedure, journal)) {
-            _ if journal.0.is_empty() => format!("not started: hagen recover run {}", shell_word(directory)),
+            _ if journal.0.is_empty() => {
+                format!("not started; to start, run: hagen recover run {}", shell_word(directory))
+            }
             (None, _) => "all steps are done".to_owned(),
             (Some(row), None) => format!("phase {}", row.step.phase.name()),
             (Some(row), Some((began, start))) => {

@@ -239,7 +239,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     fact(!step.actions.is_empty(), if step.again == RepeatPolicy::Once { "Do it once." } else { "You can repeat it." });
     fact(
         !step.needs.is_empty(),
-        &format!("It needs {}.", Vec::from_iter(step.needs.iter().map(StepId::as_str)).join(", ")),
+        &format!("It waits for {}.", Vec::from_iter(step.needs.iter().map(StepId::as_str)).join(", ")),
     );
     fact(!step.blocks, "The next step need not wait for it.");
     let cause = |cause: &FailureCause| CommandBlock {

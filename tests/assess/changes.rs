@@ -31,7 +31,7 @@ fn a_slower_decision_shows_in_every_format() {
     let [before, after] =
         ["before", "after"].map(|side| format!("{} min {} s", seconds(side) / 60, seconds(side) % 60));
     shell.run(DIFF).prints(&format!(
-        "region loss (us-east-1): {before} → {after}, outage of postgres.main; holds → FAILS (target 30 min)"
+        "region loss (us-east-1): outage of postgres.main: {before} → {after}; holds → FAILS (target 30 min)"
     ));
     for line in ["init -q", "add -A", "commit -q -m tree"] {
         shell.git(line).exits(0);

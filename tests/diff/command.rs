@@ -49,7 +49,7 @@ fn a_change_is_named_with_its_risk_its_reason_and_the_line_that_it_comes_from() 
     });
     let printed = shell.run("diff blueprint.yaml --against dump.yaml").exits(1).out;
     assert!(printed.contains("containers[api].startupProbe.periodSeconds: 55 -> 5"), "{printed}");
-    assert!(printed.contains("[rolling-restart]") && printed.contains("every pod is replaced"), "{printed}");
+    assert!(printed.contains("[rolling-restart]") && printed.contains("Kubernetes replaces every pod"), "{printed}");
     let line = MINIMAL.lines().position(|line| line == "services:").unwrap() + 2;
     assert!(printed.contains(&format!("(blueprint.yaml:{line})")), "{line}: {printed}");
     assert!(printed.contains("highest risk rolling-restart"), "{printed}");
@@ -183,11 +183,7 @@ fn pods_that_wait_for_a_restart_are_a_difference_where_they_run_something_else()
         text.split("---\n").map(add).collect::<Vec<_>>().join("---\n")
     });
     let result = shell.run("diff blueprint.yaml --against dump.yaml").exits(0);
-    assert!(
-        result.err.contains("1 of 1 pods of StatefulSet minimal/postgres-main wait for a restart"),
-        "{}",
-        result.err
-    );
+    assert!(result.err.contains("1 pod of StatefulSet minimal/postgres-main waits for a restart"), "{}", result.err);
     // The pod tells what it runs.
     let text = shell.read("dump.yaml");
     let items: serde_json::Value = serde_yaml::from_str(&text).unwrap();
@@ -203,7 +199,7 @@ fn pods_that_wait_for_a_restart_are_a_difference_where_they_run_something_else()
     pod["spec"]["containers"][0]["ports"].as_array_mut().unwrap().reverse();
     shell.write("pod.json", &pod.to_string());
     let result = shell.run("diff blueprint.yaml --against dump.yaml home=pod.json").exits(0);
-    assert!(result.err.contains("which would not change what they run"), "{}", result.err);
+    assert!(result.err.contains("a restart would not change what runs there"), "{}", result.err);
     pod["spec"]["containers"][0]["image"] = "registry.example.com/old:1".into();
     shell.write("pod.json", &pod.to_string());
     let printed = shell.run("diff blueprint.yaml --against dump.yaml home=pod.json").exits(1).out;
@@ -357,8 +353,8 @@ fn what_others_applied_is_reported_as_an_adoption() {
         "  managedFields: [{manager: kubectl-client-side-apply, operation: Update, fieldsV1: {'f:spec': {}}}]\n";
     write_dump(&shell, "dump.yaml", |text| text.replace("\nmetadata:\n", &format!("\nmetadata:\n{fields}")));
     let printed = shell.run("diff blueprint.yaml --against dump.yaml").exits(0).err;
-    assert!(printed.contains("existing objects are not hagen's yet"), "{printed}");
-    assert!(printed.contains("kubectl-client-side-apply ") && printed.contains("--force-conflicts"), "{printed}");
+    assert!(printed.contains("hagen does not yet manage"), "{printed}");
+    assert!(printed.contains("kubectl-client-side-apply: ") && printed.contains("--force-conflicts"), "{printed}");
 }
 
 #[test]
@@ -384,7 +380,7 @@ fn more_records_than_the_budget_allows_stop_whatever_risk_is_allowed() {
     run(1, "").exits(0);
     let printed = run(records.len(), "").exits(1).err;
     assert!(
-        printed.contains("more than the change budget of 30 %") && printed.contains("`--change-budget 100`"),
+        printed.contains("exceeds the change budget of 30 %") && printed.contains("`--change-budget 100`"),
         "{printed}"
     );
     run(records.len(), "--change-budget 100").exits(0);
@@ -481,7 +477,7 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
     assert!(printed.contains("no node serves these slots") && printed.contains("[brief-outage]"), "{printed}");
     shell.write("nodes.txt", &nodes(None).replace("10.0.", "10.9."));
     let printed = shell.run("diff hosts.yaml --against nodes.txt").exits(2).err;
-    assert!(printed.contains("no rendered Redis cluster has its nodes"), "{printed}");
+    assert!(printed.contains("these nodes belong to no rendered Redis cluster"), "{printed}");
 }
 
 #[test]
@@ -523,7 +519,7 @@ fn hostile_sources_end_nothing_and_smuggle_nothing() {
     // Nothing of a zone is nothing, and half of it is not all of it.
     shell.write("none.json", r#"{"ResourceRecordSets": []}"#);
     let printed = shell.run("diff two.yaml --only dns --against none.json --max-risk data-loss").exits(1);
-    assert!(printed.err.contains("a new system or the wrong one"), "{}", printed.err);
+    assert!(printed.err.contains("the system is new or the sources show the wrong one"), "{}", printed.err);
     shell.write("half.json", r#"{"ResourceRecordSets": [], "IsTruncated": true}"#);
     let printed = shell.run("diff two.yaml --only dns --against half.json").exits(2).err;
     assert!(printed.contains("only the first part of the answer"), "{printed}");

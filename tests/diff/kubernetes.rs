@@ -144,6 +144,24 @@ fn switched_off_protection_shows_with_and_without_managed_fields() {
 }
 
 #[test]
+fn the_reason_for_a_field_of_others_is_not_given_as_the_effect_of_an_apply() {
+    let shell = Shell::with_blueprint(OPERATOR).render();
+    let diff = "diff b.yaml --region east --against east=dump.json";
+    let mut objects = rendered_objects(&shell);
+    set_field(&mut objects, "Deployment", "spec template spec hostname", json!("other"));
+    rate_dump(&shell, &objects);
+    shell
+        .run(diff)
+        .prints("an apply does not remove it")
+        .prints("= if this field is removed: the pod template changes");
+    // A protection that is off has its effect now.
+    let mut objects = rendered_objects(&shell);
+    set_field(&mut objects, "Deployment", "spec paused", json!(true));
+    rate_dump(&shell, &objects);
+    shell.run(diff).prints("= no change rolls out").lacks("if this field is removed");
+}
+
+#[test]
 fn defaults_and_zeros_are_no_change_but_unknown_fields_of_a_store_are() {
     let shell = Shell::with_blueprint(OPERATOR).render();
     let mut objects = rendered_objects(&shell);

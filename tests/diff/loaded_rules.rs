@@ -37,7 +37,7 @@ fn add_external_labels(rule: &mut Value, replica: &str) {
 #[test]
 fn external_labels_are_no_drift_and_hide_none() {
     let shell = rendered_shop();
-    compare_loaded(&shell, "", add_external_labels).exits(0).prints("has: cluster, replica");
+    compare_loaded(&shell, "", add_external_labels).exits(0).prints("as external labels: cluster, replica");
     compare_loaded(&shell, "--ready", add_external_labels).exits(0);
     let spoil = |rule: &mut Value, replica: &str| {
         add_external_labels(rule, replica);

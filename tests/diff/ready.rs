@@ -98,5 +98,5 @@ fn the_alerts_speak_for_a_store_that_a_provider_runs() {
         .prints("cannot evaluate the alert ProviderStoreSilent");
     gate("ProviderStoreSilent", json!({"name": "Another"}))
         .exits(1)
-        .prints("has not loaded its alert ProviderStoreSilent");
+        .prints("has not loaded this store's alert ProviderStoreSilent");
 }

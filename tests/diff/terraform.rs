@@ -121,7 +121,7 @@ fn what_no_rule_knows_stops_the_gate() {
         text.replace("terraform {", "terraform {\n  backend \"gcs\" {}"),
     ] {
         shell.write(path, &former);
-        shell.run(diff).exits(1).prints("no rule knows");
+        shell.run(diff).exits(1).prints("does not know the effect");
     }
     shell.write(path, &format!("# A comment.\n{text}"));
     shell.run(diff).exits(0);

@@ -226,7 +226,7 @@ fn hand_written_states_are_joined_and_matched_by_name() {
     };
     let shell = with_source(&part("aws_db"));
     shell.write("buckets.json", &part("aws_s3").to_string());
-    shell.run(&format!("{DRIFT} buckets.json")).exits(0).prints("found by name");
+    shell.run(&format!("{DRIFT} buckets.json")).exits(0).prints("found these resources by name");
     shell.run(DRIFT).exits(1).prints("+ aws_s3_bucket.desk-files");
 }
 

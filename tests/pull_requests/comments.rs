@@ -22,7 +22,7 @@ fn what_regions_share_occurs_once() {
     let shell = large_change();
     shell.edit("b.yaml", "l01-data-layer:1.4.2", "l01-data-layer:1.4.3");
     shell.edit("b.yaml", "\nservices:\n", &format!("\nservices:\n{}", service("search")));
-    let page = shell.run("diff b.yaml --against out --format markdown").exits(1).lacks("do not fit").out;
+    let page = shell.run("diff b.yaml --against out --format markdown").exits(1).lacks("has no room").out;
     is_whole(&page, 65_536);
     assert_eq!(page.matches("l01-data-layer:1.4.3").count(), 1, "{page}");
     assert_eq!(page.matches("+  - search.yaml").count(), 1, "{page}");

@@ -102,14 +102,15 @@ fn what_argo_cd_applied_goes_with_its_next_sync_but_for_its_tracking() {
     shell.run(&as_argo).exits(0).lacks("field managers");
     shell.edit(BLUEPRINT, "      M: api-m\n", "");
     shell.edit(BLUEPRINT, &super::service("cart"), "");
-    shell.run(DIFF).exits(1).lacks("applying leaves it").prints("`--field-manager argocd-controller`");
+    shell.run(DIFF).exits(1).lacks("an apply does not remove it").prints("`--field-manager argocd-controller`");
     shell
         .run(&as_argo)
         .exits(1)
         .prints("- data.M")
-        .prints("its next sync removes it")
+        .prints("removes it at its next sync")
         .prints("if pruning is on")
-        .lacks("leaves it");
+        .lacks("does not remove it")
+        .lacks("does not delete this object");
 }
 
 #[test]

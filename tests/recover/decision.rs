@@ -45,9 +45,9 @@ fn a_commit_from_inside_the_silence_needs_an_approval_and_a_fence_also_in_a_plan
         night.run(RUN).exits(1).prints("WAITS   decide.lost");
         night.run(DECIDE).exits(0);
         set_standby(&night, 200, 5, false);
-        night.run(RUN).exits(1).prints("west replayed a commit of");
+        night.run(RUN).exits(1).prints("west replayed a commit from");
         // Nothing new arrives, and the next run still knows.
-        overrule(&night, "west replayed a commit of");
+        overrule(&night, "west replayed a commit from");
         overrule(&night, "your approval states that you have fenced it");
         night.run(RUN).exits(0);
         let report = json(&night.run("report dr --format json").out);
@@ -99,7 +99,7 @@ fn a_region_that_has_answered_is_not_fenced_by_falling_silent() {
 
 #[test]
 fn lag_and_a_paused_replay_need_a_person_who_sees_them_with_the_decision() {
-    for (commit, is_paused, text) in [(-3 * 86_400, false, "may lack the writes of"), (-5, true, "replay is paused")] {
+    for (commit, is_paused, text) in [(-3 * 86_400, false, "may lack the last"), (-5, true, "replay is paused")] {
         for night in [automatic(), Outage::new()] {
             set_standby(&night, 100, commit, is_paused);
             overrule(&night, text);

@@ -29,7 +29,7 @@ fn a_copy_that_cannot_be_written_stops_neither_an_abort_nor_a_failover() {
     let night = Outage::new();
     std::fs::create_dir(night.0.path().join("world/configmap")).unwrap();
     night.run(RUN).exits(1).prints("WAITS   decide.lost");
-    night.run("abort dr").exits(0).prints("Only this computer knows");
+    night.run("abort dr").exits(0).prints("The abort is recorded only on this computer");
     night.run(RUN).exits(1).prints("WAITS   decide.lost");
     night.run("approve dr decide.lost --because gone --confirm east").exits(0);
     night.run(RUN).exits(0).prints("on this computer only");

@@ -35,7 +35,7 @@ pub fn assert_sound(shell: &Shell, directory: &str) {
         let only_records = !list("do").is_empty()
             && list("do").iter().all(|action| ["note", "push", "warn"].iter().any(|kind| action.get(kind).is_some()));
         assert!(!list("after").is_empty() || step["approval"] == true || only_records, "{step}");
-        for word in step.to_string().split(['"', ' ', '=']).map(|word| word.trim_end_matches(['.', ','])) {
+        for word in step.to_string().split(['"', '\\', ' ', '=']).map(|word| word.trim_end_matches(['.', ','])) {
             let is_file = ["alone/", "joining/", "serving/", "serving-", "moved/", "overlays/"]
                 .iter()
                 .any(|top| word.starts_with(top));
@@ -117,7 +117,7 @@ fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
     let first = shell.read("dr/plan.json");
     shell.run("recover plan --again -o dr").exits(0);
     assert_eq!(first, shell.read("dr/plan.json"));
-    assert!(shell.read("dr/README.md").contains("takes writes | hagen | 7m |"));
+    assert!(shell.read("dr/README.md").contains("| Promote PostgreSQL main in west | hagen | 7m |"));
 }
 
 #[test]
@@ -128,15 +128,15 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
         ("--lost east --to east", 2, "cannot take over"),
         ("--lost east --as west", 2, "--to names the one that takes over"),
         ("--planned --to east", 2, "primary already"),
-        ("--lost east --balancer a.example.com", 2, "name it with --as"),
+        ("--lost east --balancer a.example.com", 2, "name the new region with --as"),
         ("--lost east --as south --zones west-a,b,c", 1, "listed twice"),
-        ("--lost east --as south --zones east-a,b,c", 2, "lies in the lost region"),
+        ("--lost east --as south --zones east-a,b,c", 2, "is in the lost region"),
         ("--lost east --as ../up", 1, "nothing was written"),
     ] {
         shell.run(&format!("recover plan b.yaml {flags} -o dr")).exits(status).prints(message);
         assert!(!shell.exists("dr"), "{flags}");
     }
-    shell.run("recover plan b.yaml --lost east -o .").exits(2).prints("holds files and no plan");
+    shell.run("recover plan b.yaml --lost east -o .").exits(2).prints("is not empty and holds no plan");
     shell.run("recover status dr").exits(2).prints("`hagen recover plan` writes it");
 }
 

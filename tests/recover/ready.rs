@@ -127,7 +127,7 @@ fn silent_witnesses_old_tools_and_stale_plans_are_problems() {
     for (file, text, topic, words) in [
         ("world/dark", "", "witness", "load balancer"),
         ("world/version", "v1.20.3", "tools", "it is 1.20"),
-        ("world/config", "restore_command: cp x/in/%f %p", "archive", "left one out"),
+        ("world/config", "restore_command: cp x/in/%f %p", "archive", "switched an archive off"),
         ("world/repo=1", "103", "archive", "backup.store cannot be read"),
         ("b.yaml", "", "plan", "b.yaml has changed"),
     ] {

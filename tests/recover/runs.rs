@@ -104,7 +104,7 @@ fn the_fence_never_hits_the_survivor() {
     night.run(RUN).exits(1);
     night.run("approve dr see.lost --because sure --confirm east").exits(0);
     night.run(DECIDE).exits(0);
-    night.run(RUN).exits(1).prints("lab-east leads to the wrong cluster: it is that of west");
+    night.run(RUN).exits(1).prints("lab-east leads to the wrong cluster: that is the cluster of west");
     assert_eq!(night.changes(), "");
 }
 
@@ -131,7 +131,7 @@ fn a_run_does_not_begin_on_wrong_ground() {
     night.0.write("world/epoch", "4");
     night.run(RUN).exits(1).prints("the plan is stale: it starts from epoch 0");
     night.0.write("world/west.error", "Unable to connect to the server: i/o timeout");
-    night.run(RUN).exits(2).prints("context lab-west: Unable to connect").prints("by hand");
+    night.run(RUN).exits(2).prints("context lab-west: Unable to connect").prints("manual steps");
     night.run("abort dr").exits(2).prints("context lab-west: Unable to connect");
     night.run("status dr").exits(1).prints("local journal only");
     night.0.write("b.yaml", &night.0.read("b.yaml").replace('\n', "\r\n"));
@@ -139,7 +139,7 @@ fn a_run_does_not_begin_on_wrong_ground() {
     night.0.edit("b.yaml", "max: 6", "max: 7");
     night.run(RUN).exits(1).prints("b.yaml has changed");
     night.0.edit("dr/alone/west/kubernetes/shop.yaml", "8080", "8081");
-    night.run("run dr --keep-plan").exits(1).prints("alone/ is not as it was planned");
+    night.run("run dr --keep-plan").exits(1).prints("alone/ has changed since the plan was made");
     assert_eq!(night.changes(), "");
 }
 

@@ -12,21 +12,26 @@ use crate::procedure::step::Phase;
 #[derive(Debug, Subcommand)]
 #[allow(clippy::large_enum_variant, reason = "a run has one")]
 pub enum Recover {
-    /// Write the steps and the rendered stages into a directory. This needs no network and no credentials.
+    /// Write the steps of a recovery and the files that they apply into a directory. This needs no network and no
+    /// credentials.
+    ///
+    /// The plan has one rendered tree for each stage. A stage is the state of the system at one point of the recovery:
+    /// `alone` (without the lost region), `joining` (the new region runs but gets no clients), `serving` (it has
+    /// replaced the lost one) or `moved` (after a planned move).
     Plan(Plan),
-    /// Ask whether the plan would work right now. It changes nothing, and ends with 0 only if all was judged and holds.
+    /// Check whether the plan would work right now. This changes nothing, and exits with 0 only if every check passes.
     Ready(Ready),
-    /// Begin the recovery, or go on where it stopped.
+    /// Start the recovery, or continue where it stopped.
     Run(Run),
     /// Record a decision, confirm a manual step, or overrule a check that failed.
     Approve(Decide),
-    /// Leave out the commands of a step, because you did it another way. The checks of its result must still pass.
+    /// Skip the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
-    /// End an attempt that has promoted nothing, with its decisions, and print the commands that go back.
+    /// End an attempt that has promoted nothing, discard its approvals, and print the commands that undo it.
     Abort(Abort),
-    /// Change in one cluster what differs between two rendered trees, and nothing else. The steps of a plan run this.
+    /// Apply only the differences between two rendered trees to one cluster. The steps of a plan run this.
     Apply(ApplyStage),
-    /// Show where the recovery stands.
+    /// Show the progress of the recovery.
     Status(Status),
     /// Show the measured times beside the targets. Several directories give a table of drills and incidents.
     Report(Report),
@@ -40,13 +45,13 @@ pub struct Plan {
     /// The region that is lost.
     #[arg(long, value_name = "REGION")]
     pub lost: Option<String>,
-    /// Move a living primary to the region of `--to`, without losing a row.
+    /// Move a healthy primary to the region of `--to`, without losing a write.
     #[arg(long, requires = "to")]
     pub planned: bool,
     /// Make the plan in the output directory again, from its own copy of the blueprint.
     #[arg(long, conflicts_with_all = ["files", "environment", "to", "new", "templates", "with"])]
     pub again: bool,
-    /// The region that becomes primary. Default: the surviving region that has most databases.
+    /// The region that becomes primary. Default: the surviving region that has the most databases.
     #[arg(long, value_name = "REGION")]
     pub to: Option<String>,
     /// Build this region in place of the lost one. Without it, the plan ends after the failover.
@@ -58,7 +63,7 @@ pub struct Plan {
     /// The DNS name of the new region's load balancer. Default: the run reads it from the cluster.
     #[arg(long, value_name = "NAME", conflicts_with = "planned")]
     pub balancer: Option<String>,
-    /// An overlay that corrects what was guessed about the new region.
+    /// An overlay that corrects what hagen guessed about the new region.
     #[arg(long, value_name = "FILE")]
     pub with: Vec<PathBuf>,
     /// A directory of templates. Each replaces the built-in template with the same path.
@@ -80,7 +85,7 @@ pub struct ApplyStage {
     /// The rendered `REGION/kubernetes` that the cluster runs. Without it, every object counts as new.
     #[arg(long, value_name = "DIR", required_unless_present = "check")]
     pub from: Option<PathBuf>,
-    /// The same directory of the stage.
+    /// The rendered `REGION/kubernetes` to change the cluster to.
     #[arg(long, value_name = "DIR")]
     pub to: PathBuf,
     /// Only the objects with these labels: `KEY=VALUE`, `KEY in (A,B)` or `KEY notin (A,B)`, with commas between.
@@ -89,16 +94,16 @@ pub struct ApplyStage {
     /// The field manager that applies your tree, for objects that name several or none. It gets the changed fields.
     #[arg(long, value_name = "NAME", default_value = "hagen")]
     pub field_manager: String,
-    /// Leave the epoch of the objects as it is, so that the change can be taken back.
+    /// Do not raise the epoch of the objects, so that the change can be undone. A cluster refuses a lower epoch.
     #[arg(long)]
     pub keep_epoch: bool,
-    /// Only list the objects that lack the change, and end with status 1 if there is one.
+    /// Only list the objects that lack the change, and exit with 1 if there is one.
     #[arg(long, group = "only")]
     pub check: bool,
     /// Only ask the API server whether it would accept the change.
     #[arg(long, group = "only")]
     pub dry_run: bool,
-    /// Change no value. Only give the fields to the manager of your tree, so that its own apply can remove them.
+    /// Change no value. Only transfer the fields to your field manager, so that its own apply can remove them.
     #[arg(long, group = "only")]
     pub hand_over: bool,
 }
@@ -157,13 +162,13 @@ pub struct Run {
     /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
     #[arg(long)]
     pub drill: bool,
-    /// Take the recovery over from somebody who runs it now.
+    /// Take the recovery over from somebody who is running it now.
     #[arg(long)]
     pub take_over: bool,
     /// Keep running while people decide, and keep watching the lost region. Approve from another terminal.
     #[arg(long)]
     pub wait: bool,
-    /// The way stages reach the clusters.
+    /// How the rendered files reach the clusters.
     /// Default: `direct`, and after the failover `git` if the blueprint has `operations.gitops`.
     #[arg(long, value_enum, value_name = "HOW")]
     pub apply: Option<Apply>,
@@ -226,7 +231,7 @@ pub struct Report {
     /// Show the table of drills and incidents, and when the next drills are due, also for one directory.
     #[arg(long)]
     pub history: bool,
-    /// Add the restores and drills of the last 400 days that this Prometheus knows.
+    /// Add the restores and drills of the last 400 days that this Prometheus has recorded.
     #[arg(long, value_name = "URL")]
     pub prometheus: Option<String>,
     /// The output format.

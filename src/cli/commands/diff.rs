@@ -77,8 +77,8 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
     print_diff(args, &shown, output);
     if comparison.is_elsewhere() {
         output.note(
-            "nothing that is rendered is deployed: this is a new system or the wrong one; `--max-risk` does not \
-             accept either case",
+            "nothing that is rendered is deployed, so the system is new or the sources show the wrong one; \
+             `--max-risk` accepts neither case",
         );
     }
     for message in &comparison.over_budget {

@@ -22,7 +22,8 @@ pub(super) fn parse_file(text: &str) -> Option<Value> {
 }
 
 pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let scope = RiskRating::new(Risk::Reload, "the playbook covers other machines or files, which are rated apart");
+    let scope =
+        RiskRating::new(Risk::Reload, "the playbook covers other machines or files, which are rated separately");
     let is_step = |play: &Value| match list_items(play.get("tasks")) {
         [task] => task["ansible.builtin.import_tasks"] == "tasks/step.yaml",
         _ => false,
@@ -30,10 +31,10 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         ["all", "hosts", _, "ansible_host" | "ansible_connection"] => RiskRating::new(
             Risk::Outage,
-            "the playbook installs this member at another address, maybe without its data",
+            "the playbook installs this member at another address, where its data may be missing",
         )
         .by("add the new machine under a new name, and remove the old one when the new one has caught up"),
-        ["plays", _, "name"] => RiskRating::new(Risk::Metadata, "it only names the play"),
+        ["plays", _, "name"] => RiskRating::new(Risk::Metadata, "only the name of the play changes"),
         ["plays", _] if is_step(edit.before.or(edit.after)?) => scope,
         ["all", "hosts" | "children", _]
         | ["all", "children", _, "hosts", _]

@@ -35,7 +35,7 @@ pub(super) fn batch_questions(text: &str) -> Vec<String> {
 /// `answered` holds the questions of all old batches.
 pub(super) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) -> Option<RiskRating> {
     Some(match edit.path {
-        ["ChangeBatch", "Comment"] => RiskRating::new(Risk::Metadata, "it only describes the batch"),
+        ["ChangeBatch", "Comment"] => RiskRating::new(Risk::Metadata, "only the comment of the batch changes"),
         ["HostedZoneId"] => RiskRating::new(
             Risk::DnsVisible,
             "the records go to another hosted zone, which clients ask only if the domain is delegated to it",
@@ -52,7 +52,9 @@ pub(super) fn rate_batch(edit: &SettingEdit<'_>, answered: &BTreeSet<String>) ->
 
 pub(super) fn rate_check(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     match edit.path {
-        ["CallerReference"] => Some(RiskRating::new(Risk::DnsVisible, "a new check decides which region answers")),
+        ["CallerReference"] => {
+            Some(RiskRating::new(Risk::DnsVisible, "a new health check decides which region gets the clients"))
+        }
         ["HealthCheckConfig", field, ..] => Some(rate_check_field(field)),
         _ => None,
     }
@@ -60,15 +62,15 @@ pub(super) fn rate_check(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 
 pub(crate) fn new_record(has_answers: bool) -> RiskRating {
     if has_answers {
-        RiskRating::new(Risk::DnsVisible, "the name has other answers already")
+        RiskRating::new(Risk::DnsVisible, "the name already has other records")
             .by("if the old records have another routing policy, delete them and create the new ones in one batch")
     } else {
-        RiskRating::new(Risk::None, "it is new: the name has no answer yet")
+        RiskRating::new(Risk::None, "the record is new, and its name has no other record yet")
     }
 }
 
 pub(crate) fn leftover_record() -> RiskRating {
-    RiskRating::new(Risk::DnsVisible, "Route 53 still serves it in addition to the rendered records")
+    RiskRating::new(Risk::DnsVisible, "Route 53 still serves this record in addition to the rendered records")
         .by("delete it when it is no longer needed: apply.sh deletes nothing")
 }
 
@@ -88,11 +90,14 @@ pub(crate) fn rate_record_field(old: &Value, field: &str, is_one_sided: bool) ->
 }
 
 pub(crate) fn new_check() -> RiskRating {
-    RiskRating::new(Risk::None, "it is new: no record uses it yet")
+    RiskRating::new(Risk::None, "the health check is new, and no record uses it yet")
 }
 
 pub(crate) fn leftover_check() -> RiskRating {
-    RiskRating::new(Risk::Metadata, "no rendered record uses it; it costs money and may raise alarms")
+    RiskRating::new(
+        Risk::Metadata,
+        "no rendered record uses this health check, but it costs money and may raise alarms",
+    )
 }
 
 pub(crate) fn rate_check_field(field: &str) -> RiskRating {
@@ -102,6 +107,6 @@ pub(crate) fn rate_check_field(field: &str) -> RiskRating {
                 .by("create a new check, point the records to it, then delete the old one: apply.sh does this for a \
                      new reference")
         }
-        _ => RiskRating::new(Risk::DnsVisible, "it decides which region answers"),
+        _ => RiskRating::new(Risk::DnsVisible, "this health check decides which region gets the clients"),
     }
 }

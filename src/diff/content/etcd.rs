@@ -6,7 +6,8 @@ use crate::diff::{Risk, RiskRating};
 const TUNING: &str = "heartbeat-interval election-timeout auto-compaction-* snapshot-count metrics logger log-*";
 
 pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let restart = RiskRating::new(Risk::RollingRestart, "etcd reads it only at startup").by("one host at a time");
+    let restart = RiskRating::new(Risk::RollingRestart, "etcd reads this setting only at startup")
+        .by("restart it on one host at a time");
     let [before, after] = edit.texts();
     Some(match edit.path {
         ["data-dir" | "wal-dir" | "name" | "initial-cluster-token" | "force-new-cluster"] => RiskRating::new(
@@ -15,7 +16,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         )
         .by("keep the old value, or replace one member at a time with `etcdctl member remove` and `member add`"),
         ["initial-cluster"] if before.split(',').all(|old| after.split(',').any(|new| new == old)) => {
-            RiskRating::new(Risk::Reload, "a running member ignores it")
+            RiskRating::new(Risk::Reload, "a running member ignores this setting")
                 .by("announce each new member with `etcdctl member add`, one at a time")
         }
         ["initial-cluster"] => lost_member(),

@@ -46,7 +46,9 @@ pub(super) fn compare_file(format: FileFormat, before: &str, after: &str, trees:
         if !changes.is_empty() {
             changes
         } else if format.is_ordered() && syntax::code_lines(before).ne(syntax::code_lines(after)) {
-            whole(RiskRating::unrated("the same settings have another order or form, which can matter in this file"))
+            whole(RiskRating::unrated(
+                "the settings are the same, but their order or notation differs, which can matter in this file",
+            ))
         } else {
             whole(settings::comments_only())
         }
@@ -69,11 +71,13 @@ pub(super) fn compare_file(format: FileFormat, before: &str, after: &str, trees:
         FileFormat::DnsBatch => by_setting(dns::parse_batch, &|edit| dns::rate_batch(edit, trees.answered())),
         FileFormat::HealthCheck => by_setting(syntax::parse_json, &dns::rate_check),
         FileFormat::Script => scripts::compare_script(before, after),
-        FileFormat::Monitoring => whole(RiskRating::new(Risk::Reload, "the program reloads it without a restart")),
+        FileFormat::Monitoring => {
+            whole(RiskRating::new(Risk::Reload, "the program reloads this file without a restart"))
+        }
         FileFormat::Dashboard => {
             whole(RiskRating::new(Risk::Reload, "Grafana reloads the dashboard without a restart"))
         }
-        FileFormat::Description => whole(RiskRating::new(Risk::Metadata, "it configures no running program")),
-        FileFormat::Unknown => whole(RiskRating::unrated("no rule knows what reads this file")),
+        FileFormat::Description => whole(RiskRating::new(Risk::Metadata, "this file configures no running program")),
+        FileFormat::Unknown => whole(RiskRating::unrated("hagen does not know what reads this file")),
     }
 }

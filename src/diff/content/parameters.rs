@@ -48,7 +48,7 @@ pub(crate) fn rate_parameter(
     let name = name.to_ascii_lowercase();
     let name = name.as_str();
     let loss = |why: &'static str| RiskRating::new(Risk::DataLoss, why);
-    let reload = RiskRating::new(Risk::Reload, "PostgreSQL applies it without a restart");
+    let reload = RiskRating::new(Risk::Reload, "PostgreSQL applies the change without a restart");
     if let Some(effect) = after.and_then(|value| lost_protection(name, value)) {
         return RiskRating::new(Risk::DataLoss, format!("with the new value, {effect}"));
     }
@@ -62,7 +62,7 @@ pub(crate) fn rate_parameter(
         )
         .by("check that archiving works afterwards, and take a full backup"),
         "archive_timeout" if archive_delay(after) > archive_delay(before) => {
-            loss("WAL waits longer for the archive, so a restore loses more of the last commits")
+            loss("WAL is archived later, so a restore loses more of the last commits")
         }
         "synchronous_commit" if commit_strength(after) < commit_strength(before) => {
             loss("commits are acknowledged before a standby has them on disk, so a failover can lose them")
@@ -70,7 +70,7 @@ pub(crate) fn rate_parameter(
         "wal_level" if before.is_some_and(|level| level == "logical") => {
             loss("logical replication ends, and PostgreSQL does not start while a logical slot exists")
         }
-        "data_directory" => loss("PostgreSQL starts on another directory, without the present data"),
+        "data_directory" => loss("PostgreSQL starts in another directory, without the current data"),
         "default_transaction_read_only" if after.is_some_and(|value| !is_off(value)) => {
             RiskRating::new(Risk::Outage, "writes are refused")
         }
@@ -85,7 +85,7 @@ pub(crate) fn rate_parameter(
         | "synchronous_commit" => reload,
         crate::blueprint::fence::SITE_PARAMETER => reload,
         _ if is_listed(TUNING, name) => reload,
-        _ => RiskRating::unrated("no rule knows the effect of this PostgreSQL parameter"),
+        _ => RiskRating::unrated("hagen does not know the effect of this PostgreSQL parameter"),
     }
 }
 
@@ -96,7 +96,7 @@ pub(crate) fn parameter_drift(name: &str, deployed: &Value) -> Option<RiskRating
     Some(rating.by("find out why it was set, set it back, and take a full backup"))
 }
 
-const NO_ARCHIVE: &str = "WAL is not archived, so no later moment can be restored";
+const NO_ARCHIVE: &str = "WAL is not archived, so a restore cannot reach later writes";
 
 /// The effect of a value that switches protection off.
 fn lost_protection(name: &str, value: &Value) -> Option<&'static str> {
@@ -106,11 +106,11 @@ fn lost_protection(name: &str, value: &Value) -> Option<&'static str> {
         "synchronous_commit" if is_off(value) => Some("a crash loses acknowledged commits"),
         "archive_mode" if is_off(value) => Some(NO_ARCHIVE),
         "archive_command" if does_nothing() => Some(NO_ARCHIVE),
-        "wal_level" if value == "minimal" => Some("WAL serves neither standbys nor restores"),
+        "wal_level" if value == "minimal" => Some("the WAL lacks what standbys and restores need"),
         "zero_damaged_pages" | "ignore_checksum_failure" | "ignore_invalid_pages" | "data_sync_retry"
             if !is_off(value) =>
         {
-            Some("PostgreSQL goes on with damaged data")
+            Some("PostgreSQL keeps running on damaged data")
         }
         _ => None,
     }

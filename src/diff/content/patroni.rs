@@ -21,32 +21,34 @@ pub(crate) fn without_nulls(config: Value) -> Value {
 }
 
 pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let reload = || RiskRating::new(Risk::Reload, "Patroni applies it without a restart").by("`patronictl reload`");
+    let reload =
+        || RiskRating::new(Risk::Reload, "Patroni applies the change without a restart").by("run `patronictl reload`");
     Some(match edit.path {
         ["bootstrap", "dcs", path @ ..] => {
             let rating = rate_dynamic_setting(&SettingEdit { path, ..*edit })?;
             if rating.how.is_some() {
                 return Some(rating);
             }
-            rating.by("`patronictl edit-config`: Patroni reads `bootstrap.dcs` only when it creates the cluster")
+            rating.by("use `patronictl edit-config`, because Patroni reads `bootstrap.dcs` only when it creates the \
+                     cluster")
         }
         ["bootstrap", "method" | "initdb" | "pgbackrest" | "former_backups" | "post_init" | "post_bootstrap", ..] => {
-            RiskRating::new(Risk::Reload, "Patroni reads it only when it creates the cluster")
+            RiskRating::new(Risk::Reload, "Patroni reads this setting only when it creates the cluster")
         }
         ["scope" | "namespace" | "etcd3" | "kubernetes"]
         | ["kubernetes", "namespace" | "labels" | "scope_label", ..] => RiskRating::new(
             Risk::DataLoss,
-            "the cluster gets another identity: members no longer see its leader, and a second one can take writes",
+            "the cluster gets another identity: members no longer see its leader, and a second leader can take writes",
         )
         .by("keep the names of the blueprint and the store, and its `consensus`; or move the data to a new store"),
         ["postgresql", "data_dir"] => {
-            RiskRating::new(Risk::DataLoss, "members start on another directory, without the present data")
+            RiskRating::new(Risk::DataLoss, "members start in another directory, without the current data")
                 .by("do not just restart them: stop the cluster and move the data first, with pg_upgrade for a new \
                      major version")
         }
         ["postgresql", "bin_dir"] => RiskRating::new(
             Risk::Outage,
-            "other PostgreSQL programs run, and those of another major version cannot read the data",
+            "other PostgreSQL binaries will run, and those of another major version cannot read the data",
         )
         .by("a new major version needs pg_upgrade while the cluster is stopped"),
         ["name"] => RiskRating::new(Risk::Failover, "the member rejoins under another name; a leader loses its lock"),
@@ -54,7 +56,7 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["etcd3", "hosts"] if items_beyond(edit.before, edit.after).len() < list_items(edit.before).len() => reload(),
         ["etcd3", "hosts"] => RiskRating::new(
             Risk::DataLoss,
-            "no etcd address stays: members that ask another etcd cluster can elect a second leader",
+            "all etcd addresses change, and members that use another etcd cluster can elect a second leader",
         )
         .by("replace one etcd member at a time"),
         ["postgresql" | "restapi", "authentication", ..]
@@ -64,10 +66,10 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::DataLoss, "without the watchdog, a primary whose Patroni hangs keeps taking writes")
         }
         ["watchdog", "mode"] => {
-            RiskRating::new(Risk::Failover, "it decides whether a member without a working watchdog may lead")
+            RiskRating::new(Risk::Failover, "this setting decides whether a member without a working watchdog may lead")
         }
         ["tags", "nofailover" | "nosync"] => {
-            RiskRating::new(Risk::Failover, "it decides whether this member can take over")
+            RiskRating::new(Risk::Failover, "this tag decides whether the member can take over")
         }
         ["log", ..] | ["tags", "zone" | "clonefrom" | "noloadbalance"] | ["postgresql", "pgpass"] => reload(),
         ["postgresql", ..] => return rate_dynamic_setting(edit),
@@ -77,14 +79,14 @@ pub(super) fn rate_file_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 
 pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let [was_on, is_on] = [edit.before, edit.after].map(|side| side.is_some_and(|value| !is_off(value)));
-    let reload = RiskRating::new(Risk::Reload, "members apply it within one Patroni loop");
+    let reload = RiskRating::new(Risk::Reload, "members apply the change within one Patroni loop");
     let weaker = RiskRating::new(Risk::DataLoss, "a failover can lose commits that the old value protects");
     Some(match edit.path {
         ["standby_cluster"] if edit.is_added() => RiskRating::demotion(),
         ["standby_cluster", ..] => RiskRating::new(
             Risk::Failover,
-            "without it the cluster promotes itself; with it, the cluster follows another one and its data may be \
-             copied again",
+            "without `standby_cluster` the cluster is promoted; with it, the cluster follows another one, and its \
+             data may be copied again",
         ),
         ["slots", _] if edit.is_added() => {
             RiskRating::new(Risk::Reload, "the primary creates the slot and then retains WAL for it")
@@ -103,24 +105,30 @@ pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating>
         ["synchronous_node_count"] if edit.is_added() || edit.is_removed() => reload,
         ["synchronous_mode" | "synchronous_mode_strict" | "synchronous_node_count"] if is_on => RiskRating::new(
             Risk::BriefOutage,
-            "the deployed cluster does not protect commits as rendered; once it does, they stall without a standby",
+            "the tree makes synchronous replication stricter than it is now; after that, commits stall while a \
+             standby is missing",
         ),
-        ["failsafe_mode"] if was_on != is_on => {
-            RiskRating::new(Risk::Outage, "while it is off, the primary stops writing if the consensus store fails")
-        }
-        ["check_timeline"] | ["postgresql", "use_slots" | "use_pg_rewind"] => {
-            RiskRating::new(Risk::Failover, "while it is off, members can fall behind or diverge after a failover")
-        }
+        ["failsafe_mode"] if was_on != is_on => RiskRating::new(
+            Risk::Outage,
+            "while this setting is off, the primary stops writing if the consensus store fails",
+        ),
+        ["check_timeline"] | ["postgresql", "use_slots" | "use_pg_rewind"] => RiskRating::new(
+            Risk::Failover,
+            "while this setting is off, members can fall behind or diverge after a failover",
+        ),
         ["pause" | "failsafe_mode" | "maximum_lag_on_failover" | "synchronous_mode" | "synchronous_mode_strict"] => {
             reload
         }
         [name] if is_listed(TIMING, name) => reload,
         ["postgresql", "parameters", "max_wal_senders" | "max_replication_slots"] if adds_only_reserve(edit) => {
-            RiskRating::new(Risk::Reload, "Patroni restarts nothing for it: the old limit holds until the next restart")
+            RiskRating::new(
+                Risk::Reload,
+                "Patroni restarts nothing for this change, so the old limit applies until the next restart",
+            )
         }
         ["postgresql", "parameters", name] => {
-            let why = "PostgreSQL reads it only at startup: members show `Pending restart`, and the primary must \
-                       restart too";
+            let why = "PostgreSQL reads this parameter only at startup: members show `Pending restart`, and the \
+                       primary must restart too";
             rate_parameter(name, edit.before, edit.after, RiskRating::new(Risk::BriefOutage, why))
         }
         ["postgresql", "pg_hba"] => return rate_host_rules(edit),
@@ -129,7 +137,7 @@ pub(crate) fn rate_dynamic_setting(edit: &SettingEdit<'_>) -> Option<RiskRating>
             RiskRating::new(Risk::DataLoss, "members can no longer recover from the archive")
         }
         ["postgresql", "create_replica_methods" | "basebackup"] => {
-            RiskRating::new(Risk::Reload, "it applies when the next replica is created")
+            RiskRating::new(Risk::Reload, "the change applies when the next replica is created")
         }
         _ => return None,
     })

@@ -43,7 +43,7 @@ fn split_numbered<'n>(name: &'n str, prefix: &str) -> Option<(&'n str, &'n str)>
 }
 
 pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let reload = RiskRating::new(Risk::Reload, "the next backup reads it");
+    let reload = RiskRating::new(Risk::Reload, "the change applies to the next backup");
     Some(match edit.path {
         [section] if section.starts_with("global") || section.contains(':') => return None,
         [_] => RiskRating::new(Risk::DataLoss, "the stanza has another name: a restore no longer finds the backups")
@@ -61,7 +61,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::RollingRestart, "pgBackRest's server must restart, or backups cannot reach it")
         }
         [_, "archive-push-queue-max"] if edit.is_added() => {
-            RiskRating::new(Risk::DataLoss, "pgBackRest drops WAL when the queue exceeds it")
+            RiskRating::new(Risk::DataLoss, "pgBackRest drops WAL when the queue exceeds this limit")
         }
         [_, name] => return rate_repository(edit, split_numbered(name, "repo")?),
         _ => return None,
@@ -80,9 +80,10 @@ fn rate_repository(edit: &SettingEdit<'_>, (repository, option): (&str, &str)) -
         "retention-full" | "retention-diff" | "retention-archive" => longer_retention(),
         "cipher-type" | "cipher-pass" => {
             RiskRating::new(Risk::DataLoss, "pgBackRest cannot read the repository with another cipher or passphrase")
-                .by("add a new destination for it, and keep the old one until the new one covers the retention")
+                .by("add a new destination with the new cipher or passphrase, and keep the old one until the new one \
+                     covers the retention")
         }
-        "bundle" | "block" => RiskRating::new(Risk::Reload, "the next backup reads it"),
+        "bundle" | "block" => RiskRating::new(Risk::Reload, "the change applies to the next backup"),
         _ => return None,
     })
 }

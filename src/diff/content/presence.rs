@@ -64,8 +64,9 @@ impl<'a> TreePair<'a> {
 
     pub(super) fn rate_kustomization(&self, edit: &SettingEdit<'_>) -> Option<RiskRating> {
         let differing = [items_beyond(edit.before, edit.after), items_beyond(edit.after, edit.before)].concat();
-        (edit.path == ["resources"] && differing.iter().all(|name| self.one_sided.contains(name.as_str())))
-            .then(|| RiskRating::new(Risk::Metadata, "it lists other files, whose objects are rated apart"))
+        (edit.path == ["resources"] && differing.iter().all(|name| self.one_sided.contains(name.as_str()))).then(|| {
+            RiskRating::new(Risk::Metadata, "this file only lists other files, whose objects are rated separately")
+        })
     }
 
     pub(crate) fn rate_new_file(&self, format: FileFormat, text: &str) -> RiskRating {
@@ -83,16 +84,17 @@ impl<'a> TreePair<'a> {
         match format {
             // A new member has no data yet, so only those that stay count.
             FileFormat::Patroni | FileFormat::Redis if others.kept == 1 => {
-                RiskRating::new(Risk::DataLoss, "only one member with the data stays, without a standby")
+                RiskRating::new(Risk::DataLoss, "only one member with the data remains, so the store has no standby")
                     .by("add new members first, and remove this one when they have caught up")
             }
             FileFormat::Patroni | FileFormat::Redis if others.kept > 1 => {
                 RiskRating::new(Risk::Failover, "a member leaves, and it may be the primary")
-                    .by("switch over if it leads, then stop it on its machine")
+                    .by("switch over if it is the primary, then stop it on its machine")
             }
-            FileFormat::Pgbackrest | FileFormat::Script | FileFormat::Unit(_) if others.all > 0 => {
-                RiskRating::new(Risk::Reload, "other hosts of the store have it; it stays here until you remove it")
-            }
+            FileFormat::Pgbackrest | FileFormat::Script | FileFormat::Unit(_) if others.all > 0 => RiskRating::new(
+                Risk::Reload,
+                "other hosts of the store still get this file; it stays on this host until you remove it",
+            ),
             _ => rate_last_removal(format, text),
         }
     }
@@ -104,22 +106,24 @@ pub(super) fn rate_addition(format: FileFormat, text: &str) -> RiskRating {
         FileFormat::Patroni | FileFormat::Redis | FileFormat::Sentinel | FileFormat::Etcd => {
             RiskRating::new(Risk::Reload, "a new member starts, and the others keep running")
         }
-        FileFormat::Pgbackrest => RiskRating::new(Risk::Reload, "the next backup reads it"),
+        FileFormat::Pgbackrest => RiskRating::new(Risk::Reload, "the change applies to the next backup"),
         FileFormat::Haproxy
         | FileFormat::Pgbouncer
         | FileFormat::Keepalived
         | FileFormat::Unit(_)
-        | FileFormat::Workflow => RiskRating::new(Risk::Reload, "a new program or job starts beside the present ones"),
-        FileFormat::Sysctl => RiskRating::new(Risk::Reload, "the kernel applies it without a restart"),
-        FileFormat::Monitoring | FileFormat::Dashboard => RiskRating::new(Risk::Reload, "monitoring loads it"),
+        | FileFormat::Workflow => RiskRating::new(Risk::Reload, "a new program or job starts beside the existing ones"),
+        FileFormat::Sysctl => RiskRating::new(Risk::Reload, "the kernel applies these settings without a restart"),
+        FileFormat::Monitoring | FileFormat::Dashboard => {
+            RiskRating::new(Risk::Reload, "the monitoring loads this new file")
+        }
         FileFormat::Ansible | FileFormat::Kustomization | FileFormat::RedisLayout => {
-            RiskRating::new(Risk::None, "it is new, and what it lists is rated apart")
+            RiskRating::new(Risk::None, "the file is new, and what it lists is rated separately")
         }
         FileFormat::Description => RiskRating::new(Risk::None, "it is new"),
         FileFormat::DnsBatch => dns::new_record(true),
         FileFormat::HealthCheck => dns::new_check(),
         FileFormat::Script => scripts::rate_new_script(text),
-        FileFormat::Unknown => RiskRating::unrated("no rule knows what reads this new file"),
+        FileFormat::Unknown => RiskRating::unrated("hagen does not know what reads this new file"),
     }
 }
 
@@ -127,14 +131,14 @@ pub(super) fn rate_addition(format: FileFormat, text: &str) -> RiskRating {
 pub(super) fn rate_last_removal(format: FileFormat, text: &str) -> RiskRating {
     match format {
         FileFormat::Patroni | FileFormat::Redis | FileFormat::RedisLayout => {
-            RiskRating::new(Risk::DataLoss, "no member that holds the store's data in this region stays in the tree")
+            RiskRating::new(Risk::DataLoss, "the tree drops every member that holds the store's data in this region")
                 .by("keep the names of the region, the store and its hosts; to retire the store, save its data first")
         }
         FileFormat::Pgbackrest => moved_backups(),
         FileFormat::Unit(UnitRole::Backup | UnitRole::Snapshot) | FileFormat::Workflow => units::ended_schedule(),
         FileFormat::Etcd => etcd::lost_member(),
         FileFormat::Sentinel => {
-            RiskRating::new(Risk::Failover, "the other sentinels still count it for their majority")
+            RiskRating::new(Risk::Failover, "the other sentinels still count this one towards their majority")
                 .by("stop it, then run `SENTINEL RESET` on one sentinel at a time")
         }
         FileFormat::Haproxy | FileFormat::Pgbouncer | FileFormat::Keepalived | FileFormat::Unit(UnitRole::Server) => {
@@ -142,16 +146,16 @@ pub(super) fn rate_last_removal(format: FileFormat, text: &str) -> RiskRating {
                 .by("move its clients first")
         }
         FileFormat::Monitoring | FileFormat::Dashboard | FileFormat::Unit(UnitRole::Exporter) => {
-            RiskRating::new(Risk::Reload, "monitoring goes on without it")
+            RiskRating::new(Risk::Reload, "the monitoring keeps running without this file")
         }
         FileFormat::Sysctl => RiskRating::new(Risk::Metadata, "the machine keeps its kernel settings"),
         FileFormat::Ansible | FileFormat::Kustomization => {
-            RiskRating::new(Risk::Metadata, "the files that it lists are rated apart")
+            RiskRating::new(Risk::Metadata, "the files that it lists are rated separately")
         }
-        FileFormat::Description => RiskRating::new(Risk::Metadata, "it configures no running program"),
+        FileFormat::Description => RiskRating::new(Risk::Metadata, "this file configures no running program"),
         FileFormat::DnsBatch => dns::leftover_record(),
         FileFormat::HealthCheck => dns::leftover_check(),
         FileFormat::Script => scripts::rate_removed_script(text),
-        FileFormat::Unknown => RiskRating::unrated("no rule knows what needs this file"),
+        FileFormat::Unknown => RiskRating::unrated("hagen does not know what needs this file"),
     }
 }

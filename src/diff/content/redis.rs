@@ -72,11 +72,13 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         "appendonly" => loss("without the append-only file, a restart loses all writes since the last snapshot"),
         "appendfsync" if strength(&after) < strength(&before) => loss("a crash loses more acknowledged writes"),
         "no-appendfsync-on-rewrite" if after == "yes" => loss("a crash during a rewrite loses more writes"),
-        "save" if !keeps_snapshots(edit)? => loss("snapshots are rarer or end, so a restart can lose more writes"),
+        "save" if !keeps_snapshots(edit)? => {
+            loss("snapshots become less frequent or stop, so a restart can lose more writes")
+        }
         "shutdown-on-sigterm" => loss("with `nosave`, a node that is stopped takes no last snapshot"),
         "stop-writes-on-bgsave-error" if after == "no" => loss("the node accepts writes that it cannot save"),
         "min-replicas-to-write" if edit.falls(0)? => loss("a primary that is cut off accepts writes, and loses them"),
-        "maxmemory-policy" if after != "noeviction" => loss("keys are evicted from then on when memory is full"),
+        "maxmemory-policy" if after != "noeviction" => loss("after this change, keys are evicted when memory is full"),
         "maxmemory" if memory_limit(&after)? < memory_limit(&before)? => {
             let rating = if edit.new["maxmemory-policy"] == "noeviction" {
                 RiskRating::new(Risk::Outage, "writes are refused if more memory is in use than the new limit")
@@ -86,7 +88,7 @@ pub(crate) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
             rating.by("first compare the limit with `used_memory` in `INFO memory`")
         }
         "replica-priority" | "cluster-replica-no-failover" => {
-            RiskRating::new(Risk::Outage, "it can keep this replica from taking over when its primary fails")
+            RiskRating::new(Risk::Outage, "this setting can keep the replica from taking over when its primary fails")
                 .by(format!("unless a restore is running, reset it with `CONFIG SET {name}`"))
         }
         "appendfsync"
@@ -121,13 +123,13 @@ fn keeps_snapshots(edit: &SettingEdit<'_>) -> Option<bool> {
 }
 
 pub(super) fn rate_sentinel_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
-    let at_runtime = RiskRating::new(Risk::Reload, "it changes when the sentinels fail over")
+    let at_runtime = RiskRating::new(Risk::Reload, "this setting affects when the sentinels start a failover")
         .by("bootstrap.sh sets it on the running sentinels");
     let [before, after] = edit.texts();
     Some(match edit.path {
         // The last word is the quorum.
         ["sentinel", "monitor"] if before.rsplit_once(' ')?.0 == after.rsplit_once(' ')?.0 => at_runtime,
-        ["sentinel", "monitor"] => RiskRating::new(Risk::Failover, "the sentinels are told of another primary"),
+        ["sentinel", "monitor"] => RiskRating::new(Risk::Failover, "the sentinels are pointed to another primary"),
         ["sentinel", "down-after-milliseconds" | "failover-timeout"] => at_runtime,
         ["sentinel", "parallel-syncs"] => restart(),
         ["sentinel", "myid"] | ["dir"] => {
@@ -156,8 +158,10 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["cluster" | "region" | "sentinels"] => {
             RiskRating::new(Risk::DataLoss, "the store gets another identity or topology, and starts without its keys")
         }
-        ["shards", _] if edit.is_removed() => RiskRating::new(Risk::DataLoss, "the shard goes with its keys")
-            .by("move its slots first, with `redis-cli --cluster reshard`"),
+        ["shards", _] if edit.is_removed() => {
+            RiskRating::new(Risk::DataLoss, "the shard is removed together with its keys")
+                .by("move its slots first, with `redis-cli --cluster reshard`")
+        }
         ["shards", _] | ["shards", _, "first" | "last"] => moved_slots(),
         ["shards", _, "primary"] | ["nodes", _, "role"] => {
             RiskRating::new(Risk::Failover, "the next failback makes another node the primary")
@@ -168,13 +172,15 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["shards", _, "replicas"] | ["nodes", _, "shard"] => {
             RiskRating::new(Risk::Reload, "other nodes replicate the shard")
         }
-        ["nodes" | "sentinels", _] if edit.is_added() => RiskRating::new(Risk::Reload, "it joins the running store"),
+        ["nodes" | "sentinels", _] if edit.is_added() => {
+            RiskRating::new(Risk::Reload, "a new member joins the running store")
+        }
         ["nodes" | "sentinels", _] => {
             RiskRating::new(Risk::Failover, "a member leaves, which may be a primary or part of a quorum")
         }
         ["nodes" | "sentinels", _, "host" | "port" | "bus"] => moved_address(),
         ["nodes" | "sentinels", _, "zone"] | ["survivesAnyZone" | "zoneLosses"] => {
-            RiskRating::new(Risk::Metadata, "it only describes the layout")
+            RiskRating::new(Risk::Metadata, "only the description of the layout changes")
         }
         _ => return None,
     })
@@ -182,5 +188,5 @@ pub(super) fn rate_layout(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 
 pub(crate) fn moved_slots() -> RiskRating {
     RiskRating::new(Risk::BriefOutage, "slots move: clients are redirected while their keys are copied")
-        .by("`redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout")
+        .by("run `redis-cli --cluster reshard`; bootstrap.sh does not change a cluster that has another layout")
 }

@@ -14,7 +14,7 @@ const PGBOUNCER_TUNING: &str = "default_pool_size min_pool_size reserve_pool_* m
                                 log_* logfile stats_* dns_*";
 
 fn reload() -> RiskRating {
-    RiskRating::new(Risk::Reload, "the program reloads it without a restart")
+    RiskRating::new(Risk::Reload, "the program reloads this file without a restart")
 }
 
 /// Whole lines by section and keyword. Servers, options and timeouts are groups.
@@ -46,9 +46,8 @@ pub(super) fn rate_haproxy(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         ["frontend.metrics", "bind"] => reload(),
         [_, "bind"] if edit.keeps_items() => reload(),
         [_, "server", _] if edit.is_added() => reload(),
-        [_, "server", _] if edit.is_removed() => {
-            RiskRating::new(Risk::Failover, "clients no longer reach this member").by("switch over first if it leads")
-        }
+        [_, "server", _] if edit.is_removed() => RiskRating::new(Risk::Failover, "clients no longer reach this member")
+            .by("switch over first if it is the primary"),
         [_, "bind" | "source"] | [_, "server", _] => moved_address(),
         // Only intervals, counts or the allowed lag differ.
         [_, "default-server"] | [_, "option", "httpchk"] if without_units(&before) == without_units(&after) => reload(),
@@ -67,9 +66,9 @@ pub(super) fn rate_pgbouncer(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     Some(match edit.path {
         ["databases", _] if edit.is_added() => reload(),
         ["databases", _] if edit.is_removed() => RiskRating::new(Risk::Outage, "clients of this database are refused"),
-        ["databases", _] => RiskRating::new(Risk::Failover, "the pool leads its clients to another server"),
+        ["databases", _] => RiskRating::new(Risk::Failover, "the pool sends its clients to another server"),
         ["pgbouncer", "listen_addr"] if before.split(',').all(|old| after.split(',').any(|new| new == old)) => {
-            RiskRating::new(Risk::BriefOutage, "PgBouncer must restart for it, which closes its connections")
+            RiskRating::new(Risk::BriefOutage, "PgBouncer must restart for this change, which closes its connections")
         }
         ["pgbouncer", "listen_addr" | "listen_port" | "unix_socket_dir"] => moved_address(),
         ["pgbouncer", "pool_mode"] => RiskRating::new(

@@ -102,7 +102,7 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
     };
     changes.iter_mut().for_each(drop_common_values);
     if known.is_none() || changes.is_empty() {
-        let why = "the script differs, and one version is not from this hagen's built-in template for it";
+        let why = "the script differs, and one of its two versions does not match this hagen's built-in template";
         changes.push(text_change("commands", &old_code, &new_code, RiskRating::unrated(why)));
     }
     changes
@@ -131,9 +131,10 @@ fn rate_value(role: ScriptRole, edit: &SettingEdit<'_>) -> Option<RiskRating> {
         (ScriptRole::Helper, ["context"]) => {
             RiskRating::unrated("the script uses another kubectl context, which may be another cluster")
         }
-        (ScriptRole::Helper | ScriptRole::Setup, _) => {
-            RiskRating::new(Risk::Reload, "hagen's script follows the other files, and uses this at its next run")
-        }
+        (ScriptRole::Helper | ScriptRole::Setup, _) => RiskRating::new(
+            Risk::Reload,
+            "this value comes from the other rendered files, and the script uses it at its next run",
+        ),
     })
 }
 
@@ -176,11 +177,11 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         }
     }
     if is_listed(INCIDENTAL, name) {
-        Some(RiskRating::new(Risk::Reload, "the next backup uses it"))
+        Some(RiskRating::new(Risk::Reload, "the change applies to the next backup"))
     } else if DESTINATIONS.contains(&name) && !edit.keeps_items() {
         Some(moved_backups())
     } else if name == "bucket" && !edit.keeps_items() {
-        Some(RiskRating::new(Risk::DataLoss, "the job copies another bucket, so the former one gets no more copies"))
+        Some(RiskRating::new(Risk::DataLoss, "the job copies another bucket, so the previous one gets no more copies"))
     } else if name == "place.passphrase" && !edit.keeps_items() {
         Some(changed_passphrase())
     } else {
@@ -197,12 +198,15 @@ fn server_options(options: Option<&Value>) -> BTreeSet<&str> {
 }
 
 fn by_hand() -> RiskRating {
-    RiskRating::new(Risk::Metadata, "only a person starts this script")
+    RiskRating::new(Risk::Metadata, "this script runs only when a person starts it")
 }
 
 pub(super) fn rate_new_script(text: &str) -> RiskRating {
     match recognise_script(text) {
-        Some(_) => RiskRating::new(Risk::None, "it is a script of hagen's, and whatever starts it is rated apart"),
+        Some(_) => RiskRating::new(
+            Risk::None,
+            "this is one of hagen's built-in scripts, and whatever starts it is rated separately",
+        ),
         None => RiskRating::unrated("the new script is not from a built-in template, so its effect is unknown"),
     }
 }
@@ -212,8 +216,8 @@ pub(super) fn rate_removed_script(text: &str) -> RiskRating {
         Some(ScriptRole::ByHand | ScriptRole::Secrets) => by_hand(),
         Some(ScriptRole::Backup) => ended_schedule(),
         Some(ScriptRole::Helper | ScriptRole::Setup) => {
-            RiskRating::new(Risk::Reload, "it serves other files, which are rated apart")
+            RiskRating::new(Risk::Reload, "only other files use this script, and they are rated separately")
         }
-        None => RiskRating::unrated("no rule knows what needs this script"),
+        None => RiskRating::unrated("hagen does not know what needs this script"),
     }
 }

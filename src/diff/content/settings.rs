@@ -116,7 +116,7 @@ pub(super) fn text_change(at: &str, before: &str, after: &str, graded: RiskRatin
 }
 
 pub(super) fn unknown_setting() -> RiskRating {
-    RiskRating::unrated("no rule knows the effect of this setting")
+    RiskRating::unrated("hagen does not know the effect of this setting")
 }
 
 pub(super) fn comments_only() -> RiskRating {
@@ -138,7 +138,7 @@ pub(super) fn moved_backups() -> RiskRating {
 }
 
 pub(crate) fn rarer_backups() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "backups are rarer, and a restore loses all writes since the last one")
+    RiskRating::new(Risk::DataLoss, "backups become less frequent, and a restore loses all writes since the last one")
 }
 
 pub(crate) fn changed_passphrase() -> RiskRating {
@@ -147,7 +147,7 @@ pub(crate) fn changed_passphrase() -> RiskRating {
 }
 
 pub(crate) fn other_database() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "clients are sent to another database, which lacks the present data")
+    RiskRating::new(Risk::DataLoss, "clients are sent to another database, which lacks the current data")
         .by("keep the name, or rename the database with `ALTER DATABASE` while its clients are stopped")
 }
 

@@ -11,14 +11,17 @@ const TUNING: &str = "RestartSec TimeoutStopSec Limit* TasksMax Nice IOSchedulin
 
 pub(super) fn rate_unit(role: UnitRole, edit: &SettingEdit<'_>) -> Option<RiskRating> {
     let next_start = match role {
-        UnitRole::Backup | UnitRole::Snapshot => RiskRating::new(Risk::Reload, "the next run uses it"),
+        UnitRole::Backup | UnitRole::Snapshot => RiskRating::new(Risk::Reload, "the change applies to the next run"),
         UnitRole::Exporter | UnitRole::Server => {
-            RiskRating::new(Risk::RollingRestart, "the service reads it only at startup").by("one host at a time")
+            RiskRating::new(Risk::RollingRestart, "the service reads its unit only at startup")
+                .by("restart it on one host at a time")
         }
     };
     Some(match edit.path {
-        ["Unit", "Description" | "Documentation"] => RiskRating::new(Risk::Metadata, "it only describes the unit"),
-        ["Unit", "After" | "Before"] => RiskRating::new(Risk::Reload, "it orders the next start"),
+        ["Unit", "Description" | "Documentation"] => {
+            RiskRating::new(Risk::Metadata, "only the description of the unit changes")
+        }
+        ["Unit", "After" | "Before"] => RiskRating::new(Risk::Reload, "only the order of the next start changes"),
         ["Timer", "OnCalendar"] => rate_schedule(edit, role == UnitRole::Snapshot)?,
         ["Timer", "AccuracySec" | "RandomizedDelaySec"] => next_start,
         ["Install", "WantedBy"] if edit.is_removed() && matches!(role, UnitRole::Backup | UnitRole::Snapshot) => {
@@ -29,7 +32,7 @@ pub(super) fn rate_unit(role: UnitRole, edit: &SettingEdit<'_>) -> Option<RiskRa
         }
         ["Service", "User" | "Group" | "ReadWritePaths"] => {
             RiskRating::new(Risk::Outage, "the program may lose access to its files, and then does not start")
-                .by("stop it on one host at a time, and give it the files first")
+                .by("stop it on one host at a time, and give it access to the files first")
         }
         ["Service", name] if is_listed(TUNING, name) => next_start,
         _ => return None,
@@ -38,7 +41,7 @@ pub(super) fn rate_unit(role: UnitRole, edit: &SettingEdit<'_>) -> Option<RiskRa
 
 pub(super) fn rate_workflow(edit: &SettingEdit<'_>) -> Option<RiskRating> {
     match edit.path {
-        ["name"] => Some(RiskRating::new(Risk::Metadata, "it only names the workflow")),
+        ["name"] => Some(RiskRating::new(Risk::Metadata, "only the name of the workflow changes")),
         ["on", "schedule"] => {
             let command = list_items(edit.new.pointer("/jobs/run/steps")).last()?["run"].as_str()?;
             rate_schedule(edit, !command.ends_with(" test"))
@@ -53,7 +56,7 @@ fn rate_schedule(edit: &SettingEdit<'_>, bounds_loss: bool) -> Option<RiskRating
     Some(if list_items(edit.after).last().is_none_or(|time| time == "") {
         ended_schedule()
     } else if longest_gap(edit.after)? <= longest_gap(edit.before)? {
-        RiskRating::new(Risk::Reload, "it runs at other times, with no longer gap than before")
+        RiskRating::new(Risk::Reload, "the schedule changes, but the longest time between two runs does not grow")
     } else if bounds_loss {
         rarer_backups()
     } else {
@@ -75,6 +78,9 @@ fn longest_gap(times: Option<&Value>) -> Option<u64> {
 }
 
 pub(super) fn ended_schedule() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "this backup or restore test ends, so a later restore may find nothing usable")
-        .by("keep it in the blueprint until something else does its job")
+    RiskRating::new(
+        Risk::DataLoss,
+        "this backup or restore test no longer runs, so a later restore may find nothing usable",
+    )
+    .by("keep it in the blueprint until something else does its job")
 }

@@ -32,11 +32,11 @@ pub(super) fn rate_balancer_annotation(annotation: &str) -> Option<RiskRating> {
     } else if ends_with(&["ip-address-type"]) {
         Some(RiskRating::new(Risk::DnsVisible, "the load balancer gains or loses its IPv6 addresses"))
     } else if ends_with(&["scheme", "balancer-type", "balancer-internal", "balancer-name"]) {
-        Some(RiskRating::new(Risk::Recreate, "it needs a new load balancer, which has another address"))
+        Some(RiskRating::new(Risk::Recreate, "the change needs a new load balancer, which gets another address"))
     } else if ends_with(&["/ttl", "target-group-attributes", "-timeout", "-body-size"])
         || ends_with(&["/limit-rps", "/limit-rpm", "/limit-connections"])
     {
-        Some(RiskRating::new(Risk::Reload, "its controller applies it, and the address stays"))
+        Some(RiskRating::new(Risk::Reload, "the controller applies the change, and the address stays the same"))
     } else {
         None
     }
@@ -73,11 +73,11 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::Outage, "clients that still use the old address get no answer")
         }
         ["gatewayClassName" | "ingressClassName"] => {
-            RiskRating::new(Risk::Outage, "another controller serves it, at another address")
+            RiskRating::new(Risk::Outage, "another controller serves these routes, at another address")
         }
         ["rules" | "http", "timeouts" | "timeout" | "retry" | "retries", ..]
         | ["trafficPolicy", "connectionPool" | "outlierDetection" | "loadBalancer" | "retryBudget", ..] => {
-            RiskRating::new(Risk::Reload, "the proxies apply it to new requests, which go to the same backends")
+            RiskRating::new(Risk::Reload, "the proxies apply the change to new requests, which go to the same backends")
         }
         ["rules" | "http" | "tcp" | "tls" | "ports" | "listeners" | "parentRefs" | "defaultBackend", ..] => {
             RiskRating::new(Risk::BriefOutage, "requests immediately take another route")
@@ -123,7 +123,7 @@ pub(super) fn lost_peers<'a>(old: &'a Value, new: &[&Value], direction: &str) ->
 }
 
 pub(super) fn closed_path_rating() -> RiskRating {
-    RiskRating::unrated("it closes a network path, and hagen cannot tell who still uses it")
+    RiskRating::unrated("the change closes a network path, and hagen cannot tell who still uses it")
 }
 
 pub(super) fn rate_policy_field(field: &ChangedField<'_>) -> Option<RiskRating> {
@@ -138,7 +138,10 @@ pub(super) fn rate_policy_field(field: &ChangedField<'_>) -> Option<RiskRating> 
     Some(if lost.is_empty() {
         admits_more()
     } else if only_services {
-        RiskRating::new(Risk::BriefOutage, "a service's path closes at once, while its old pods may still use it")
+        RiskRating::new(
+            Risk::BriefOutage,
+            "a service loses a network path at once, while its old pods may still use that path",
+        )
     } else {
         closed_path_rating()
     })

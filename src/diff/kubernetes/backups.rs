@@ -24,10 +24,10 @@ pub(super) fn stopped_rating(subject: RiskSubject<'_>) -> Option<RiskRating> {
 pub(super) fn rate_suspension(field: &ChangedField<'_>) -> RiskRating {
     if field.after == true {
         return stopped_rating(field.subject)
-            .unwrap_or_else(|| RiskRating::new(Risk::Reload, "it starts no more runs"));
+            .unwrap_or_else(|| RiskRating::new(Risk::Reload, "the schedule is suspended and starts no more runs"));
     }
-    RiskRating::new(Risk::Reload, "while it is suspended it starts no job")
-        .by("if applying leaves the field, `kubectl patch` its `spec.suspend` to false")
+    RiskRating::new(Risk::Reload, "the suspension ends; until then, no job starts")
+        .by("if the apply does not reset the field, set `spec.suspend` to false with `kubectl patch`")
 }
 
 fn parse_schedule(value: &Value) -> Option<Schedule> {
@@ -48,7 +48,7 @@ pub(super) fn rate_schedule(field: &ChangedField<'_>) -> Option<RiskRating> {
         Some(old) if new > old => RiskRating::unrated(format!(
             "the longest time between two runs grows from {old} to {new}; `hagen assess` shows the effect"
         )),
-        _ => RiskRating::new(Risk::Reload, "it runs at other times, with no longer gap than before"),
+        _ => RiskRating::new(Risk::Reload, "the schedule changes, but the longest time between two runs does not grow"),
     })
 }
 
@@ -57,7 +57,7 @@ pub(super) fn rate_scheduled_backup(field: &ChangedField<'_>) -> Option<RiskRati
         ["schedule"] => rate_schedule(field),
         ["suspend"] => Some(rate_suspension(field)),
         ["cluster", ..] => stopped_rating(field.subject),
-        ["target" | "immediate"] => Some(RiskRating::new(Risk::Reload, "it applies to the next backup")),
+        ["target" | "immediate"] => Some(RiskRating::new(Risk::Reload, "the change applies to the next backup")),
         _ => None,
     }
 }
@@ -81,7 +81,7 @@ pub(super) fn rate_object_store(field: &ChangedField<'_>, restart: RiskRating) -
         ["retentionPolicy"] => RiskRating::new(Risk::Reload, "backups are kept at least as long as before"),
         ["configuration", "destinationPath" | "endpointURL" | "serverName"] => moved_archive_rating(),
         ["configuration", "data" | "wal", "compression" | "jobs" | "maxParallel"] => {
-            RiskRating::new(Risk::Reload, "it applies to new files, and the old ones stay readable")
+            RiskRating::new(Risk::Reload, "the change applies to new files, and the old ones stay readable")
         }
         ["configuration", "s3Credentials" | "googleCredentials" | "azureCredentials", ..] => other_login_rating(),
         ["instanceSidecarConfiguration", "env", "value"] if field.item_of("env") == Some("AWS_DEFAULT_REGION") => {

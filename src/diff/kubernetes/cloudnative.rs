@@ -77,7 +77,7 @@ fn restart_rating() -> RiskRating {
 }
 
 fn reload_rating() -> RiskRating {
-    RiskRating::new(Risk::Reload, "the operator applies it without a restart")
+    RiskRating::new(Risk::Reload, "the operator applies the change without a restart")
 }
 
 pub(super) fn rate_operator_field(field: &ChangedField<'_>) -> Option<RiskRating> {
@@ -94,8 +94,10 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["bootstrap", _, "database"] if field.is_replaced() => content::settings::other_database(),
         ["bootstrap", _, "owner"] if field.is_replaced() => containers::renamed_role_rating(),
-        ["bootstrap", ..] => RiskRating::new(Risk::None, "only a Cluster without volumes reads it")
-            .by("to start from other data, follow \"Data is wrong or gone\" in the runbooks"),
+        ["bootstrap", ..] => {
+            RiskRating::new(Risk::None, "the operator reads this field only for a Cluster that has no volumes yet")
+                .by("to start from other data, follow \"Data is wrong or gone\" in the runbooks")
+        }
         ["instances"] => workloads::rate_replicas(field)?,
         ["imageName"] => rate_image(field)?,
         ["storage" | "walStorage", "size"] => workloads::rate_volume_size(field)?,
@@ -115,7 +117,9 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
             RiskRating::new(Risk::BriefOutage, "clients that do not meet the new login rules or certificates fail")
         }
         ["plugins", ..] => match (archive_of(field.old), archive_of(field.new)) {
-            (Some(_), None) => RiskRating::new(Risk::DataLoss, "WAL is no longer archived, so backups end here"),
+            (Some(_), None) => {
+                RiskRating::new(Risk::DataLoss, "WAL is no longer archived, so no later write is backed up")
+            }
             (Some(old), Some(new)) if old != new => backups::moved_archive_rating(),
             (None, Some(_)) => restart_rating(),
             _ => return None,
@@ -186,7 +190,8 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
         true => RiskRating::new(Risk::DataLoss, "replication gets weaker, so a failover can lose confirmed commits"),
         false => RiskRating::new(
             Risk::BriefOutage,
-            "the deployed cluster does not protect commits as rendered; once it does, they stall without a standby",
+            "the tree makes synchronous replication stricter than it is now; after that, commits stall while a \
+             standby is missing",
         ),
     })
 }
@@ -223,7 +228,7 @@ fn rate_pooler_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["instances"] => workloads::rate_replicas(field),
         ["template", keys @ ..] => containers::rate_template_field(field, keys, restart),
         ["deploymentStrategy" | "monitoring", ..] => Some(reload_rating()),
-        ["cluster" | "type", ..] => Some(RiskRating::new(Risk::Outage, "the pool leads its clients to other servers")),
+        ["cluster" | "type", ..] => Some(RiskRating::new(Risk::Outage, "the pool sends its clients to other servers")),
         ["pgbouncer", "poolMode"] => rate_pool_setting(field, "pool_mode"),
         ["pgbouncer", "parameters", name] => rate_pool_setting(field, name),
         _ => None,

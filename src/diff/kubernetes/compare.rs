@@ -191,7 +191,7 @@ impl<'w> ObjectDiffer<'w> {
         } else if is_released {
             RiskRating::new(
                 Risk::BriefOutage,
-                "applying releases the field: the API server sets it to 1 until the autoscaler next raises it",
+                "the apply gives up this field, so the API server sets it to 1 until the autoscaler raises it again",
             )
             .by("transfer the field first: apply only `spec.replicas`, with its current value, as another field \
              manager (Kubernetes, \"Server-Side Apply\", transferring ownership)")

@@ -32,16 +32,19 @@ pub(super) fn rate_config_field(field: &ChangedField<'_>) -> Option<RiskRating> 
     Some(match (field.subject.part, field.keys) {
         (_, ["immutable"]) => immutable(),
         (Some(StorePart::Postgres), ["data", "queries"]) => RiskRating::new(Risk::Reload, "only the metrics change"),
-        (Some(_), ["data", "witnesses"]) => RiskRating::new(Risk::Reload, "the fence reads it in its next round"),
+        (Some(_), ["data", "witnesses"]) => {
+            RiskRating::new(Risk::Reload, "the fence reads the new value at its next check")
+        }
         (Some(StorePart::Upkeep), ["data", "copy.yaml"]) if copy_frame(field.before)? == copy_frame(field.after)? => {
-            RiskRating::new(Risk::Reload, "the copy of the next restore test follows the Cluster")
+            RiskRating::new(Risk::Reload, "the next restore test uses the Cluster's new settings")
         }
         // Istio makes the Gateway's Service and Deployment from these entries.
         (None, ["data", "service"]) if field.subject.name.starts_with("gateway.") => return None,
-        (None, ["data" | "binaryData", ..]) => {
-            RiskRating::new(Risk::Reload, "pods that read it at startup keep the old values until they restart")
-                .by("run `kubectl rollout restart` on each workload that reads it, unless its pod template changes too")
-        }
+        (None, ["data" | "binaryData", ..]) => RiskRating::new(
+            Risk::Reload,
+            "pods that read this ConfigMap at startup keep the old values until they restart",
+        )
+        .by("run `kubectl rollout restart` on each workload that reads it, unless its pod template changes too"),
         _ => return None,
     })
 }

@@ -124,7 +124,7 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
         "PATRONI_SCOPE" | "PATRONI_NAMESPACE" => identity_rating(),
         "PGDATA" | "PATRONI_POSTGRESQL_DATA_DIR" => loss("the members start on another, empty data directory"),
         "STANZA" | "PGBACKREST_CONFIG" if is_new => restart,
-        "STANZA" => loss("the existing backups and their archive no longer continue"),
+        "STANZA" => loss("new backups and WAL no longer go to the existing archive"),
         "REPOSITORIES" => {
             let kept: BTreeSet<&str> = field.after.as_str()?.split(' ').collect();
             match field.before.as_str()?.split(' ').all(|repository| kept.contains(repository)) {
@@ -147,8 +147,11 @@ fn rate_variable(field: &ChangedField<'_>, name: &str, restart: RiskRating) -> O
 }
 
 fn identity_rating() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "the members form another cluster, which does not know who has the latest data")
-        .by("keep the deployed name")
+    RiskRating::new(
+        Risk::DataLoss,
+        "the members form another cluster, which does not know which member has the latest data",
+    )
+    .by("keep the deployed name")
 }
 
 pub(super) fn renamed_role_rating() -> RiskRating {

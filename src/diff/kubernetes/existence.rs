@@ -9,7 +9,7 @@ use super::{RenderedDiffObject, addresses, backups, cloudnative};
 use crate::diff::{Change, Risk, RiskRating};
 use crate::state::ObjectId as Id;
 
-const LEFTOVER_ADVICE: &str = "`kubectl apply` leaves it there; check what it does before you delete it";
+const LEFTOVER_ADVICE: &str = "`kubectl apply` does not delete this object; check what it does before you delete it";
 
 /// Replaces the advice on a leftover object for a GitOps tool that, unlike kubectl, prunes.
 pub(crate) fn pruned_by(manager: &str, change: &mut Change) {
@@ -34,31 +34,39 @@ pub(super) fn rate_creation(object: &Value, old: &[&Value], was_rendered: bool) 
     match string_at(object, "/kind") {
         "NetworkPolicy" => RiskRating::new(
             Risk::Reload,
-            "the pods that it selects are immediately limited to the traffic that NetworkPolicies allow",
+            "the pods that this policy selects are immediately limited to the traffic that NetworkPolicies allow",
         ),
         "PodDisruptionBudget" | "HorizontalPodAutoscaler" | "ScaledObject" => {
-            RiskRating::new(Risk::Reload, "it affects running pods")
+            RiskRating::new(Risk::Reload, "this new object affects running pods")
         }
         "AuthorizationPolicy" | "PeerAuthentication" => {
-            RiskRating::new(Risk::Reload, "it immediately changes who may call the mesh pods that it selects")
+            RiskRating::new(Risk::Reload, "this policy immediately changes who may call the mesh pods that it selects")
         }
         "Job" if !old.is_empty() && RiskSubject::of(object).part.is_none() => RiskRating::new(
             Risk::RollingRestart,
-            "it runs a service's code at once, as a release does, and may change data",
+            "this Job runs a service's code at once, as a release does, and may change data",
         ),
-        "Job" => RiskRating::new(Risk::Reload, "it runs at once unless it is suspended, and may change data"),
+        "Job" => RiskRating::new(Risk::Reload, "this Job runs at once unless it is suspended, and may change data"),
         "StatefulSet" if RiskSubject::of(object).holds_data() && (was_rendered || has_remains(object, old)) => {
-            RiskRating::unrated("this store seems to have existed; it starts empty unless its volumes are still there")
+            RiskRating::unrated(
+                "this store seems to have existed before; it starts empty unless its volumes are still there",
+            )
         }
-        "LimitRange" | "ResourceQuota" => RiskRating::new(Risk::Reload, "it applies to every new pod in the namespace"),
+        "LimitRange" | "ResourceQuota" => {
+            RiskRating::new(Risk::Reload, "these limits apply to every new pod in the namespace")
+        }
         "ValidatingAdmissionPolicy" | "ValidatingAdmissionPolicyBinding" => {
-            RiskRating::new(Risk::Reload, "the API server checks later changes against it")
+            RiskRating::new(Risk::Reload, "the API server checks later changes against this policy")
         }
         "PriorityClass" => RiskRating::new(
             Risk::None,
-            "it changes nothing that runs; new pods that use it preempt pods of lower priority when nodes are full",
+            "this class changes nothing that runs; new pods that use it preempt pods of lower priority when nodes are \
+             full",
         ),
-        _ => RiskRating::new(Risk::None, "it does not exist: applying creates it and changes nothing that runs"),
+        _ => RiskRating::new(
+            Risk::None,
+            "the object does not exist yet; the apply creates it and changes nothing that runs",
+        ),
     }
 }
 
@@ -89,14 +97,15 @@ fn rate_lost_cluster(cluster: &Value, old: &[&Value], was_rendered: bool) -> Opt
     if store.is_none() && !is_referenced && !was_rendered {
         None
     } else if bootstrap["initdb"].is_object() {
-        let why = "this Cluster seems to have existed: applying creates an empty database, and restores no backup";
+        let why =
+            "this Cluster seems to have existed before: applying creates an empty database, and restores no backup";
         Some(RiskRating::new(Risk::DataLoss, why).by(advice))
     } else if has_backups {
         let why = "its archive holds the backups of the earlier Cluster, which the new one cannot continue";
         Some(RiskRating::new(Risk::DataLoss, why).by(advice))
     } else {
         Some(RiskRating::unrated(
-            "this Cluster seems to have existed; hagen cannot tell whether its source has the latest data, or \
+            "this Cluster seems to have existed before; hagen cannot tell whether its source has the latest data, or \
              whether its archive is empty",
         ))
     }
@@ -111,7 +120,7 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
     } else if differs("app.kubernetes.io/managed-by") {
         let why = format!(
             "hagen did not write this {}: applying replaces its image, passwords, members and archive, and its \
-             backups no longer continue",
+             existing backups are not continued",
             subject.kind
         );
         let how = match subject.kind {
@@ -121,7 +130,7 @@ pub(super) fn rate_takeover(rendered: &Value, old: &Value) -> Option<RiskRating>
         Some(RiskRating::new(Risk::DataLoss, why).by(how))
     } else {
         differs("app.kubernetes.io/part-of").then(|| {
-            RiskRating::new(Risk::DataLoss, "the store was rendered for a system of another name, as were its backups")
+            RiskRating::new(Risk::DataLoss, "this store and its backups were rendered for a system with another name")
                 .by("keep `metadata.name`, or give this system a namespace of its own")
         })
     }
@@ -157,8 +166,10 @@ fn secret_names(template: &Value) -> impl Iterator<Item = &str> {
 }
 
 fn second_autoscaler(target: &Id) -> RiskRating {
-    let why =
-        format!("the tree also sets the replicas of {}, so each stops pods that the other starts", target.shown());
+    let why = format!(
+        "the tree also sets the replicas of {}, so the tree and this autoscaler undo each other's scaling",
+        target.shown()
+    );
     RiskRating::new(Risk::Outage, why)
 }
 
@@ -200,32 +211,37 @@ impl<'a> RemainingObjects<'a> {
     /// Rates an object of hagen's that is no longer rendered.
     pub(super) fn rate_removal(&self, object: &Value) -> RiskRating {
         let subject = RiskSubject::of(object);
-        let harmless = RiskRating::new(Risk::Reload, "it stays in effect until it is deleted");
+        let harmless = RiskRating::new(Risk::Reload, "this object stays in effect until you delete it");
         let mut rating = match subject.kind {
-            "Namespace" => RiskRating::new(Risk::DataLoss, "deleting it deletes everything in it"),
-            "Cluster" => RiskRating::new(Risk::DataLoss, "deleting it deletes its volumes"),
+            "Namespace" => RiskRating::new(Risk::DataLoss, "deleting this Namespace deletes everything in it"),
+            "Cluster" => RiskRating::new(Risk::DataLoss, "deleting this Cluster deletes its volumes"),
             "PersistentVolumeClaim" | "PersistentVolume" | "StatefulSet" => {
-                RiskRating::new(Risk::DataLoss, "deleting it may delete its volumes")
+                RiskRating::new(Risk::DataLoss, "deleting this object may delete its volumes")
             }
             "ObjectStore" => RiskRating::new(Risk::DataLoss, "archiving and backups end; the bucket keeps its files"),
             "CronJob" | "ScheduledBackup" => backups::stopped_rating(subject).unwrap_or(harmless),
-            "Pooler" => RiskRating::new(Risk::Outage, "its remaining clients reach no database once it is deleted"),
+            "Pooler" => {
+                RiskRating::new(Risk::Outage, "once this pool is deleted, its remaining clients reach no database")
+            }
             "Deployment" | "DaemonSet" | "Service" | "Ingress" | "HTTPRoute" | "GRPCRoute" | "Gateway"
             | "VirtualService" | "ServiceEntry" => {
-                RiskRating::new(Risk::BriefOutage, "its remaining clients get no answer once it is deleted")
+                RiskRating::new(Risk::BriefOutage, "once this object is deleted, its remaining clients get no answer")
             }
             "HorizontalPodAutoscaler" | "ScaledObject" => {
                 let target = scale_target(object).filter(|target| self.scaled.contains(target));
                 target.as_ref().map_or(harmless, second_autoscaler)
             }
             "NetworkPolicy" if self.closes_path(object) => addresses::closed_path_rating(),
-            "ExternalSecret" | "Certificate" | "Issuer" if subject.is_kept => {
-                RiskRating::unrated("a store used its Secret, and hagen cannot tell whether data or backups need it")
-            }
+            "ExternalSecret" | "Certificate" | "Issuer" if subject.is_kept => RiskRating::unrated(
+                "a store used this object's Secret, and hagen cannot tell whether data or backups need it",
+            ),
             "ExternalSecret"
                 if self.secrets.contains(object["spec"]["target"]["name"].as_str().unwrap_or(subject.name)) =>
             {
-                RiskRating::new(Risk::Outage, "deleting it deletes its Secret, without which new pods cannot start")
+                RiskRating::new(
+                    Risk::Outage,
+                    "deleting this ExternalSecret deletes its Secret, without which new pods cannot start",
+                )
             }
             // These serve other objects, whose changes carry the risk.
             "NetworkPolicy" | "ExternalSecret" | "Certificate" | "Issuer" | "ConfigMap" | "Job" => harmless,

@@ -14,7 +14,7 @@ use crate::state::HAGEN;
 /// An object that the API server refuses to apply.
 pub(crate) fn rejected_change(why: &str) -> Change {
     // Nothing running is affected, but the rollout will fail, so no gate may pass it.
-    let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses to apply it: {why}"))
+    let rating = RiskRating::new(Risk::Recreate, format!("the API server refuses this object: {why}"))
         .by("fix the reported problem; if the field is immutable, delete the object and apply it again");
     Change { at: String::new(), what: ChangeKind::Changed, before: None, after: None, owner: None, graded: rating }
 }
@@ -29,9 +29,11 @@ pub(crate) fn pending_deletion(live: &Value) -> Option<Change> {
         .filter_map(Value::as_str)
         .collect();
     let waits = if finalizers.is_empty() { String::new() } else { format!(" and waits for {}", finalizers.join(", ")) };
-    let rating =
-        RiskRating::new(Risk::Recreate, format!("it is being deleted{waits}: applying does not stop the deletion"))
-            .by("find what blocks the deletion (`kubectl describe`), let it finish, then apply the object again");
+    let rating = RiskRating::new(
+        Risk::Recreate,
+        format!("the object is being deleted{waits}; an apply does not stop the deletion"),
+    )
+    .by("find what blocks the deletion (`kubectl describe`), let it finish, then apply the object again");
     Some(Change {
         at: "metadata.deletionTimestamp".to_owned(),
         what: ChangeKind::Changed,
@@ -67,10 +69,14 @@ pub(super) fn outdated_pods(
             && text(pod, "/metadata/labels/controller-revision-hash") != revision
     };
     let old: Vec<&&Value> = shown.iter().filter(is_old).collect();
-    let waits = format!("{} of {pods} pods of {} {namespace}/{name} wait for a restart", pods - updated, subject.kind);
+    let owner = format!("{} {namespace}/{name}", subject.kind);
+    let waits = match pods - updated {
+        1 => format!("1 pod of {owner} waits for a restart"),
+        count => format!("{count} of {pods} pods of {owner} wait for a restart"),
+    };
     if old.is_empty() {
         return Some(Err(format!(
-            "{waits}; no source shows these pods, so hagen cannot tell whether a restart would change them"
+            "{waits}; no source shows the old pods, so hagen cannot tell whether a restart would change them"
         )));
     }
     let template = rendered.pointer("/spec/template").cloned().unwrap_or_default();
@@ -80,7 +86,7 @@ pub(super) fn outdated_pods(
     let differs =
         |pod: &&&Value| compare_object(of_pod, &template, pod, &against).iter().any(|change| change.after.is_some());
     if !old.iter().any(differs) {
-        return Some(Err(format!("{waits}, which would not change what they run")));
+        return Some(Err(format!("{waits}; a restart would not change what runs there")));
     }
     Some(Ok(Change {
         at: "status.updatedReplicas".to_owned(),
@@ -131,7 +137,8 @@ pub(super) fn merge_dry_run(
             // Previously rendered, but applied by another manager, so the server keeps it.
             change.what = ChangeKind::Foreign(None);
             if change.graded.is_rated() {
-                change.graded = change.graded.by("it was rendered before: remove it by hand if nothing else needs it");
+                change.graded =
+                    change.graded.by("an earlier tree had this field; remove it by hand if nothing else needs it");
             }
         }
         all.push(change);
@@ -162,26 +169,25 @@ impl<'a> Adoption<'a> {
 
     /// Returns `None` if hagen manages every object, or the managers are unknown.
     pub(crate) fn describe_takeover(&self, region: &str, manager: &str) -> Option<String> {
-        let whose: Vec<String> = self.managers.iter().map(|(name, count)| format!("{name} {count}")).collect();
+        let whose: Vec<String> = self.managers.iter().map(|(name, count)| format!("{name}: {count}")).collect();
         (self.objects > 0).then(|| {
+            let share = match self.existing {
+                1 => "the only existing object".to_owned(),
+                existing => format!("{} of {existing} existing objects", self.objects),
+            };
             let syncing = self.managers.keys().find(|name| GITOPS.contains(name));
             if syncing.is_some() || manager != HAGEN {
                 return format!(
-                    "in {region}, {} of {} existing objects were not applied by {manager} (field managers: {}). \
-                     Name the one that applies this tree: `--field-manager {}`",
-                    self.objects,
-                    self.existing,
+                    "in {region}, {manager} did not apply {share} (field managers: {}). Name the field manager that \
+                     applies this tree: `--field-manager {}`",
                     whose.join(", "),
                     syncing.unwrap_or(&"NAME")
                 );
             }
             format!(
-                "in {region}, {} of {} existing objects are not hagen's yet (field managers: {}). The first \
-                 apply, `kubectl apply --server-side --field-manager=hagen --force-conflicts`, takes over the \
-                 rendered fields. It removes other fields that `kubectl apply` without `--server-side` wrote, \
-                 and keeps fields that others added",
-                self.objects,
-                self.existing,
+                "in {region}, hagen does not yet manage {share} (field managers: {}). The first apply, `kubectl apply \
+                 --server-side --field-manager=hagen --force-conflicts`, takes over the rendered fields. It removes \
+                 other fields that `kubectl apply` without `--server-side` wrote, and keeps fields that others added",
                 whose.join(", ")
             )
         })

@@ -33,6 +33,14 @@ pub(super) struct RegionSides<'a> {
     pub cluster: Option<ClusterEvidence<'a>>,
 }
 
+/// A field of others is rated by its removal, which an apply does not bring about. Without the condition, the reason
+/// would read as the effect of the apply.
+fn qualify_foreign_reason(change: &mut Change) {
+    if matches!(change.what, ChangeKind::Foreign(_)) && change.graded.is_rated() {
+        change.graded.why = format!("if this field is removed: {}", change.graded.why).into();
+    }
+}
+
 impl RegionSides<'_> {
     /// Compares the rendered objects that `is_compared` selects.
     pub(super) fn compare_rendered(&self, is_compared: impl Fn(&Id, &RenderedDiffObject) -> bool) -> Comparison {
@@ -65,6 +73,7 @@ impl RegionSides<'_> {
             if let (Some(Ok(applied)), Some(old)) = (dry_run, old) {
                 changes = lifecycle::merge_dry_run(changes, RiskSubject::of(new), applied, old, &settings);
             }
+            changes.iter_mut().for_each(qualify_foreign_reason);
             all.notes.extend(pods.rate_changes(new, old, &mut changes).filter(|_| settings.deployed));
             changes
                 .extend(dry_run.and_then(|outcome| outcome.as_ref().err()).map(|why| lifecycle::rejected_change(why)));

@@ -163,13 +163,13 @@ impl<'a> ClusterPods<'a> {
         };
         let refused: Vec<&str> = self.others.iter().filter(refused).map(|pod| &*pod.shown).collect();
         if !refused.is_empty() {
-            cut.insert("it no longer admits:", refused);
+            cut.insert("these are no longer admitted:", refused);
         }
         let effects: Vec<String> = cut.iter().map(|(how, pods)| format!("{how} {}", abbreviate_names(pods))).collect();
         (!effects.is_empty()).then(|| {
             RiskRating::new(
                 Risk::Outage,
-                format!("it immediately cuts off pods that hagen does not render: {}", effects.join("; ")),
+                format!("this policy immediately cuts off pods that hagen does not render ({})", effects.join("; ")),
             )
             .by("before you apply, write a NetworkPolicy that allows their traffic, or move them to another namespace")
         })

@@ -11,7 +11,7 @@ use crate::diff::path::format_path;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, Step, content};
 use crate::state::ObjectId;
 
-const UNDO: &str = "find out why it was set, then set it back on the deployed object";
+const UNDO: &str = "find out why it was set, then undo it on the deployed object";
 
 /// The rating of an annotation, if this value of it switches protection off.
 pub(super) fn rate_switch_annotation(name: &str, value: &Value) -> Option<RiskRating> {
@@ -27,13 +27,17 @@ pub(super) fn rate_switch_annotation(name: &str, value: &Value) -> Option<RiskRa
         ("cnpg.io/validation", "disabled") => (Risk::DataLoss, "the operator accepts changes that destroy data"),
         ("cnpg.io/hibernation", "on" | "true") => (Risk::Outage, "the Cluster hibernates: no member runs"),
         ("cnpg.io/fencedInstances", _) => (Risk::Outage, "fenced members are stopped, and no failover replaces them"),
-        ("cnpg.io/reconciliationLoop", "disabled") => (Risk::Outage, "the operator neither repairs it nor fails over"),
-        ("cnpg.io/reconcilePodSpec", "disabled") => (Risk::Outage, "the operator does not bring changes to the pods"),
+        ("cnpg.io/reconciliationLoop", "disabled") => {
+            (Risk::Outage, "the operator neither repairs this Cluster nor fails it over")
+        }
+        ("cnpg.io/reconcilePodSpec", "disabled") => {
+            (Risk::Outage, "the operator does not roll changes out to the pods")
+        }
         ("kustomize.toolkit.fluxcd.io/reconcile", "disabled")
         | ("kustomize.toolkit.fluxcd.io/ssa", "ignore" | "ifnotpresent") => {
-            (Risk::Outage, "Flux applies no change to it, not even that of a recovery")
+            (Risk::Outage, "Flux applies no change to this object, not even during a recovery")
         }
-        ("argocd.argoproj.io/skip-reconcile", "true") => (Risk::Outage, "Argo CD is told not to reconcile it"),
+        ("argocd.argoproj.io/skip-reconcile", "true") => (Risk::Outage, "Argo CD does not reconcile this object"),
         ("autoscaling.keda.sh/paused" | "autoscaling.keda.sh/paused-scale-out", "true")
         | ("autoscaling.keda.sh/paused-replicas", _) => (Risk::Outage, "KEDA is paused, so more load starts no pods"),
         _ => return None,
@@ -48,7 +52,10 @@ pub(super) fn prevents_pruning(name: &str, value: &Value) -> bool {
 }
 
 pub(super) fn prunable_rating() -> RiskRating {
-    RiskRating::new(Risk::DataLoss, "without this annotation, Argo CD or Flux deletes it once it leaves the tree")
+    RiskRating::new(
+        Risk::DataLoss,
+        "without this annotation, Argo CD or Flux deletes the object once it leaves the tree",
+    )
 }
 
 /// The rating of a field below `spec`, if this value of it switches protection off.
@@ -73,9 +80,11 @@ fn rate_switch_field(subject: RiskSubject<'_>, keys: &[&str], value: &Value) -> 
             (Risk::DataLoss, "Kubernetes deletes the volumes of pods that are removed for good")
         }
         ("Deployment" | "StatefulSet", ["replicas"]) | ("Pooler", ["instances"]) if value == 0 => {
-            (Risk::Outage, "it was scaled to 0 pods, which also switches off an autoscaler")
+            (Risk::Outage, "the workload was scaled to 0 pods, which also switches off an autoscaler")
         }
-        ("Deployment", ["paused"]) if value == true => (Risk::Outage, "no change rolls out while it is paused"),
+        ("Deployment", ["paused"]) if value == true => {
+            (Risk::Outage, "no change rolls out while the Deployment is paused")
+        }
         ("Pooler", ["pgbouncer", "paused"]) if value == true => (Risk::Outage, "a paused pool holds every query"),
         ("Kustomization", ["suspend"]) if value == true => (Risk::Outage, "Flux is suspended and applies no change"),
         _ => return None,

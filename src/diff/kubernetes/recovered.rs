@@ -27,9 +27,13 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
         }
     }
     if epoch < deployed {
-        let why = format!("the cluster has epoch {deployed} and this tree has {epoch}, so it would undo a recovery");
+        let why = format!(
+            "this tree is older than the last recovery and would undo it: the cluster has epoch {deployed}, and the \
+             tree has epoch {epoch}"
+        );
         let rating = RiskRating::new(Risk::DataLoss, why)
-            .by("do not apply it: add the overlay of the last stage of `hagen recover` to the blueprint");
+            .by("do not apply this tree: add the last overlay that `hagen recover` applied (in the plan's overlays/) \
+                 to the blueprint");
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
         // The server's refusal has the same cause, and its usual advice, to delete the object, would do harm.
         changes.retain(|change| change.at != at && !(change.at.is_empty() && change.graded.risk == Risk::Recreate));
@@ -66,11 +70,10 @@ fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers
         (old, new) if old == new => return None,
         (WriterLocation::Here, _) => RiskRating::demotion(),
         (_, WriterLocation::Here) if recovers => RiskRating::new(Risk::Failover, "this region starts to take writes"),
-        (_, WriterLocation::Here) => RiskRating::new(
-            Risk::DataLoss,
-            "this region stops following the one that writes, so their data may diverge",
-        )
-        .by("do not apply it: change the roles with `hagen recover`"),
+        (_, WriterLocation::Here) => {
+            RiskRating::new(Risk::DataLoss, "this region stops following the primary region, so their data may diverge")
+                .by("do not apply this tree: change the roles with `hagen recover`")
+        }
         (WriterLocation::At(old), _) if old.split('.').any(|label| label == blueprint.primary().name) => {
             RiskRating::new(Risk::Failover, "this region reconnects to its primary at another address")
                 .by("check first that the new address leads to the same primary")
@@ -79,12 +82,10 @@ fn redirect_risk(blueprint: &Blueprint, rendered: &Value, live: &Value, recovers
         // A promotion with patronictl leaves no trace in any object, so a standby on paper may take writes.
         _ => RiskRating::new(
             Risk::DataLoss,
-            "the tree leads this region to another writer without a recovery; if that is new, it is empty, and this \
-             region has the only copy",
+            "the tree points this region to another primary, although no recovery has run; if that primary is new, it \
+             is empty, and this region has the only copy of the data",
         )
-        .by(
-            "after the loss of a region, use `hagen recover plan --lost`; apply it only if the same primary has a new \
-             address",
-        ),
+        .by("after the loss of a region, use `hagen recover plan --lost`; apply this tree only if the same primary \
+             has a new address"),
     })
 }

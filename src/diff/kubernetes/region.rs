@@ -44,7 +44,11 @@ pub(crate) fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &
         }
         let names: Vec<String> =
             blueprint.regions.iter().map(|region| format!("{}={}", region.name, dump.source)).collect();
-        all.refused.push(format!("{}: it does not name its region; write one of: {}", dump.source, names.join(", ")));
+        all.refused.push(format!(
+            "{}: the file does not name its region; pass one of: {}",
+            dump.source,
+            names.join(", ")
+        ));
     }
     all
 }

@@ -25,15 +25,19 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
     let subject = field.subject;
     let descriptive = RiskRating::new(Risk::Metadata, "labels and annotations restart nothing");
     Some(match keys {
-        ["labels", name] if subject.kind == "Namespace" && is_policy_label(name) => {
-            RiskRating::new(Risk::Reload, "it decides what pods may do there, and which mesh they are in")
-        }
+        ["labels", name] if subject.kind == "Namespace" && is_policy_label(name) => RiskRating::new(
+            Risk::Reload,
+            "this label decides what pods may do in the namespace, and which mesh they are in",
+        ),
         ["annotations", name] if grants_cloud_role(name) => match subject.part {
             Some(_) if !field.is_added() => backups::other_login_rating(),
             None if field.is_replaced() => RiskRating::unrated(
                 "hagen cannot tell whether the new cloud identity has the rights that the pods need",
             ),
-            _ => RiskRating::new(Risk::Reload, "it sets the cloud permissions of its pods"),
+            _ => RiskRating::new(
+                Risk::Reload,
+                "this annotation sets the cloud permissions of the pods that use the account",
+            ),
         },
         ["annotations", name] if addresses::configures_balancer(name) => addresses::rate_balancer_annotation(name)?,
         ["annotations", name]
@@ -53,22 +57,24 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     let subject = field.subject;
     let reload = |why: &'static str| RiskRating::new(Risk::Reload, why);
     Some(match (subject.kind, field.keys) {
-        _ if subject.group == "monitoring.coreos.com" => reload("it takes effect without a restart"),
+        _ if subject.group == "monitoring.coreos.com" => reload("the change takes effect without a restart"),
         ("PriorityClass", ["value" | "preemptionPolicy"])
         | ("StorageClass", _)
         | ("RoleBinding" | "ClusterRoleBinding", ["roleRef", ..]) => immutable(),
-        ("PriorityClass", ["description"]) => RiskRating::new(Risk::Metadata, "only people read it"),
-        ("PriorityClass" | "ServiceAccount" | "LimitRange" | "ResourceQuota", _) => reload("it applies to new pods"),
+        ("PriorityClass", ["description"]) => RiskRating::new(Risk::Metadata, "only a description changes"),
+        ("PriorityClass" | "ServiceAccount" | "LimitRange" | "ResourceQuota", _) => {
+            reload("the change applies to new pods")
+        }
         ("PersistentVolumeClaim", ["spec", "resources", ..]) => workloads::rate_volume_size(field)?,
         ("Role" | "RoleBinding" | "ClusterRole" | "ClusterRoleBinding", _)
             if subject.part.is_none() || field.is_added() || field.only_adds_items() =>
         {
             reload("the permissions of its holders change immediately")
         }
-        ("PodDisruptionBudget", _) => reload("it applies to the next eviction"),
+        ("PodDisruptionBudget", _) => reload("the change applies to the next eviction"),
         ("HorizontalPodAutoscaler" | "ScaledObject", _) => reload("the autoscaler may start or stop pods"),
         ("ValidatingAdmissionPolicy" | "ValidatingAdmissionPolicyBinding", _) => {
-            reload("the API server checks later changes against it")
+            reload("the API server checks later changes against this policy")
         }
         ("ExternalSecret", ["spec", "refreshInterval"]) => reload("the Secret keeps its values"),
         ("ExternalSecret", _) if subject.is_kept && !field.only_adds_items() => {

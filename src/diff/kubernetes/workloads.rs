@@ -7,23 +7,26 @@ use crate::blueprint::quantities::kubernetes_quantity;
 use crate::diff::{Risk, RiskRating};
 
 pub(super) fn immutable() -> RiskRating {
-    RiskRating::new(Risk::Recreate, "the API server refuses to change it").by("delete it and apply it again")
+    RiskRating::new(Risk::Recreate, "the API server refuses to change this field")
+        .by("delete the object and apply it again")
 }
 
 /// The rating of a new pod template.
 pub(super) fn restart_rating(subject: RiskSubject<'_>) -> RiskRating {
     match (subject.on_delete, subject.part) {
-        (false, _) => RiskRating::new(Risk::RollingRestart, "the pod template changes: every pod is replaced"),
+        (false, _) => {
+            RiskRating::new(Risk::RollingRestart, "the pod template changes, so Kubernetes replaces every pod")
+        }
         (true, Some(StorePart::Postgres)) => {
             RiskRating::new(Risk::BriefOutage, "you must restart the members by hand, and the primary has to move once")
-                .by("REGION/patroni/CLUSTER/README.md, \"Roll a change\": replicas first, switchover, then the old \
-                     primary")
+                .by("follow \"Roll a change\" in REGION/patroni/CLUSTER/README.md: restart the replicas, switch over, \
+                     then restart the old primary")
         }
         (true, Some(StorePart::Redis)) => {
             RiskRating::new(Risk::BriefOutage, "you must restart the nodes by hand, and each primary has to move once")
-                .by("REGION/redis/CLUSTER/roll.sh: replicas before primaries")
+                .by("run REGION/redis/CLUSTER/roll.sh, which restarts replicas before primaries")
         }
-        (true, _) => RiskRating::new(Risk::RollingRestart, "pods are restarted when they are deleted")
+        (true, _) => RiskRating::new(Risk::RollingRestart, "a pod gets the change only when you delete it")
             .by("delete its pods one at a time"),
     }
 }
@@ -41,20 +44,22 @@ pub(super) fn rate_workload_field(field: &ChangedField<'_>) -> Option<RiskRating
             RiskRating::new(Risk::DataLoss, "Kubernetes then deletes the volumes of pods that are removed for good")
         }
         ["persistentVolumeClaimRetentionPolicy", _] => RiskRating::new(Risk::Reload, "volumes outlive their pods"),
-        ["paused"] if field.after == true => RiskRating::new(Risk::Outage, "no change rolls out while it is paused"),
-        ["paused"] => RiskRating::new(Risk::RollingRestart, "the changes that waited roll out"),
+        ["paused"] if field.after == true => {
+            RiskRating::new(Risk::Outage, "no change rolls out while the Deployment is paused")
+        }
+        ["paused"] => RiskRating::new(Risk::RollingRestart, "the pause ends, and the pending changes roll out"),
         // Kubernetes would restart a store's members without regard to their roles.
         ["updateStrategy", ..] if subject.holds_data() && !subject.on_delete => return None,
         [
             "strategy" | "updateStrategy" | "minReadySeconds" | "progressDeadlineSeconds" | "revisionHistoryLimit",
             ..,
-        ] => RiskRating::new(Risk::Reload, "it applies to the next rollout"),
+        ] => RiskRating::new(Risk::Reload, "the change applies to the next rollout"),
         _ => return None,
     })
 }
 
 fn orphan_advice(subject: RiskSubject<'_>) -> String {
-    format!("`kubectl delete statefulset {} --cascade=orphan`, then apply", subject.name)
+    format!("run `kubectl delete statefulset {} --cascade=orphan`, then apply", subject.name)
 }
 
 /// Rates the number of pods, also of CloudNativePG's objects.
@@ -68,7 +73,8 @@ pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
         }
         _ if subject.part == Some(StorePart::Etcd) && old > 0 => RiskRating::new(
             Risk::Outage,
-            "etcd's members do not follow the number of pods; if it loses its quorum, PostgreSQL may stop writing",
+            "etcd does not adjust its membership to the number of pods; if it loses its quorum, PostgreSQL may stop \
+             writing",
         )
         .by("add or remove one member at a time with `etcdctl member`"),
         "StatefulSet" if new < old => {
@@ -101,7 +107,7 @@ fn shrinks_volume(field: &ChangedField<'_>) -> Option<bool> {
 }
 
 fn shrink_rating() -> RiskRating {
-    RiskRating::new(Risk::Recreate, "it is refused, because a volume cannot shrink")
+    RiskRating::new(Risk::Recreate, "the change is refused, because a volume cannot shrink")
         .by("write the deployed size into the blueprint")
 }
 
@@ -115,7 +121,7 @@ pub(super) fn rate_volume_size(field: &ChangedField<'_>) -> Option<RiskRating> {
 
 /// Rates a field of a Job or a CronJob.
 pub(super) fn rate_job_field(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let next_run = RiskRating::new(Risk::Reload, "it applies to the next run");
+    let next_run = RiskRating::new(Risk::Reload, "the change applies to the next run");
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["selector" | "template" | "completions" | "completionMode", ..] => immutable(),
         ["jobTemplate", "spec", "template", "spec", "containers", "command" | "args"]

@@ -177,7 +177,7 @@ pub(super) fn compare_expiry(
         let has_nothing = *name == syntax.versions && effective(&old) == u64::MAX && history.lacks_versions(before);
         let graded = if effective(&new) < effective(&old) && !has_nothing {
             RiskRating::new(Risk::DataLoss, "the bucket deletes data that it has kept until now")
-                .by("copy what you still need first, or keep the former retention")
+                .by("copy what you still need first, or keep the previous retention")
         } else {
             RiskRating::new(Risk::Reload, "this setting deletes nothing sooner than before")
         };

@@ -24,13 +24,16 @@ pub(crate) enum TerraformBasis {
 }
 
 fn rate_action(name: Option<&String>, action: &str, resource: &TerraformResource) -> RiskRating {
-    let unrated = || RiskRating::unrated(format!("no rule knows the effect of {action} this `{}`", resource.kind));
+    let unrated =
+        || RiskRating::unrated(format!("hagen does not know the effect of {action} this `{}`", resource.kind));
     name.and_then(|name| named_rating(name)).unwrap_or_else(unrated)
 }
 
 pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistory) -> RiskRating {
     if let Some(path) = find_alteration(resource, history) {
-        return RiskRating::unrated(format!("it is new, but its `{path}` changes a resource that may be in use"));
+        return RiskRating::unrated(format!(
+            "the resource is new, but its `{path}` changes a resource that may be in use"
+        ));
     }
     let rating = rate_action(resource.rules.create.as_ref(), "creating", resource);
     if !history.expires_existing(resource) {
@@ -62,7 +65,7 @@ pub(crate) fn rate_replacement(resource: &TerraformResource) -> RiskRating {
 
 /// The rating of a `removed` block that destroys nothing.
 pub(crate) fn rate_forgetting() -> RiskRating {
-    RiskRating::new(Risk::Reload, "Terraform stops managing it, and deletes nothing")
+    RiskRating::new(Risk::Reload, "Terraform stops managing this resource, and deletes nothing")
 }
 
 /// One rated change for each attribute that differs. Of a state or a plan it shows only listed values.
@@ -98,7 +101,7 @@ fn compare_at(old: &TerraformResource, new: &TerraformResource, path: &str, basi
     let graded = name.and_then(|name| named_rating(name)).unwrap_or_else(|| {
         RiskRating::unrated(match after {
             Some(TerraformValue::Expression(_)) => "the new value is known only when Terraform runs".to_owned(),
-            _ => format!("no rule knows the effect of this change to `{}`", new.kind),
+            _ => format!("hagen does not know the effect of this change to `{}`", new.kind),
         })
     });
     // No apply would ever make such a difference go away.

@@ -100,7 +100,7 @@ fn compare_root<'a>(old: &'a RootModule, new: &'a RootModule) -> Vec<(&'a Declar
     for (address, after) in index_blocks(new, &BTreeMap::new()) {
         let created = || match rate_creation(&after.resource, &history) {
             rating if is_new_root && !rating.is_rated() && after.resource.kind == "module" => {
-                whole(ChangeKind::Missing, RiskRating::new(Risk::None, "its root module is new"))
+                whole(ChangeKind::Missing, RiskRating::new(Risk::None, "this module belongs to a new root module"))
             }
             rating => whole(ChangeKind::Missing, rating),
         };

@@ -99,7 +99,7 @@ impl<'a> PlannedEdit<'a> {
         let ResourceChange { before, after, .. } = self.planned;
         let mut changes = self.changed_attributes(history);
         let unrated = |name: &str| {
-            let why = format!("no rule knows the effect of this change to `{}`", self.after.kind);
+            let why = format!("hagen does not know the effect of this change to `{}`", self.after.kind);
             bare_change(name, ChangeKind::Changed, RiskRating::unrated(why))
         };
         let differing = || after.as_object().into_iter().flatten().filter(|(name, value)| before[*name] != **value);
@@ -115,7 +115,10 @@ impl<'a> PlannedEdit<'a> {
             changes.extend(unknown.map(|(name, _)| unrated(name)));
         }
         if changes.is_empty() {
-            let rating = RiskRating::new(Risk::Reload, "Terraform updates it, but only derived or equal values differ");
+            let rating = RiskRating::new(
+                Risk::Reload,
+                "Terraform updates this resource, but only derived or equal values differ",
+            );
             changes.push(bare_change("", ChangeKind::Changed, rating));
         }
         changes
@@ -141,8 +144,11 @@ impl<'a> PlannedEdit<'a> {
     /// The drift that has cost data or protection. A refresh also finds times, sizes and defaults, which mean nothing.
     fn rate_drift(&self, history: &BucketHistory) -> Vec<Change> {
         if self.planned.action == PlannedAction::Delete {
-            let rating = RiskRating::new(Risk::DataLoss, "it was deleted outside Terraform; an apply restores no data")
-                .by("restore it, or accept the loss with `terraform apply -refresh-only`");
+            let rating = RiskRating::new(
+                Risk::DataLoss,
+                "this resource was deleted outside Terraform; an apply restores no data",
+            )
+            .by("restore it, or accept the loss with `terraform apply -refresh-only`");
             let change = bare_change("", ChangeKind::Changed, rating);
             return is_loss(&rate_deletion(&self.before)).then_some(change).into_iter().collect();
         }

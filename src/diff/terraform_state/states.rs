@@ -76,7 +76,8 @@ impl<'a> StateComparison<'a> {
             {
                 let mut rating = rate_deletion(&deployed);
                 if self.former.is_none() {
-                    rating.why += "; if a file of your own declares it, tell hagen with `--previous TREE`";
+                    rating.why += "; if one of your own Terraform files declares it, pass `--previous TREE` so that \
+                                   hagen can tell";
                 }
                 rating
             } else {
@@ -171,7 +172,11 @@ impl<'a> StateComparison<'a> {
         let notes = [
             ("not compared, because they are sensitive or only Terraform can evaluate them", unevaluated),
             ("not compared, because they have no name by which to find them in your own Terraform", unnamed),
-            ("found by name; before you apply the rendered files, move these to the rendered addresses", moved),
+            (
+                "hagen found these resources by name; move them to the rendered addresses before you apply the \
+                 rendered files",
+                moved,
+            ),
         ];
         let notes = notes.iter().filter(|(_, names)| !names.is_empty());
         result.unknown.extend(notes.map(|(why, names)| format!("{why}: {}", short_list(names))));
@@ -213,7 +218,7 @@ fn compare_pair(pair: &ResourcePair<'_>, history: &BucketHistory, unevaluated: &
         bare_change("", ChangeKind::Changed, RiskRating { why: format!("{cause}: {}", rating.why).into(), ..rating })
     };
     if pair.stored.is_tainted {
-        changes.push(replacement("it is tainted"));
+        changes.push(replacement("the resource is tainted"));
     }
     if pair.is_displaced {
         changes.push(replacement(&format!("no `moved` block leads to its rendered address {}", after.address)));
@@ -238,7 +243,7 @@ fn failed_checks(root: &RootModule, pair: &ResourcePair<'_>) -> Vec<Change> {
         after.attributes.insert(path.to_owned(), TerraformValue::Literal(vec![wanted].into()));
         let change =
             compare_attributes(&pair.deployed, &after, TerraformBasis::Plan, &BucketHistory::default()).pop()?;
-        let why = format!("an apply leaves this setting alone. {}", check.text("assert.error_message")?);
+        let why = format!("an apply does not change this setting. {}", check.text("assert.error_message")?);
         Some(Change { graded: RiskRating { why: why.into(), ..change.graded }, ..change })
     });
     failed.collect()

@@ -109,7 +109,7 @@ impl<'a> ClientMove<'a> {
             service,
             &[r#"--format=value(metadata.annotations."run.googleapis.com/minScale")"#],
         )
-        .into_check(Expect::Number(least, u32::MAX), format!("the minimum of instances is at least {least}"))
+        .into_check(Expect::Number(least, u32::MAX), format!("the minimum number of instances is at least {least}"))
     }
 
     pub(crate) fn add_backend(&self, service: &Service, region: &str) -> CommandCall {

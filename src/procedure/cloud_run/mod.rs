@@ -46,7 +46,10 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
     if !has_module && !blueprint.spec.is_serverless() {
         let step = script
             .manual_step(StepKind::RunCreate, format!("Create the services on Cloud Run in {to}"))
-            .note("Copy the Terraform of the stage serving into your tree. Apply the region, then the global module.")
+            .note(
+                "Copy the Terraform files from the plan's serving/ into your tree. Apply the region's root module, \
+                 then the global one.",
+            )
             .with_estimate(script.constant_time(REGION_APPLY).then(script.constant_time(BALANCER_CHANGE)));
         return script.add_step(step.with_mark(Mark::Serves));
     }
@@ -61,7 +64,7 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
     }
     let answers: Vec<StepCheck> = change.balanced_services().filter_map(commands::check_answer).collect();
     if !answers.is_empty() {
-        let step = RecoveryStep::new(StepKind::RunAnswers, "The public names of Cloud Run answer")
+        let step = RecoveryStep::new(StepKind::RunAnswers, "Check that the public names of Cloud Run answer")
             .note("A request reaches only the region nearest to you, so ask somebody elsewhere to try too.")
             .after(answers.into_iter().map(|check| check.check_once().overrulable()))
             .with_estimate(script.constant_time(BALANCER_CHANGE))
@@ -74,7 +77,10 @@ pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
     if change.affected_services().next().is_some() {
         let step = script
             .manual_step(StepKind::BalancerKeep, "Write the move into Terraform")
-            .note("Until then, an apply of the global root module undoes it. If the file exists, edit it instead.")
+            .note(
+                "Until you do, an apply of the global root module undoes the move. If incident.auto.tfvars exists, \
+                 edit it instead.",
+            )
             .note("Expect a plan that changes only backend services. Commit the file.");
         steps.push(step.by_hand(change.drain_lines()).non_blocking());
     }
@@ -86,7 +92,7 @@ pub(super) fn add_reserve(script: &mut ProcedureBuilder<'_>, new: &str) {
     let change = client_move(script, new);
     let steps = creation_steps(script, &change, |kind| kind.qualified(new));
     let join = script
-        .manual_step(StepKind::RunJoin, format!("Give {new} its place in the load balancer"))
+        .manual_step(StepKind::RunJoin, format!("Add {new} to the load balancer"))
         .note("In the blueprint, give it the role secondary. Render, and apply its root module and the global one.")
         .with_estimate(script.constant_time(BALANCER_CHANGE))
         .with_mark(Mark::Redundant);
@@ -105,7 +111,10 @@ fn creation_steps(
         ..change.check_ready(service).check_once().overrulable()
     });
     if !change.lacks_services() {
-        let step = RecoveryStep::new(id(StepKind::RunReady), format!("The services on Cloud Run are ready in {to}"));
+        let step = RecoveryStep::new(
+            id(StepKind::RunReady),
+            format!("Check that the services on Cloud Run are ready in {to}"),
+        );
         return vec![step.after(ready).cause("If all regions fail, suspect a release: runbooks/bad-deployment.md.")];
     }
     let is_new = |store: &&Redis| blueprint.region(to).is_none_or(|region| !store.in_region(region));
@@ -114,7 +123,10 @@ fn creation_steps(
     let create = MEMORYSTORE_CREATE.for_items(blueprint, stores.iter().map(|store| ItemRef::Redis(&store.name)));
     let mut step = script
         .manual_step(id(StepKind::RunCreate), format!("Create the services on Cloud Run in {to}"))
-        .note("Expect a plan that only adds. If a new account is refused a secret, apply again. Commit the file.")
+        .note(
+            "Expect a plan that only adds. If a new service account is denied access to a secret, apply again. Commit \
+             the file.",
+        )
         .by_hand(change.creation_lines())
         .after(ready)
         .with_estimate(if stores.is_empty() { apply } else { Estimate::from(create).then(apply) });
@@ -133,7 +145,7 @@ fn creation_steps(
 
 fn capacity_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
     let steps = change.blueprint.cloud_run().map(|service| {
-        let title = format!("{} has more instances in {}", service.name, change.to);
+        let title = format!("Scale up {} in {}", service.name, change.to);
         RecoveryStep::new(StepKind::RunSize.qualified(&service.name), title)
             .note("The next terraform apply there lowers the minimum again, unless you set min_instances.")
             .with_action(StepAction::Try(change.raise_minimum(service)))
@@ -151,7 +163,7 @@ fn check_backend(change: &ClientMove<'_>, service: &Service) -> StepCheck {
 /// gcloud refuses to add a backend twice, so each has a step of its own.
 fn joining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
     let steps = change.affected_services().filter(|service| !change.serves(service, change.to)).map(|service| {
-        let title = format!("{} gets the clients of {}", change.to, service.name);
+        let title = format!("Add {} as a backend of {}", change.to, service.name);
         let step = RecoveryStep::new(StepKind::BalancerAdd.qualified(&service.name), title)
             .with_command(change.add_backend(service, change.to))
             .after([check_backend(change, service)]);
@@ -168,7 +180,7 @@ fn draining_steps(change: &ClientMove<'_>) -> Vec<RecoveryStep> {
             let stays = check_backend(change, service);
             let description = format!("the backends of {} do not include {region}", service.name);
             let gone = change.list_backends(service).into_check(Expect::PrintsNot(region.to_owned()), description);
-            let step = RecoveryStep::new(id, format!("{region} gets no clients of {}", service.name))
+            let step = RecoveryStep::new(id, format!("Remove {region} from the backends of {}", service.name))
                 .before([StepCheck { standing: change.serves(service, change.to), ..stays.clone() }])
                 .before([change.check_ready(service).overrulable()])
                 .with_command(change.remove_backend(service, region))

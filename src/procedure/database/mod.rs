@@ -124,11 +124,11 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_writer(self) -> StepCheck {
-        self.check_members(Members::OneWrites, "has exactly one member that writes")
+        self.check_members(Members::OneWrites, "has exactly one writable member")
     }
 
     pub(crate) fn check_standby(self, answers: usize) -> StepCheck {
-        self.check_members(Members::StandBy(answers), "runs, and no member writes")
+        self.check_members(Members::StandBy(answers), "runs, and no member is writable")
     }
 
     pub(crate) fn is_cut_off(self, from: Self) -> StepCheck {
@@ -139,7 +139,8 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_follows(self, primary: Self) -> StepCheck {
-        let statement = format!("has the source {}, and the same system as that region", primary.endpoint());
+        let statement =
+            format!("streams from {}, and has the same system identifier as the database there", primary.endpoint());
         self.check_members(Members::Follow(primary.endpoint()), &statement).compared_with(primary.member_status())
     }
 
@@ -151,7 +152,10 @@ impl<'a> SiteDatabase<'a> {
     }
 
     pub(crate) fn check_no_divergence(self, to: Self) -> StepCheck {
-        let statement = format!("has no member that writes or has another system than {}", to.site.region);
+        let statement = format!(
+            "has no member that is writable or whose system identifier differs from that in {}",
+            to.site.region
+        );
         self.check_members(Members::NoStranger, &statement).compared_with(to.member_status())
     }
 

@@ -136,10 +136,10 @@ fn aurora_promotion(id: &str, region: &str, planned: Option<&str>) -> ManagedPro
     let api_region = planned.unwrap_or(region);
     let named = format!("--region {api_region} --global-cluster-identifier \"$({global})\"");
     let detach = format!("aws rds remove-from-global-cluster {named} --db-cluster-identifier \"$({arn})\"");
-    let advice = "If AWS refuses the failover, detach the cluster, and run again. It then takes writes alone.";
+    let advice = "If AWS refuses the failover, detach the cluster, and run again. It then takes writes on its own.";
     let writes = match is_planned {
         true => expect_output(members("IsWriter"), "1", format!("{id} is the writer of its global database")),
-        false => expect_output(members("!IsWriter"), "0", format!("{id} is no secondary any more")),
+        false => expect_output(members("!IsWriter"), "0", format!("{id} is no longer a secondary")),
     };
     ManagedPromotion {
         before: vec![expect_output(members("!IsWriter"), "1", format!("{id} is a secondary of a global database"))],
@@ -173,7 +173,7 @@ fn elasticache_promotion(id: &str, region: &str, is_planned: bool) -> ManagedPro
     let detach = format!(
         "aws elasticache disassociate-global-replication-group {group} {global} --replication-group-region {region}"
     );
-    let advice = "If AWS refuses the failover, detach the group, and run again. It then takes writes alone.";
+    let advice = "If AWS refuses the failover, detach the group, and run again. It then takes writes on its own.";
     let writes = match is_planned {
         true => expect_output(role(), "primary", format!("{id} is the primary of its Global Datastore")),
         false => role().into_check(
@@ -202,7 +202,7 @@ fn cloud_sql_promotion(blueprint: &Blueprint, id: &str) -> ManagedPromotion {
         before: vec![expect_output(field("instanceType"), "READ_REPLICA_INSTANCE", format!("{id} is a replica"))],
         call: gcloud("promote-replica").with_args(&["--quiet"]).with_timeout(1800),
         after: vec![
-            expect_output(field("instanceType"), "CLOUD_SQL_INSTANCE", format!("{id} is no replica any more")),
+            expect_output(field("instanceType"), "CLOUD_SQL_INSTANCE", format!("{id} is no longer a replica")),
             expect_output(field("state"), "RUNNABLE", format!("{id} runs")).check_once(),
         ],
         reverses_replication: false,

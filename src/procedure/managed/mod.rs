@@ -105,12 +105,12 @@ fn add_promotion(
             Some(_) if is_planned => "Stop the writes, wait until this copy has them all, and promote it.",
             Some(_) => "Promote this copy.",
             None => {
-                "This region has no copy. Restore a backup that is stored outside the former region, and write the \
-                 new address into the blueprint."
+                "This region has no copy. Restore a backup that is stored outside the old primary region, and write \
+                 the new address into the blueprint."
             }
         };
         let step = script
-            .manual_step(id, format!("Make {} take writes", store_title(store, site)))
+            .manual_step(id, format!("Make {} the primary", store_title(store, site)))
             .note(what)
             .note(runbook_hint(store));
         return script.add_step(RecoveryStep {
@@ -119,13 +119,13 @@ fn add_promotion(
             ..step.with_mark(Mark::Writes)
         });
     };
-    let step = RecoveryStep::new(id, format!("{} takes writes", store_title(store, site)));
+    let step = RecoveryStep::new(id, format!("Promote {}", store_title(store, site)));
     let expected = Estimate::from_field(None, &constants::override_path(&step.constant_key()));
     let mut step =
         step.before(promotion.before).with_command(promotion.call).after(promotion.after).with_estimate(expected);
     if !is_planned || !promotion.reverses_replication {
         step = step.note(
-            "hagen cannot stop the former primary. If its region returns, keep the services there from writing to it.",
+            "hagen cannot stop the old primary. If its region returns, keep the services there from writing to it.",
         );
     }
     if let Some((advice, call)) = promotion.otherwise {
@@ -140,7 +140,7 @@ fn add_promotion(
     if let Some(call) = promotion.follow_up {
         let step = script.manual_step(
             StepKind::Complete.qualified(store.object_name()),
-            format!("Protect {}", store_title(store, site)),
+            format!("Turn on backups and a standby for {}", store_title(store, site)),
         );
         let why =
             "A promoted replica has no backups and no standby. Turning them on restarts it, so choose the moment.";
@@ -150,10 +150,10 @@ fn add_promotion(
         let home = &blueprint.primary().name;
         let step = script.manual_step(
             StepKind::Copy.qualified(store.object_name()),
-            format!("Make {} in {home} a copy", store.item_ref()),
+            format!("Make {} in {home} a replica", store.item_ref()),
         );
         script.add_step(
-            step.note("The former primary still takes writes, and follows nobody.")
+            step.note("The old primary still takes writes, and does not replicate from the new one.")
                 .note(runbook_hint(store))
                 .non_blocking(),
         );
@@ -181,7 +181,7 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
         let step = match (broker.endpoints.contains_key(region), &broker.mirror) {
             (false, _) if broker.endpoints.contains_key(home) => {
                 let step = script.manual_step(id, format!("Provide the broker {name} in {region}"));
-                step.note("It starts without the waiting messages. Check its address in the stage's overlay.")
+                step.note("It starts without the queued messages. Check its address in the plan's overlays/.")
             }
             (true, Some(_)) => {
                 let step = script.manual_step(id, format!("Make the broker {name} in {region} the active one"));
@@ -202,10 +202,10 @@ fn cloud_run_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     }
     let stage = script.first_stage().name();
     let step = script
-        .manual_step(StepKind::RunClients, format!("Lead the services on Cloud Run to the stores of {}", site.region));
+        .manual_step(StepKind::RunClients, format!("Point the services on Cloud Run to the stores of {}", site.region));
     let step = step.note(format!(
         "Copy {stage}/{0}/terraform/*.tf over the root module of {0}, and run terraform apply there. Do the same in \
-         every other region that serves. Until then the services use the former addresses.",
+         every other region that serves. Until then the services use the old addresses.",
         site.region
     ));
     script.add_step(step.with_mark(Mark::Writes));
@@ -220,11 +220,10 @@ pub(super) fn in_new_region(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
     for store in vendor::managed_stores(&blueprint.spec).filter(is_copied) {
         let step = script.manual_step(
             StepKind::Copy.qualified(store.object_name()),
-            format!("Create {} as a copy", store_title(&store, site)),
+            format!("Create {} as a replica", store_title(&store, site)),
         );
-        let step = step.note(
-            "Never reuse the former primary: its data has diverged. Check the new address in the stage's overlay.",
-        );
+        let step = step
+            .note("Never reuse the old primary: its data has diverged. Check the new address in the plan's overlays/.");
         script.add_step(step.note(runbook_hint(&store)).with_mark(Mark::Redundant));
     }
     for (name, _) in blueprint

@@ -37,7 +37,8 @@ pub(crate) fn publish_stage(
     let beside =
         |at: usize| format!("{path}.recovery-{epoch}{}.yaml", if at == 0 { String::new() } else { format!("-{at}") });
     let mut advice = format!(
-        "open a pull request from {branch} into {}, and merge it; it renders from your blueprint with {}",
+        "open a pull request from {branch} into {}, and merge it; the branch holds the tree that your blueprint \
+         renders with the overlay {}",
         gitops.branch,
         beside(0)
     );
@@ -49,8 +50,8 @@ pub(crate) fn publish_stage(
     };
     if let Some(file) = former.files.iter().filter(|_| !has_stage).find(is_unplanned) {
         advice += &format!(
-            "\nWARNING: {path}/{} on {base} is not what this plan began with, so the merge may undo a release. \
-             To keep that, pull and plan again; what is done stays done.",
+            "\nWARNING: {path}/{} on {base} differs from the tree that this plan was made from, so the merge may undo \
+             a release. To keep that release, pull and plan again; finished steps stay finished.",
             file.path
         );
     }

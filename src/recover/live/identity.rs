@@ -34,7 +34,7 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
     let journal = store.read_journal();
     let mut others = store.saved.procedure.sites.iter().filter(|other| other.region != site.region);
     if let Some(other) = others.find(|other| known_uid(other, &journal) == Some(&uid)) {
-        return wrong(format!("it is that of {}", other.key()));
+        return wrong(format!("that is the cluster of {}", other.key()));
     }
     match known_uid(site, &journal) {
         Some(known) if *known == uid => return Ok(uid),

@@ -129,11 +129,11 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         },
         // The differences themselves may show what somebody edited in by hand.
         Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("diff ") => pass_if_empty(
-            "these differ",
+            "these objects differ",
             lines().filter(|line| line.starts_with("diff ")).filter_map(|line| line.rsplit('/').next()),
         ),
         Expect::Applied if ran.exit == ProcessExit::Status(1) && out.starts_with("differs: ") => {
-            pass_if_empty("these differ", lines().filter_map(|line| line.strip_prefix("differs: ")))
+            pass_if_empty("these objects differ", lines().filter_map(|line| line.strip_prefix("differs: ")))
         }
         Expect::Preserves(_) if other.is_empty() => CheckResult::Yes,
         Expect::Applied if !ran.is_ok() => {
@@ -149,7 +149,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         Expect::PrintsNot(text) => pass_if(lines().all(|line| line != text), prints()),
         Expect::PrintsOneOf(texts) => pass_if(texts.iter().any(|text| out.eq_ignore_ascii_case(text)), prints()),
         Expect::Number(low, high) => pass_if(out.parse().is_ok_and(|it: u32| (*low..=*high).contains(&it)), prints()),
-        Expect::PrintsSomething => pass_if(!out.is_empty(), "it has none yet"),
+        Expect::PrintsSomething => pass_if(!out.is_empty(), "the command prints nothing yet"),
         Expect::Completed if out.contains("Complete") || out.contains("Failed") => {
             pass_if(out.contains("Complete"), "it has failed")
         }
@@ -158,7 +158,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
             lines().map(|line| line.split(' ')).any(|mut set| set.next() == Some(other) && set.any(|it| it == name)),
             format!("add {name} to spec.preservedFields.annotations of the ApplicationSet {other}"),
         ),
-        Expect::Same => pass_if(out == other, "they differ"),
+        Expect::Same => pass_if(out == other, "the two commands print different results"),
         Expect::Lists(wanted) => {
             let there: BTreeSet<&str> = lines().collect();
             pass_if_empty("missing", wanted.iter().filter(|line| !there.contains(line.as_str())))
@@ -179,7 +179,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         Expect::Spread(count) => {
             let zones: BTreeMap<&str, &str> = other.lines().filter_map(|line| line.split_once(' ')).collect();
             let used: BTreeSet<_> = lines().filter_map(|node| zones.get(node)).collect();
-            pass_if(used.len() >= *count, format!("they run in {}", used.len()))
+            pass_if(used.len() >= *count, format!("the number of zones is {}", used.len()))
         }
         Expect::Below(limit) => match answers::parse_instant_value(out) {
             Some(value) => pass_if(value < *limit, format!("it is {value:.1}")),
@@ -218,7 +218,7 @@ fn low_risk(report: &Value, databases: &[String], demoted: bool) -> CheckResult 
         });
         risks.max().map(|(risk, why)| format!("{subject} ({}: {why})", risk.name()))
     });
-    pass_if_empty("riskier", risky)
+    pass_if_empty("these changes are riskier", risky)
 }
 
 /// Whether stages change this setting of a database: they drop the lost region, begin a new generation of backups, and
@@ -246,19 +246,20 @@ fn check_rollout(list: &Value) -> CheckResult {
             count(&status["replicas"]).saturating_sub(count(&status["updatedReplicas"])),
         );
         let is_seen = count(&status["observedGeneration"]) >= count(&deployment["metadata"]["generation"]);
-        (!is_seen || old > 0 || ready < wanted)
-            .then(|| format!("{} ({ready} of {wanted} available, {old} old)", name.unwrap_or_default()))
+        (!is_seen || old > 0 || ready < wanted).then(|| {
+            format!("{} (available pods: {ready}, wanted: {wanted}, outdated: {old})", name.unwrap_or_default())
+        })
     });
     if of_kind("Deployment").next().is_none() {
         CheckResult::No("there is no such Deployment".to_owned())
     } else {
-        pass_if_empty("not yet", behind)
+        pass_if_empty("not rolled out yet", behind)
     }
 }
 
 fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]) -> CheckResult {
     let writers = here.iter().filter(|member| member.writes).count();
-    let counts = format!("{} answer, {writers} of them write", here.len());
+    let counts = format!("members that answer: {}, of which writable: {writers}", here.len());
     let streams = |host: &String| here.iter().any(|member| member.source.as_ref() == Some(host));
     match wanted {
         Members::OneWrites => return pass_if(writers == 1, counts),
@@ -274,18 +275,20 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
     };
     if let Some(stranger) = here.iter().find(|member| member.system != source.system) {
         return CheckResult::No(format!(
-            "it holds ANOTHER DATABASE: system {} instead of {}",
+            "it holds ANOTHER DATABASE: its system identifier is {} instead of {}",
             stranger.system, source.system
         ));
     }
     match wanted {
         _ if writers > 0 => CheckResult::No("a member TAKES WRITES".to_owned()),
-        Members::Follow(host) => pass_if(streams(host), format!("{} answer, and none streams from there", here.len())),
+        Members::Follow(host) => {
+            pass_if(streams(host), format!("no member streams from that host (members that answer: {})", here.len()))
+        }
         Members::CaughtUp(count) => {
             let behind = here.iter().map(|member| source.position.saturating_sub(member.position)).max().unwrap_or(0);
             pass_if(
                 here.len() >= *count && behind == 0,
-                format!("{} of {count} answer, up to {behind} bytes behind", here.len()),
+                format!("members that answer: {} (wanted: {count}); the slowest is {behind} bytes behind", here.len()),
             )
         }
         _ => CheckResult::Yes,

@@ -58,7 +58,7 @@ impl Claim {
         Denied::Held(format!(
             "another run has begun to promote {to}, which may take writes by now. Finish that recovery: plan with \
              `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are stopped for good, \
-             remove the record: {}",
+             remove the record of that promotion: {}",
             site.kubectl(&["delete", "lease", OBJECT]).shell_line()
         ))
     }
@@ -118,8 +118,8 @@ fn changed_lease(
             (Change::Claim, None) if site.part != SiteRole::Primary => {}
             (Change::Take, Some(who)) => {
                 return Err(Denied::Held(format!(
-                    "the recovery is run by {who}, who holds the Lease in {}; stop that run, follow it with `status \
-                     --watch`, or use `run --take-over`",
+                    "the recovery is being run by {who}, who holds the Lease in {}; stop that run, follow it with \
+                     `status --watch`, or use `run --take-over`",
                     site.region
                 )));
             }
@@ -201,8 +201,8 @@ fn update_if_needed(store: &JournalStore<'_>, site: &RecoverySite, change: Chang
         result if site.part == SiteRole::Primary => return result,
         Err(Denied::Unreachable(why)) if change == Change::Claim && !store.lock_state().takes_over => {
             return Err(Denied::Unreachable(anyhow!(
-                "{} answered, but its Lease cannot be written: {why}. If nobody else recovers this system, use `run \
-                 --take-over`",
+                "{} answered, but its Lease cannot be written: {why}. If nobody else is recovering this system, use \
+                 `run --take-over`",
                 site.region
             )));
         }
@@ -298,5 +298,5 @@ pub(crate) fn describe_runner(store: &JournalStore<'_>) -> Option<String> {
     let lease = store.get_object(store.lease_site()?, "lease").ok()?;
     let seen = lease["metadata"]["annotations"][SEEN].as_str().unwrap_or_default();
     let holder = active_holder(store, &lease);
-    Some(holder.map_or_else(|| "nobody runs it now".to_owned(), |who| format!("run by {who}\n{seen}")))
+    Some(holder.map_or_else(|| "nobody is running this recovery now".to_owned(), |who| format!("run by {who}\n{seen}")))
 }

@@ -110,7 +110,7 @@ impl Rehearsal<'_> {
             // The comparison with the tree reads the alerts.
             (LagSource::Alerts, RehearsalKind::QuietDay) => Vec::new(),
             (LagSource::CloudWatch(_) | LagSource::Alerts, RehearsalKind::DryRun) => {
-                let subject = format!("the lag of {} was not asked; `hagen recover ready` does that", copy.name);
+                let subject = format!("the lag of {} was not checked; `hagen recover ready` does that", copy.name);
                 vec![ReadyTopic::Standby.note(subject, None)]
             }
         }
@@ -162,10 +162,13 @@ impl Rehearsal<'_> {
         let executor = &self.store.executor;
         let has_failed_over = self.store.read_journal().completion_entry(&StepId::from(StepKind::PgClients)).is_some();
         if matches!(action, StepAction::Apply { stage: RecoveryStage::Joining, .. }) && !has_failed_over {
-            return vec![topic.note("the stage joining was not tried", Some("it builds on the failover".to_owned()))];
+            return vec![topic.note(
+                "the objects for the new region (the stage \"joining\") were not tried",
+                Some("they need the failover first".to_owned()),
+            )];
         }
         let (what, warnings) = match (action.call().and_then(apply::dry_run_of), dry_run_command(action)) {
-            (Some(call), _) => ("the stage".to_owned(), executor.output(&call)),
+            (Some(call), _) => ("the changes of this step".to_owned(), executor.output(&call)),
             (None, Some(call)) => (format!("kubectl {}", call.words[5]), executor.output(&call).map(|_| String::new())),
             (None, None) => return Vec::new(),
         };
@@ -176,13 +179,14 @@ impl Rehearsal<'_> {
 
     /// A witness that is silent on a quiet day would call a healthy region lost.
     fn ask_witness(&self, check: &StepCheck) -> ReadyResult {
-        let subject = format!("the witness for \"{}\" sees the region alive", check.description);
+        let subject = format!("the outage check \"{}\" sees that the region is up", check.description);
         let lost = self.store.saved.procedure.intent.lost.as_ref().and_then(|name| self.blueprint.region(name));
         let is_cold = lost.is_some_and(|lost| self.blueprint.services.iter().any(|it| it.is_scaled_to_zero(lost)));
         let seen = match self.store.executor.run_check(check) {
             CheckResult::No(_) => CheckResult::Yes,
             CheckResult::Yes if is_cold => {
-                return ReadyTopic::Witness.note(subject, Some("it cannot, while no service runs there".to_owned()));
+                return ReadyTopic::Witness
+                    .note(subject, Some("it gets no answer while no service runs there".to_owned()));
             }
             CheckResult::Yes => CheckResult::No(format!("it gets no answer; try {}", check.ask.shell_line())),
             unknown @ CheckResult::Unknown(_) => unknown,

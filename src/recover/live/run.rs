@@ -76,7 +76,10 @@ pub(crate) fn run(
         Err(Halt::Failed(why, _) | Halt::Objected(why, _) | Halt::Waits(why, _)) => bail!(why),
     };
     if !matches!(outcome, RecoveryOutcome::Refused(_)) && !active_fences(store).is_empty() {
-        print("hagen no longer stops the lost region if it comes back. `run --wait` keeps watching it.");
+        print(
+            "This run has ended, so hagen no longer fences the lost region if it comes back. `run --wait` keeps \
+             watching it.",
+        );
     }
     Ok(outcome)
 }
@@ -109,18 +112,18 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
         return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
     }
     let why = match (journal.is_drill(), options.is_drill) {
-        (true, false) => "this recovery began as a drill; pass --drill to go on",
-        (false, true) => "this recovery did not begin as a drill; leave out --drill to go on",
+        (true, false) => "this recovery began as a drill; pass --drill to continue",
+        (false, true) => "this recovery did not begin as a drill; leave out --drill to continue",
         _ => return Ok(()),
     };
-    Err(Halt::Refused(format!("{why}. To begin anew, use `hagen recover abort`")))
+    Err(Halt::Refused(format!("{why}. To start over, use `hagen recover abort`")))
 }
 
 fn run_with_watchers(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<RecoveryOutcome, Halt> {
     if stepper.book.read_journal().has_event("", JournalEvent::Finished) {
         (stepper.print)(
-            "The journal says that this recovery is finished. For another one, plan into a new directory from the \
-             blueprint that is deployed.",
+            "The journal shows that this recovery is finished. To start another one, plan into a new directory from \
+             the blueprint that is deployed.",
         );
         return Ok(RecoveryOutcome::Done);
     }

@@ -29,7 +29,7 @@ pub(super) fn keep_fenced(stepper: &Stepper<'_>) {
     let Some(first) = fences.first() else { return };
     let look = match stepper.take_look(PATIENCE) {
         Ok(look) => look,
-        Err(why) => return stepper.print_danger(first, &format!("the lost region is not watched: {why}")),
+        Err(why) => return stepper.print_danger(first, &format!("hagen cannot watch the lost region: {why}")),
     };
     for step in fences {
         if let Err(why) = keep_fence(stepper, step, &look) {
@@ -45,9 +45,14 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
     let answers = look.probes.iter().any(|(_, reach)| *reach == Reach::Answers);
     match index.map_or_else(|| workload_state(store, step, look), |index| look.databases[index].old.clone()) {
         OldState::Unreachable if answers => {
-            return Err("the lost region serves, and hagen cannot reach it; fence it at the provider".to_owned());
+            return Err(
+                "the lost region answers requests, but hagen cannot reach it to stop it; fence it at the provider"
+                    .to_owned(),
+            );
         }
-        OldState::Unknown(why) => return Err(format!("the watch is blind, so it cannot fence the lost region: {why}")),
+        OldState::Unknown(why) => {
+            return Err(format!("hagen cannot read the state of the lost region, so it cannot fence it: {why}"));
+        }
         OldState::Unreachable | OldState::Stopped => {
             stepper.withdraw_danger(step);
             return Ok(());
@@ -69,8 +74,8 @@ fn keep_fence(stepper: &Stepper<'_>, step: &RecoveryStep, look: &WitnessLook<'_>
     if let Err(Denied::Held(why)) = lease::confirm_lease(store, step) {
         return Err(format!("the lost region is back, and hagen may not stop it: {why}"));
     }
-    let what = if index.is_some() { "its PostgreSQL" } else { "its work" };
-    let text = format!("the lost region answers, and hagen tells {what} to stop");
+    let what = if index.is_some() { "its PostgreSQL" } else { "its services and jobs" };
+    let text = format!("the lost region answers, so hagen is stopping {what}");
     // The entry comes first, so that `abort` names the way back even after a kill.
     if store.read_journal().step_entries(&step.id).next_back().is_none_or(|last| last.event != JournalEvent::Fenced) {
         let _ = store.log(&step.id, JournalEvent::Fenced, &text);

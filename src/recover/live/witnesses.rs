@@ -60,7 +60,9 @@ pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) ->
     let questions: Vec<Option<&StepCheck>> = probes.iter().copied().map(Some).chain(fences).collect();
     let mut replies = executor.parallel_map(&questions, |check| match check {
         Some(check) => ask_lost(executor, &check.ask.clone().with_timeout(check.ask.seconds.max(least_seconds))),
-        None => Reply::Obstacle("the plan has no check of its fence; plan again".to_owned()),
+        None => {
+            Reply::Obstacle("the plan has no check that shows whether this database is fenced; plan again".to_owned())
+        }
     });
     doubt_silence(store, &mut replies);
     let fences: Vec<_> = procedure.databases.iter().zip(replies.split_off(probes.len())).collect();

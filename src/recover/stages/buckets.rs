@@ -58,7 +58,7 @@ pub(crate) fn replace_buckets(edit: &mut StageEditor<'_>, lost: &Region, new: Op
         new.filter(|new| !allowed.is_empty() && !residency::is_allowed(allowed, &[&new.name, new.aws_region()]))
     {
         edit.notes.add_guessed(format!(
-            "`objectives.residency` does not list {}: choose another region, or get the consent.",
+            "`objectives.residency` does not list {}: choose another region, or get approval to keep data there.",
             new.name
         ));
     }

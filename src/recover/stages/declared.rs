@@ -20,14 +20,15 @@ pub(super) fn move_stores(edit: &mut StageEditor<'_>, intent: &Intent, stage: Re
         let promoted = change.standby_key(&change.to).and_then(|key| edit.remove(&standby(key)));
         let Some(lost) = &intent.lost else {
             if let Some(times) = promoted {
-                edit.set_derived(&standby(change.from), times, "the former primary follows the new one");
+                edit.set_derived(&standby(change.from), times, "the old primary becomes a standby of the new one");
             }
             continue;
         };
         let former = change.standby_key(lost).and_then(|key| edit.remove(&standby(key))).or(promoted);
         let new = intent.new.as_ref().filter(|new| stage != RecoveryStage::Alone && new.name != change.to);
         if let Some((new, times)) = new.zip(former) {
-            let why = "you build this standby in the step store.protect, and it has the times of the former one";
+            let why =
+                "you build this standby in the step store.protect, and hagen assumes the times of the previous standby";
             edit.set_guessed(&standby(&new.name), times, why);
         }
         for name in change.backups_in(lost) {
@@ -41,7 +42,7 @@ fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
     let (item, from) = (change.item(), edit.blueprint.region(change.from));
     let (field, to) = (format!("{item}.region"), change.to.as_str());
     if matches!(edit.get(&format!("regions.{to}.role")).as_str(), Some("primary" | "secondary")) {
-        edit.set_derived(&field, to, "its primary runs there afterwards");
+        edit.set_derived(&field, to, "the store's primary runs there after the recovery");
     } else {
         edit.remove(&field);
         edit.notes.add_guessed(format!(
@@ -70,7 +71,9 @@ pub(super) fn forget_places(edit: &mut StageEditor<'_>) {
     for (name, service) in &edit.blueprint.spec.services {
         edit.remove(&format!("services.{name}.adopted.places"));
         if let Some(object) = service.adopted.as_ref().and_then(|adopted| adopted.unmanaged.as_ref()) {
-            edit.notes.add_guessed(format!("`services.{name}` is in no stage: stop and start {object} yourself."));
+            edit.notes.add_guessed(format!(
+                "The recovery does not manage `services.{name}`: stop and start {object} yourself."
+            ));
         }
     }
     if let Some(sections) = edit.fields.as_object_mut() {

@@ -26,8 +26,8 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         }
         if edit.remove(&format!("{at}.readerEndpoint")).is_some() {
             edit.notes.add_guessed(format!(
-                "`{at}.readerEndpoint` is left out, because its replicas follow the former primary: set it again if \
-                 {} has readers.",
+                "`{at}.readerEndpoint` is left out, because its replicas follow the old primary: set it again if {} \
+                 has readers.",
                 change.to.name
             ));
         }
@@ -38,7 +38,7 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         note_stale_address(edit, &store, change);
     }
     for store in vendor::managed_stores(&blueprint.spec).filter(|it| it.backups_to() == Some(change.to.name.as_str())) {
-        let why = "the backups go to the former primary region, unless that is lost";
+        let why = "the backups go to the old primary region, unless that is lost";
         edit.set_derived(&store.backups_to_field().to_string(), change.from.name.as_str(), why);
     }
     for (name, _) in blueprint.spec.brokers.iter().filter(|(_, entry)| !entry.endpoints.contains_key(&change.to.name)) {
@@ -102,7 +102,7 @@ fn note_stale_address(edit: &mut StageEditor<'_>, store: &ManagedStore<'_>, chan
     // The address of a Supabase project follows `platform.supabase`.
     if store.endpoint().is_some() && store.vendor != Vendor::Supabase {
         edit.notes.add_guessed(format!(
-            "`{}.endpoint` is still the address in {}: write that of the new store with `--with`.",
+            "`{}.endpoint` is still the address in {}: set the new store's address with `--with`.",
             store.item_ref(),
             change.from.name
         ));

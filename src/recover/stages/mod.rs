@@ -163,7 +163,7 @@ fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
     let new = intent.new.as_ref().map_or("", |new| &new.name).escape_debug();
     match stage {
         RecoveryStage::Alone => format!("{lost} is lost, and {to} is primary."),
-        RecoveryStage::Joining => format!("{new} replaces the lost {lost}. DNS leaves it out."),
+        RecoveryStage::Joining => format!("{new} replaces the lost {lost}. DNS sends it no clients yet."),
         RecoveryStage::Share(percent) => format!("{new} replaces the lost {lost} and gets {percent}% of its clients."),
         RecoveryStage::Serving => format!("{new} has replaced the lost {lost}."),
         RecoveryStage::Moved => format!("{to} is primary after a planned move."),

@@ -53,7 +53,7 @@ impl RegionMove<'_> {
 
     /// The reason for a name that follows the pattern.
     pub(crate) fn guess_reason(self) -> String {
-        format!("it is modelled on {}", self.from.name)
+        format!("hagen modelled this value on {}", self.from.name)
     }
 
     /// The zone in the same position, if the old region has this one.

@@ -27,7 +27,7 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
     edit.set_derived(
         &format!("{at}.role"),
         "primary",
-        "it takes the writes, and its services get the primary's replicas",
+        "this region takes the writes, and its services scale to the primary region's replica counts",
     );
     edit.remove(&format!("{at}.traffic"));
     super::buckets::pin_buckets(edit);
@@ -52,7 +52,11 @@ pub(crate) fn promote_region(edit: &mut StageEditor<'_>, to: &Region) {
 /// Marks a region as lost.
 pub(crate) fn give_up(edit: &mut StageEditor<'_>, lost: &Region) {
     let at = format!("regions.{}", lost.name);
-    edit.set_derived(&format!("{at}.lost"), true, "it is rendered as stopped, and the primary region gets its clients");
+    edit.set_derived(
+        &format!("{at}.lost"),
+        true,
+        "this region is rendered as stopped, and its clients go to the primary region",
+    );
     edit.remove(&format!("{at}.clusterId"));
     stores::replace_destinations(edit, lost, None);
     let living: Vec<_> =
@@ -174,7 +178,7 @@ fn inherit_locations(edit: &mut StageEditor<'_>, lost: &Region, name: &str) {
     if let Ok(own) = serde_json::from_value(edit.get(&at).clone()) {
         geo.add_locations(&own);
     }
-    let why = format!("it gets its former clients and those of {}", lost.name);
+    let why = format!("this region gets its previous clients and those of {}", lost.name);
     edit.set_derived(&at, serde_json::to_value(geo).unwrap_or_default(), &why);
 }
 
@@ -211,7 +215,7 @@ fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Optio
     };
     match name {
         Some(name) => edit.set(&at("dnsName"), name),
-        None => edit.set_guessed(&at("dnsName"), placeholder, "this placeholder stands until the load balancer exists"),
+        None => edit.set_guessed(&at("dnsName"), placeholder, "this is a placeholder until the load balancer exists"),
     }
     if region == change.from.aws_region() {
         return;

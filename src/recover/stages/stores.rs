@@ -41,8 +41,7 @@ pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
     for cluster in blueprint.redis.iter().filter(|store| store.in_region(change.from) && !store.in_region(change.to)) {
         let at = ItemRef::Redis(&cluster.name).to_string();
         relocate_store(edit, &at, change);
-        edit.notes
-            .add_guessed(format!("`{at}` moves to {to} and starts empty: it ran beside the primary, and not there."));
+        edit.notes.add_guessed(format!("`{at}` moves to {to} and starts empty: it ran only beside the primary."));
     }
 }
 
@@ -67,7 +66,7 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
     edit.set_derived(
         &format!("{at}.generation"),
         backup.generation + 1,
-        "new backups go to a new path; the former ones stay",
+        "new backups go to a new path; the old backups are kept",
     );
     true
 }
@@ -78,7 +77,7 @@ pub(crate) fn leave_archives(edit: &mut StageEditor<'_>, to: &Region) {
     let blueprint = edit.blueprint;
     for cluster in blueprint.postgres_in_pods().filter(|cluster| cluster.role(to) == Some(PostgresRole::Standby)) {
         let Some(backup) = &cluster.spec.backup else { continue };
-        let why = "new backups go to a new path, which the lost primary cannot spoil; the former ones stay";
+        let why = "new backups go to a new path, which the lost primary cannot write to; the old backups are kept";
         edit.set_derived(&format!("postgres.{}.backup.generation", cluster.name), backup.generation + 1, why);
     }
 }
@@ -89,7 +88,7 @@ pub(crate) fn leave_named_archives(edit: &mut StageEditor<'_>) {
     for cluster in blueprint.cnpg_clusters().filter(|cluster| cluster.spec.cross_region.is_some()) {
         let Some(backup) = &cluster.spec.backup else { continue };
         let why =
-            "the new region's name has an archive already; new backups go to a new path, and the former ones stay";
+            "the new region's name has an archive already; new backups go to a new path, and the old backups are kept";
         edit.set_derived(&format!("postgres.{}.backup.generation", cluster.name), backup.generation + 1, why);
     }
 }
@@ -111,7 +110,7 @@ pub(crate) fn replace_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>)
         let logical = cluster.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == CrossRegionMode::Logical);
         if logical && cluster.spec.backup.is_some() && change.from.name == change.to.name {
             edit.notes.add_guessed(format!(
-                "`{at}.backup` keeps its path in {}, but the subscriber is a new cluster: move the former backups \
+                "`{at}.backup` keeps its path in {}, but the subscriber is a new cluster: move the previous backups \
                  away first.",
                 change.to.name
             ));

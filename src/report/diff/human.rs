@@ -91,7 +91,7 @@ pub fn human(report: &DiffReport<'_>, unified: bool, color: bool) -> String {
             let [scenario, time, subject, verdict] =
                 times::change_cells(change).map(|cell| one_line(&cell).to_string());
             let verdict = if change.changes_verdict() { paint.styled(Style::new().bold(), &verdict) } else { verdict };
-            let _ = writeln!(out, "  {scenario}: {time}, {subject}; {verdict}");
+            let _ = writeln!(out, "  {scenario}: {subject}: {time}; {verdict}");
         }
         out.push('\n');
     }
@@ -109,20 +109,20 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
     let at = one_line(&change.at) + if change.at.is_empty() || nothing { "" } else { ": " };
     let owner = match (&change.what, &change.owner) {
         (ChangeKind::Foreign(Some(name)), _) if GITOPS.contains(&name.as_str()) => {
-            format!("  (applied by {name}; if that syncs this tree, its next sync removes it)")
+            format!("  ({name} set this; if it syncs this tree, its next sync removes this)")
         }
-        (ChangeKind::Foreign(Some(name)), _) => format!("  (added by {}; applying leaves it)", one_line(name)),
-        (ChangeKind::Foreign(None), _) => "  (not hagen's; applying leaves it)".to_owned(),
+        (ChangeKind::Foreign(Some(name)), _) => format!("  ({} set this; an apply does not remove it)", one_line(name)),
+        (ChangeKind::Foreign(None), _) => "  (hagen did not set this; an apply does not remove it)".to_owned(),
         // The risk explanation covers what happens to a whole object.
         (ChangeKind::Left, _) if change.at.is_empty() => String::new(),
         (ChangeKind::Left, Some(name)) if name != CLIENT_SIDE => {
-            format!("  (applied by {}, no longer rendered; its next sync removes it)", one_line(name))
+            format!("  (no longer rendered; {} set this and removes it at its next sync)", one_line(name))
         }
         (ChangeKind::Left, Some(name)) => {
-            format!("  (owned by {}; the first apply by kubectl takes it over and removes it)", one_line(name))
+            format!("  ({} owns this field; the first apply with kubectl takes it over and removes it)", one_line(name))
         }
-        (ChangeKind::Left, None) => "  (hagen's, no longer rendered; applying removes it)".to_owned(),
-        (_, Some(name)) => format!("  (owned by {}: applying needs --force-conflicts)", one_line(name)),
+        (ChangeKind::Left, None) => "  (no longer rendered; hagen set this, so an apply removes it)".to_owned(),
+        (_, Some(name)) => format!("  ({} owns this field, so the apply needs --force-conflicts)", one_line(name)),
         _ => String::new(),
     };
     let lines = |value: &Option<Value>| match value {

@@ -18,7 +18,8 @@ pub fn markdown(report: &DiffReport<'_>) -> String {
 pub fn markdown_within(report: &DiffReport<'_>, limit: usize) -> String {
     let mut out = format!("### hagen diff: {}\n", report.summary_line());
     let notes: Vec<String> = report.notes().map(|note| format!("\n> {}\n", escape_text(note))).collect();
-    out += &fit::take_fitting(&notes, limit / 4, |at| format!("\n> {} more notes are in the log.\n", notes.len() - at));
+    out +=
+        &fit::take_fitting(&notes, limit / 4, |at| format!("\n> More notes are in the log ({}).\n", notes.len() - at));
     out += &recovery_times(&report.comparison.times, limit / 5);
     let mut all: Vec<&Difference> = report.comparison.differences.iter().collect();
     if all.is_empty() {
@@ -32,7 +33,7 @@ pub fn markdown_within(report: &DiffReport<'_>, limit: usize) -> String {
 
 /// The recovery times that change, as far as they fit.
 fn recovery_times(changes: &[TimeChange], room: usize) -> String {
-    const HEAD: &str = "\n| recovery from | worst case | figure | verdict |\n|---|---|---|---|\n";
+    const HEAD: &str = "\n| recovery from | worst case | what is measured | verdict |\n|---|---|---|---|\n";
     let row = |(at, change): (usize, &TimeChange)| {
         let [scenario, time, subject, verdict] = times::change_cells(change).map(|cell| escape_text(&cell));
         let (head, bold) = (if at == 0 { HEAD } else { "" }, if change.changes_verdict() { "**" } else { "" });
@@ -113,7 +114,7 @@ fn grouping_key(difference: &Difference) -> String {
 }
 
 fn omitted_note(count: usize) -> String {
-    format!("\nDetails of {count} more do not fit into this comment; `hagen diff` prints them all.\n")
+    format!("\nThis comment has no room for the details of {count} more; `hagen diff` prints them all.\n")
 }
 
 /// The lines that people read of a difference.
@@ -142,7 +143,7 @@ fn details_block(group: &[&Difference], room: usize) -> String {
     let (values, reasons) = lines.split_at(values);
     let room = room.saturating_sub(start.len() + fit::total_size(reasons) + END.len());
     start
-        + &fit::take_fitting(values, room, |at| format!("… {} more lines\n", values.len() - at))
+        + &fit::take_fitting(values, room, |at| format!("… lines not shown: {}\n", values.len() - at))
         + &reasons.concat()
         + END
 }

@@ -70,7 +70,7 @@ impl DiffReport<'_> {
             return "nothing was compared".to_owned();
         }
         if all.is_empty() {
-            return format!("no difference; {} as rendered", self.comparison.same);
+            return format!("no difference; {} unchanged", self.comparison.same);
         }
         let count = |name: &str| {
             let is = |d: &&Difference| d.what.name() == name && d.moved_from.is_none();
@@ -86,7 +86,7 @@ impl DiffReport<'_> {
             .filter(|(n, _)| *n > 0)
             .map(|(n, words)| format!("{n} {words}"))
             .collect();
-        format!("{}; {} as rendered; {}", parts.join(", "), self.comparison.same, self.format_risks())
+        format!("{}; {} unchanged; {}", parts.join(", "), self.comparison.same, self.format_risks())
     }
 
     fn format_risks(&self) -> String {

@@ -98,9 +98,9 @@ impl JsonHttpClient {
                     return response.body_mut().with_config().limit(MAX_RESPONSE_BYTES).read_json().map_err(Into::into);
                 }
                 Ok(response) if matches!(response.status().as_u16(), 429 | 502 | 503 | 504) => {
-                    format!("it answers {}", response.status())
+                    format!("the server answers {}", response.status())
                 }
-                Ok(response) => bail!("it answers {}", response.status()),
+                Ok(response) => bail!("the server answers {}", response.status()),
                 Err(error @ (ureq::Error::ConnectionFailed | ureq::Error::Io(_))) => error.to_string(),
                 Err(error) => return Err(error.into()),
             };
@@ -122,7 +122,7 @@ pub fn push(url: &str, text: &str, options: QueryOptions) -> Result<(), SourceEr
         .map_err(|why| SourceError::new(url, why, "correct that variable"))?;
     match request.header("Content-Type", "text/plain; version=0.0.4").send(text) {
         Ok(response) if response.status().is_success() => Ok(()),
-        Ok(response) => Err(SourceError::new(url, format!("it answers {}", response.status()), hint)),
+        Ok(response) => Err(SourceError::new(url, format!("the server answers {}", response.status()), hint)),
         Err(error) => Err(SourceError::new(url, format!("{error}{}", proxy_note(url)), hint)),
     }
 }

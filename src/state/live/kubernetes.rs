@@ -169,10 +169,12 @@ impl ClusterReader {
                     .to_owned(),
             );
         }
-        dry_runs.unsure.extend(unlisted.summarize("hagen cannot find leftover objects, because it may not list these"));
         dry_runs.unsure.extend(
-            untried.summarize("hagen infers defaults and owners itself, because a dry run of these is not allowed"),
+            unlisted.summarize("hagen cannot find leftover objects, because this login may not list these kinds"),
         );
+        dry_runs.unsure.extend(untried.summarize(
+            "this login may not apply these objects as a dry run, so hagen infers their defaults and owners itself",
+        ));
         problems.extend(hidden.summarize("these could not be read").map(|why| self.permission_error(why)));
         let again =
             "check whether an admission webhook is down; the reason is in brackets; raise `--timeout` to wait longer";
@@ -219,7 +221,7 @@ impl ClusterReader {
                     }
                     problems.push(SourceError::new(
                         &self.source,
-                        format!("the server knows no {kind} of {version}"),
+                        format!("the API server does not serve {kind} in {version}"),
                         "before you apply, install its custom resource definition or upgrade the cluster",
                     ));
                     None

@@ -61,8 +61,13 @@ pub(crate) fn list_namespace(
 
 fn run_to_end<T>(queries: impl Future<Output = T>) -> Result<T, SourceError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime
-        .map_err(|error| SourceError::new("live", error.to_string(), "is the machine out of threads or files?"))?;
+    let runtime = runtime.map_err(|error| {
+        SourceError::new(
+            "live",
+            error.to_string(),
+            "check whether this machine has run out of threads or file descriptors",
+        )
+    })?;
     let result = runtime.block_on(queries);
     // Dropping the runtime would wait for a name lookup that has already timed out.
     runtime.shutdown_background();

@@ -152,7 +152,7 @@ fn read_reply(stream: &mut impl BufRead) -> anyhow::Result<Vec<String>> {
     let (kind, rest) = head.split_at_checked(1).context("its reply is empty")?;
     match kind {
         "+" | ":" => Ok(vec![rest.to_owned()]),
-        "-" => Err(anyhow!("it answers: {}", rest.escape_debug())),
+        "-" => Err(anyhow!("the server answers: {}", rest.escape_debug())),
         "$" => Ok(vec![read_bulk_string(stream, rest)?]),
         "*" => {
             let count = parse_length(rest)?;

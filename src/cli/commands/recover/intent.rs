@@ -30,7 +30,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         }
         (Some(lost), Some(to)) if lost != primary && to != primary => {
             return refuse(
-                format!("{primary} lives and stays primary"),
+                format!("{primary} is not lost, so it stays the primary region"),
                 "leave out --to; move the primary later with --planned",
             );
         }
@@ -65,11 +65,11 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
     let reserve = blueprint.spec.reserve_regions.keys().next();
     let name = args.new.clone().or_else(|| reserve.or(args.lost.as_ref()).cloned().filter(|_| to.is_none()));
     if name.is_none() && !args.planned && (args.balancer.is_some() || !args.with.is_empty()) {
-        return refuse("--balancer and --with are about a new region".to_owned(), "name it with --as");
+        return refuse("--balancer and --with apply only to a new region".to_owned(), "name the new region with --as");
     }
     let lost = args.lost.as_ref().filter(|lost| name.as_ref() != Some(lost)).and_then(|lost| blueprint.region(lost));
     if let Some(zone) = args.zones.iter().find(|zone| lost.is_some_and(|lost| lost.spec.zones.contains(zone))) {
-        return refuse(format!("the zone {zone} lies in the lost region"), "give --zones of the new region");
+        return refuse(format!("the zone {zone} is in the lost region"), "pass the zones of the new region to --zones");
     }
     let zones: Vec<String> =
         args.zones.iter().map(|zone| zone.trim().to_owned()).filter(|zone| !zone.is_empty()).collect();
@@ -81,8 +81,10 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
 /// Checks what no stage will, because such a system has none. Its reserve may take over from all running regions.
 fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Intent>, Failure> {
     if args.balancer.is_some() || !args.with.is_empty() || !args.zones.is_empty() {
-        return Err(Failure::new("providers run this whole system, so its plan has no stage to correct")
-            .hint("leave out --with, --balancer and --zones"));
+        return Err(Failure::new(
+            "providers run this whole system, so its plan renders no files that these flags could correct",
+        )
+        .hint("leave out --with, --balancer and --zones"));
     }
     let is_name = |name: &str| {
         name.starts_with(|c: char| c.is_ascii_lowercase())
@@ -90,7 +92,7 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
     };
     if let Some(name) = args.new.as_ref().filter(|name| !is_name(name)) {
         return Err(Failure::new(format!("`{}` is not the name of a region", name.escape_debug()))
-            .hint("give --as the name that the provider uses"));
+            .hint("pass the provider's name of the region to --as"));
     }
     let reserve = args.to.as_ref().filter(|to| args.new.is_none() && blueprint.spec.reserve_regions.contains_key(*to));
     let lost = args.lost.as_ref().filter(|lost| blueprint.region(lost).is_some());

@@ -50,8 +50,8 @@ fn refusal_reason(args: &Run, root: &Path, saved: &SavedPlan) -> Option<String> 
     }
     let is_forbidden = args.drill && !saved.allows_drills;
     is_forbidden.then(|| {
-        "a drill really stops the primary; set `operations.recovery.allowDrills: true` in an environment that may be \
-         broken"
+        "this blueprint does not allow drills, and a drill really stops the primary; set \
+         `operations.recovery.allowDrills: true` only in an environment that you may break"
             .to_owned()
     })
 }
@@ -84,7 +84,7 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
         }
         let lock = root.join(RUNNING);
         let Some(_lock) = Os.lock(&lock).map_err(|error| Failure::from_io("lock", &lock, &error))? else {
-            return refuse("another hagen runs in this directory; follow it with `status --watch`");
+            return refuse("another hagen is running in this directory; follow it with `status --watch`");
         };
         let Run { phase, drill: is_drill, take_over, wait, .. } = *args;
         let by_git = args.apply.map(|how| how == Apply::Git);
@@ -97,20 +97,20 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
             wait,
             by_git,
         };
-        let hint = "run the same command again when that works; README.md in the plan has the steps by hand";
+        let hint = "fix that and run the same command again, or follow the manual steps in the plan's README.md";
         match run::run(&book, &options, &print).map_err(|why| Failure::new(why).hint(hint))? {
             RecoveryOutcome::Replanned => {}
             RecoveryOutcome::Refused(why) => return refuse(&why),
             RecoveryOutcome::Open => {
-                print("Not done yet. Run the same command again to go on.");
+                print("Not done yet. Run the same command again to continue.");
                 return Ok(ExitStatus::DoesNotPass);
             }
             RecoveryOutcome::Done if args.until.is_some() || phase.is_some() => {
-                print("Done up to there. To go on, run it without --until and --phase.");
+                print("The requested steps are done. To continue, run the same command without --until and --phase.");
                 return Ok(ExitStatus::Ok);
             }
             RecoveryOutcome::Done => {
-                print(&format!("Done. The times: hagen recover report {}", shell_word(&named)));
+                print(&format!("Done. To see how long it took, run: hagen recover report {}", shell_word(&named)));
                 return Ok(ExitStatus::Ok);
             }
         }
@@ -125,16 +125,16 @@ fn identify_keeper(book: &JournalStore<'_>) -> anyhow::Result<()> {
 
 fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
     match refusal {
-        AnswerRefusal::NotSkippable => {
-            Failure::new(format!("{id} is for people, so it cannot be skipped")).hint("use `hagen recover approve`")
-        }
+        AnswerRefusal::NotSkippable => Failure::new(format!("{id} needs a person's approval, so it cannot be skipped"))
+            .hint("use `hagen recover approve`"),
         AnswerRefusal::NothingToApprove => Failure::new(format!("{id} has nothing to approve")).hint(
-            "the step is done when its checks hold; `hagen recover run` asks them, and says if you may overrule one",
+            "the step is done when its checks pass; `hagen recover run` runs them, and shows whether you may overrule \
+             one",
         ),
         AnswerRefusal::NotReached => Failure::new(format!("the run has not reached {id}")).hint("run the plan first"),
         AnswerRefusal::EvidenceChanged => {
             Failure::new(format!("the evidence for {id} has changed, so nothing was approved"))
-                .hint("`hagen recover status` shows it, with the command that approves it")
+                .hint("`hagen recover status` shows the new evidence and the command to approve it")
         }
     }
 }
@@ -145,9 +145,8 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     let step = find_step(&saved.procedure.steps.iter().collect::<Vec<_>>(), &args.step)?;
     let (id, because) = (&step.id, args.because.trim());
     if because.is_empty() || because.len() > MAX_REASON_BYTES {
-        return Err(
-            Failure::new(format!("--because needs 1 to {MAX_REASON_BYTES} bytes")).hint("say in a sentence why")
-        );
+        return Err(Failure::new(format!("--because needs 1 to {MAX_REASON_BYTES} bytes"))
+            .hint("give the reason in one sentence"));
     }
     let book = JournalStore::new(&saved, &paths::normalize(&args.directory));
     let reached = identify_keeper(&book).and_then(|()| book.sync());
@@ -170,9 +169,9 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     book.write(&JournalEntry { checks: answer.checks, ..book.new_entry(&answer.step, event, because) })
         .map_err(Failure::new)?;
     if let Err(why) = reached.and_then(|()| book.sync()) {
-        output.note(&format!("Only this computer knows it so far: {why}"));
+        output.note(&format!("Your answer is recorded only on this computer so far: {why}"));
     }
-    output.note(&format!("{id}: recorded. A run with --wait goes on now; otherwise run the plan again."));
+    output.note(&format!("{id}: recorded. A run with --wait continues now; otherwise run the plan again."));
     Ok(ExitStatus::Ok)
 }
 
@@ -182,7 +181,7 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let (book, lock) = (JournalStore::new(&saved, &paths::normalize(directory)), directory.join(RUNNING));
     // A run that is under way could promote between this look at the journal and the commands that go back.
     let guard = Os.lock(&lock).map_err(|error| Failure::from_io("lock", &lock, &error))?;
-    let busy = |who: &str| Failure::new(format!("the recovery is run by {who}")).hint("stop that run first");
+    let busy = |who: &str| Failure::new(format!("the recovery is being run by {who}")).hint("stop that run first");
     let unreached = |why: anyhow::Error| Failure::new(why).hint("abort again when the surviving region answers");
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
     identify_keeper(&book).map_err(unreached)?;
@@ -191,7 +190,8 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
     if let Err(why) = book.sync() {
-        output.note(&format!("Only this computer knows of the abort, so tell everybody who has this plan: {why}"));
+        output
+            .note(&format!("The abort is recorded only on this computer, so tell everybody who has this plan: {why}"));
     }
     output.note("The attempt has ended. Unless somebody promoted a database by hand, these commands undo what it did:");
     let acted = saved.procedure.steps.iter().filter(|step| {
@@ -223,5 +223,5 @@ pub(crate) fn query_drills(address: &str, saved: &SavedPlan) -> Result<serde_jso
     let call = CommandCall::curl(60, &["--get", "--data-urlencode", &query, "--data", &range, "--url", &url]);
     let answer = JournalStore::new(saved, Path::new(".")).executor.output(&call);
     let answer = answer.and_then(|text| serde_json::from_str(&text).map_err(Into::into));
-    answer.map_err(|why| Failure::new(format!("cannot ask Prometheus: {why}")).hint("check --prometheus"))
+    answer.map_err(|why| Failure::new(format!("cannot query Prometheus: {why}")).hint("check --prometheus"))
 }

@@ -12,8 +12,7 @@ use crate::recover::saved::SavedPlan;
 
 pub(super) fn absent() -> Failure {
     Failure::new("this hagen was built without the feature `live`, so it cannot reach running systems").hint(
-        "use a published binary or `cargo install --path . --features live`; README.md in the plan has the steps by \
-         hand",
+        "use a published binary or `cargo install --path . --features live`; the plan's README.md has the manual steps",
     )
 }
 

@@ -95,8 +95,8 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         let Some(blueprint) = loaded.blueprint.take() else {
             let status = report_invalid(&loaded, output);
             output.print_stderr(&format!(
-                "the stage {} is not valid, so nothing was written; correct the flags, or pass an overlay with \
-                 --with\n",
+                "the blueprint would not be valid in the recovery stage \"{}\", so nothing was written; correct the \
+                 flags, or pass an overlay with --with\n",
                 stage.0.name()
             ));
             return Ok(status);
@@ -166,7 +166,7 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
     if !root.join(PLAN).exists() {
         let mut entries = std::fs::read_dir(root).into_iter().flatten().flatten();
         let has_files = entries.any(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
-        return if has_files { taken("holds files and no plan") } else { Ok(()) };
+        return if has_files { taken("is not empty and holds no plan") } else { Ok(()) };
     }
     let former = directory::read_plan(root).map_err(|failure| failure.hint("name another directory"))?;
     let has_acted = directory::read_journal(root, &former, Some(clock::now_millis()))
@@ -273,7 +273,7 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     let named = root.display().to_string();
     let (steps, people) =
         (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
-    output.note(&format!("{named}: {steps} steps, {people} of them for people; its README.md lists them"));
+    output.note(&format!("{named}: {steps} steps, {people} of them manual; its README.md lists them"));
     if let Some(outage) = procedure.expected_outage() {
         output.note(&format!("expected outage: {}", describe_figure(&outage)));
     }

@@ -105,7 +105,8 @@ fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Resul
     if let Some(why) = stale::changed_part(root, saved) {
         return Ok(vec![ReadyTopic::Plan.judge(CURRENT, CheckResult::No(why))]);
     }
-    let used = store.read_journal().is_final(saved).then(|| "it has been run; make a new one".to_owned());
+    let used =
+        store.read_journal().is_final(saved).then(|| "this plan has already been run; make a new one".to_owned());
     let fault = stale::changed_source(root, saved).or(used);
     let mut results = vec![ReadyTopic::Plan.judge(CURRENT, fault.map_or(CheckResult::Yes, CheckResult::No))];
     results.extend(procedure.missing.iter().map(|gap| ReadyTopic::Plan.note("known to be missing", Some(gap.clone()))));
@@ -168,7 +169,7 @@ fn compare_region(
             uncopied.iter().map(|it| format!("{} in {name}", ItemRef::Postgres(&it.name))).collect();
         stores.retain(|store| names.contains(&store.name));
         for cluster in uncopied.iter().filter(|it| it.is_self_hosted() && it.spec.backup.is_none()) {
-            let seen = CheckResult::No("it would lose all its data; give it `backup` or `crossRegion`".to_owned());
+            let seen = CheckResult::No("it would lose all its data; add `backup` or `crossRegion` to it".to_owned());
             results.push(ReadyTopic::Standby.judge(format!("postgres.{} outlives {name}", cluster.name), seen));
         }
     }
@@ -182,7 +183,7 @@ fn judge_survivor_room(store: &JournalStore<'_>, blueprint: &Blueprint) -> Resul
     let unknown = |why: &str| ReadyTopic::Room.judge("another region has room", CheckResult::Unknown(why.to_owned()));
     let Some(site) = procedure.sites.iter().find(|site| site.part == SiteRole::Primary) else {
         return Ok(match procedure.intent.to {
-            None => Some(unknown("none stands by, so only a drill can tell")),
+            None => Some(unknown("the blueprint has no standby region, so only a drill can show that")),
             Some(_) => blueprint.is_run_by_providers().then(|| unknown("hagen cannot read a provider's quotas")),
         });
     };

@@ -6,12 +6,12 @@ use super::directory::digest_path;
 use crate::cli::paths;
 use crate::recover::saved::SavedPlan;
 
-const ADVICE: &str = "plan again, which keeps what is done";
+const ADVICE: &str = "plan again (finished steps stay finished)";
 
 /// A message on the first directory of the plan that was edited.
 pub(super) fn changed_part(root: &Path, saved: &SavedPlan) -> Option<String> {
     let (part, _) = saved.parts.iter().find(|(name, digest)| digest_path(&root.join(name)) != **digest)?;
-    Some(format!("the plan is stale: {part}/ is not as it was planned; {ADVICE}"))
+    Some(format!("the plan is stale: {part}/ has changed since the plan was made; {ADVICE}"))
 }
 
 /// A message on the first input that has changed. A plan that was copied without its repository has none to compare.

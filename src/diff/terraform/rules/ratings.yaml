@@ -1,31 +1,31 @@
 # The ratings that the tables name: the risk, its reason, and what to do instead of a plain apply.
 new:
   risk: none
-  why: it is new
+  why: the resource is new
 label:
   risk: metadata
-  why: only people and tools read it
+  why: only people and tools read this value
 bookkeeping:
   risk: metadata
-  why: it guides Terraform, and changes nothing that runs
+  why: this setting only guides Terraform, and changes nothing that runs
 declaration:
   risk: metadata
   why: a variable has an effect only where it is used, and is rated there
 inert:
   risk: metadata
-  why: the value counts only at creation
+  why: the value matters only when the resource is created
 inherited:
   risk: metadata
-  why: a copy inherits this value, so only the primary states it
+  why: a copy inherits this value, so only the primary sets it
 in-place:
   risk: reload
-  why: the provider changes it without a restart
+  why: the provider applies the change without a restart
 monitoring:
   risk: reload
   why: only the monitoring changes
 safer:
   risk: reload
-  why: it protects the data at least as well as before
+  why: the new value protects the data at least as well as before
 more-capacity:
   risk: reload
   why: capacity is added without an interruption
@@ -39,10 +39,10 @@ first-readers:
     an existing instance needs `secondary_ip_range = "auto"` for them: set it in an override file
 more-access:
   risk: reload
-  why: it allows all that it allowed before
+  why: everything that was allowed before is still allowed
 by-hand:
   risk: reload
-  why: no rendered file applies this
+  why: no rendered file applies this setting
   how: change it at the provider yourself
 deployment:
   risk: rolling-restart
@@ -82,11 +82,11 @@ rds-major-upgrade:
     set its version variable in every region; check the copies in other regions afterwards
 unreachable:
   risk: outage
-  why: clients that depend on it fail
+  why: clients that depend on this resource fail
   how: move them elsewhere first
 connection:
   risk: outage
-  why: clients with the former connection settings fail
+  why: clients with the previous connection settings fail
   how: change the clients at the same time
 less-access:
   risk: outage
@@ -97,17 +97,17 @@ no-failover:
   why: a failure would no longer lead to a failover
 instance-deleted:
   risk: outage
-  why: its clients are cut off, and the cluster has one instance less to fail over to
+  why: its clients are cut off, and the cluster has one instance fewer to fail over to
 not-applied:
   risk: outage
   why: Terraform ignores this change, so the store would no longer match the other rendered files
-  how: make the change at the provider first, or keep the former value
+  how: make the change at the provider first, or keep the previous value
 replaced:
   risk: recreate
-  why: it cannot be changed in place, so Terraform deletes it and creates it anew
+  why: the resource cannot be changed in place, so Terraform deletes and recreates it
 other-project:
   risk: recreate
-  why: it names another project or team, which has none of the deployments
+  why: the new value names another project or team, which has none of the deployments
   how: move the project at the provider first, and import it into an empty state
 downgrade:
   risk: recreate
@@ -122,20 +122,20 @@ other-storage:
   why: the data must move to another kind of storage
 store-deleted:
   risk: data-loss
-  why: deleting it destroys its data
+  why: deleting this store destroys its data
   how: move the data first; to keep it without Terraform, take it out of the state with `terraform state rm`
 store-replaced:
   risk: data-loss
-  why: it cannot be changed in place, so an empty one would replace it
-  how: keep the former value, or create a second store and move the data
+  why: the store cannot be changed in place, so an empty one would replace it
+  how: keep the previous value, or create a second store and move the data
 store-renamed:
   risk: data-loss
-  why: Terraform keeps the former store, but alerts and failover commands would name one that does not exist
-  how: write the former identifier as `instance.id`, or under `instance.ids` for one region
+  why: Terraform keeps the previous store, but alerts and failover commands would name one that does not exist
+  how: write the previous identifier as `instance.id`, or under `instance.ids` for one region
 other-store:
   risk: data-loss
-  why: it names another database or account, which lacks the data
-  how: keep the former value, or move the data first
+  why: the new value names another database or account, which lacks the data
+  how: keep the previous value, or move the data first
 store-left:
   risk: data-loss
   why: the blueprint no longer has this store here, or no longer protects it, so no recovery can rely on its data
@@ -143,10 +143,10 @@ store-left:
 guard-removed:
   risk: data-loss
   why: the store leaves this root module, so Terraform refuses to plan
-  how: save its data; then `terraform state rm` with the address of this guard lets the store go
+  how: save its data; then `terraform state rm` with the address of this guard lifts the protection
 module-deleted:
   risk: data-loss
-  why: Terraform destroys all that it holds, which may include clusters and volumes
+  why: Terraform destroys everything in this module, which may include clusters and volumes
   how: move the data first; to keep it without Terraform, take it out of the state with `terraform state rm`
 key-lost:
   risk: data-loss
@@ -160,10 +160,10 @@ demotion:
 shorter:
   risk: data-loss
   why: backups or versions are kept for a shorter time, so the oldest are lost
-  how: copy what you still need first, or keep the former retention
+  how: copy what you still need first, or keep the previous retention
 rarer:
   risk: data-loss
-  why: backups are rarer, and a restore loses all writes since the last one
+  why: backups become less frequent, and a restore loses all writes since the last one
 backups-restarted:
   risk: data-loss
   why: Terraform stops the replication of the backups and starts another, which protects nothing until it has caught up
@@ -171,10 +171,10 @@ backups-restarted:
 copy-lost:
   risk: data-loss
   why: a backup or a copy is no longer kept where it was
-  how: set up its successor first, and keep the former one until that is complete
+  how: set up its successor first, and keep the previous one until that is complete
 last-standby:
   risk: data-loss
-  why: the last standby goes, so only one node holds the latest writes
+  why: the last standby is removed, so only one node holds the latest writes
 unprotected:
   risk: data-loss
   why: a protection against the loss of data is lowered

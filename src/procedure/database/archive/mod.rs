@@ -133,8 +133,8 @@ impl<'a> SiteArchives<'a> {
             ],
             None => [
                 PROBE_PGBACKREST,
-                "if patronictl show-config | grep -qF /in/%f; then echo \"A failover left one out. Run: patronictl \
-                 edit-config --pg restore_command=null\"; else echo asked; fi",
+                "if patronictl show-config | grep -qF /in/%f; then echo \"An earlier failover switched an archive \
+                 off. Run: patronictl edit-config --pg restore_command=null\"; else echo asked; fi",
             ],
         };
         let description = format!("{} can read its WAL archives", self.database.title());

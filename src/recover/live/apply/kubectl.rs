@@ -114,7 +114,7 @@ pub(super) fn run_all(calls: &[CommandCall]) -> (NamedObjects, Option<anyhow::Er
         }
         for answer in serde_json::Deserializer::from_str(&text).into_iter::<Value>() {
             let Ok(answer) = answer else {
-                failure.get_or_insert(anyhow!("the answer of kubectl is not JSON"));
+                failure.get_or_insert(anyhow!("kubectl did not print JSON"));
                 break;
             };
             let listed = answer.get("items").map_or(std::slice::from_ref(&answer), items);

@@ -82,12 +82,15 @@ impl<'a> StageApply<'a> {
         let warning = |change: &ObjectChange| match (self.live.get(&change.name), &change.name) {
             (Some(live), name) => {
                 let paths = Vec::from_iter(change.merge_into(live).1).join(", ");
-                (!paths.is_empty()).then(|| format!("{name}: the stage replaces your own value of {paths}"))
+                (!paths.is_empty())
+                    .then(|| format!("{name}: the recovery overwrites the value that you set for {paths}"))
             }
             // A finished Job may have been cleaned up.
             (None, _) if change.old.is_null() || change.new["kind"] == "Job" => None,
-            (None, name) if change.is_substantial() => Some(format!("{name} is missing, and the stage creates it")),
-            (None, name) => Some(format!("{name} is missing and stays so; if you need it, apply it yourself")),
+            (None, name) if change.is_substantial() => Some(format!("{name} is missing, and the recovery creates it")),
+            (None, name) => Some(format!(
+                "{name} is missing, and the recovery does not create it; if you need it, apply it yourself"
+            )),
         };
         let mut all = self.changes.iter().filter_map(warning);
         let mut shown: Vec<String> = all.by_ref().take(WARNINGS).collect();
@@ -98,7 +101,11 @@ impl<'a> StageApply<'a> {
     fn refuse_later_epochs(&self) -> anyhow::Result<()> {
         for (change, live) in self.existing() {
             if let Some((has, gets)) = epoch_of(live).zip(epoch_of(&change.new)).filter(|(has, gets)| has > gets) {
-                bail!("{} is at epoch {has}, so a stage of epoch {gets} is stale", change.name);
+                bail!(
+                    "these files are out of date: they have epoch {gets}, but a later recovery step has brought {} to \
+                     epoch {has}",
+                    change.name
+                );
             }
         }
         Ok(())

@@ -170,7 +170,11 @@ fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Op
         return None;
     }
     history.wrote = history.wrote.max(standby.last_commit().map(|time| time.min(at)));
-    Some(format!("{} replayed a commit of {}Z, after hagen began to look", copy.region, format_timestamp(committed)))
+    Some(format!(
+        "{} replayed a commit from {}Z, which is after hagen's first check",
+        copy.region,
+        format_timestamp(committed)
+    ))
 }
 
 /// Notes whether a standby streams. Returns whether that stream cannot be the remains of a dead one.
@@ -191,5 +195,6 @@ fn add_samples(history: &mut DatabaseHistory, look: &DatabaseLook<'_>, first: u6
     let written = look.written?;
     let (_, asked) = history.written.replace((written, at)).filter(|(earlier, _)| written > *earlier)?;
     history.advanced = Some(at);
-    (asked > first + SAMPLE_DELAY).then(|| "the global Prometheus sees its WAL position rise".to_owned())
+    (asked > first + SAMPLE_DELAY)
+        .then(|| "the global Prometheus shows that the old primary's WAL position still rises".to_owned())
 }

@@ -194,7 +194,7 @@ impl Evidence<'_> {
         match look.old {
             // The same question again would get the same answer again.
             OldState::Unreachable | OldState::Unknown(_) if stated.is_some_and(|(at, it)| it.has_written_since(at)) => {
-                with_state(OldState::Unknown("it HAS WRITTEN since the approval, so that fence does not hold".into()))
+                with_state(OldState::Unknown("it HAS WRITTEN since the approval, so it is not fenced".into()))
             }
             _ => objection,
         }
@@ -227,7 +227,9 @@ impl Evidence<'_> {
     /// What hagen cannot stop, a person must have fenced after the last new sign of life.
     fn against_manual_fence(&self) -> Option<Objection> {
         let seen = self.observed.sightings.iter().filter(|_| !self.is_drill).map(|sighting| sighting.at).max()?;
-        let state = OldState::Unknown("the region was alive, and hagen can stop only PostgreSQL in pods".to_owned());
+        let state = OldState::Unknown(
+            "the region has shown signs of life, and hagen can stop only PostgreSQL that runs in pods".to_owned(),
+        );
         let objection = Objection::Unfenced { copy: format!("every old primary in {}", self.lost), state };
         (self.approval_time(&objection).max(self.fenced_by_hand) < Some(seen)).then_some(objection)
     }
@@ -243,7 +245,7 @@ fn missing_copy(look: &DatabaseLook<'_>, copy: &CopyLook<'_>) -> Option<Objectio
     if copy.writes() || is_standby && copy.follows(&look.database.old_host) {
         return None;
     }
-    let lacking = if is_standby { "no standby leader answers" } else { "no member that writes answers" };
+    let lacking = if is_standby { "no standby leader answers" } else { "no primary answers" };
     let (name, why) = (title(look, copy.region), copy.failure.clone().unwrap_or_else(|| lacking.to_owned()));
     Some(match copy.is_successor {
         true => Objection::NoSuccessor { copy: name, why },

@@ -143,10 +143,10 @@ impl Objection {
             Self::Behind { copy, millis, bytes } => {
                 let time = millis.map_or_else(
                     || "the time of its last commit is unknown".to_owned(),
-                    |lag| format!("it may lack the writes of {}", format_millis(lag)),
+                    |lag| format!("it may lack the last {} of writes", format_millis(lag)),
                 );
                 let size = bytes.map_or_else(
-                    || "an idle database looks the same".to_owned(),
+                    || "hagen cannot tell this from an idle database".to_owned(),
                     |bytes| format!("{bytes} bytes of WAL have not arrived"),
                 );
                 (format!("{copy} is within its RPO"), format!("{time}; {size}"))
@@ -157,7 +157,9 @@ impl Objection {
             }
             Self::Unfenced { copy, state } => {
                 let seen = match state {
-                    OldState::Unreachable => "the region was alive, and hagen cannot reach the database to stop it",
+                    OldState::Unreachable => {
+                        "the region has shown signs of life, and hagen cannot reach the database to stop it"
+                    }
                     OldState::Unknown(why) => why,
                     OldState::Stopped => "it has no pods",
                     OldState::Runs => "it still has pods",
@@ -173,14 +175,24 @@ impl Objection {
     pub(crate) fn advice(&self) -> String {
         match self {
             Self::Alive(_) => {
-                "The region has shown life. If only a link is down, do not fail over. If the region is healthy, a \
-                 planned move loses nothing. If you give it up all the same, its databases must be fenced first."
+                "The region has shown signs of life. If only a link is down, do not fail over. If the region is \
+                 healthy, a planned move loses nothing. If you give it up anyway, its databases must be fenced first."
             }
-            Self::Blind { .. } => "A witness that cannot be asked is not silent. Repair your way to it, and run again.",
-            Self::Unsettled(_) => "Run again to wait longer. If you approve, the region counts as alive.",
-            Self::Early { .. } => "Something broke the silence. Run again to wait longer.",
+            Self::Blind { .. } => {
+                "hagen could not run this check, so it cannot tell whether the region is down. Fix your access \
+                 (network, proxy or login), and run again."
+            }
+            Self::Unsettled(_) => {
+                "Run again to wait longer. If you approve instead, hagen treats the region as alive, and its databases \
+                 must be fenced."
+            }
+            Self::Early { .. } => {
+                "The region has not been silent for long enough without a break. Run again to wait longer."
+            }
             Self::NoSuccessor { .. } => "Repair that database, and run again. Until then hagen stops no primary.",
-            Self::Rival { .. } => "Find out who promoted it, and go on with their plan. This one must not go on.",
+            Self::Rival { .. } => {
+                "Find out who promoted that database, and continue with their plan. Do not continue this one."
+            }
             Self::Behind { .. } => "A promotion loses those writes. Waiting for the region loses nothing.",
             Self::Paused { .. } => {
                 "Follow the runbook of PostgresReplayPaused. A promotion replays all the WAL that was held back."
@@ -189,8 +201,8 @@ impl Objection {
                 return format!("To keep those writes, abort before any promotion, and plan with --to {by}.");
             }
             Self::Unfenced { .. } if self.claim().is_some() => {
-                "Power it off or cut it off from its clients, at the provider. Approve only when that is done: your \
-                 approval states that you have fenced it."
+                "At the provider, power the database off or cut it off from its clients. Approve only when that is \
+                 done: your approval states that you have fenced it."
             }
             Self::Unfenced { .. } | Self::Draining { .. } => {
                 "Run again, so that hagen tries the fence again. If that fails, power the old primary off first."

@@ -7,7 +7,11 @@ use crate::procedure::intent::Intent;
 use crate::recover::live::executor::CheckResult;
 
 pub(crate) fn judge_stores(blueprint: &Blueprint, intent: &Intent) -> Vec<ReadyResult> {
-    let unasked = || CheckResult::Unknown("hagen cannot ask a declared store; check it with its own tools".to_owned());
+    let unasked = || {
+        CheckResult::Unknown(
+            "hagen cannot query a store that is declared under `stores`; check it with its own tools".to_owned(),
+        )
+    };
     let judge = |change: &StoreMove<'_>| {
         let (item, StoreMove { from, to, .. }) = (change.item(), change);
         Some(match &change.method {

@@ -84,7 +84,7 @@ impl Readiness<'_> {
             }
         };
         let single = |value: u64| vec![(String::new(), value)];
-        add_gauge("hagen_recover_ready", "1 if everything was judged and holds.", single(self.is_ready().into()));
+        add_gauge("hagen_recover_ready", "1 if every check could be run and passed.", single(self.is_ready().into()));
         let topics: BTreeSet<ReadyTopic> = self.results.iter().map(|result| result.topic).collect();
         let counts = topics.into_iter().flat_map(|topic| {
             [ReadyState::Ok, ReadyState::Unknown, ReadyState::Problem].map(|state| {
@@ -93,7 +93,11 @@ impl Readiness<'_> {
             })
         });
         add_gauge("hagen_recover_ready_results", "The results by topic and state.", counts.collect());
-        add_gauge("hagen_recover_ready_last_run_timestamp_seconds", "When hagen asked.", single(self.asked_at));
+        add_gauge(
+            "hagen_recover_ready_last_run_timestamp_seconds",
+            "When hagen ran the checks.",
+            single(self.asked_at),
+        );
         text
     }
 }

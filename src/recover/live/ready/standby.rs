@@ -14,7 +14,7 @@ use crate::recover::live::executor::{CheckResult, CommandExecutor};
 const CATCH_UP: u64 = 3;
 /// AWS publishes once a minute, and several minutes late.
 const METRIC_WINDOW_MILLIS: u64 = 600_000;
-const NO_RPO: &str = "write objectives.rpo to say how much is too much";
+const NO_RPO: &str = "set objectives.rpo, so that hagen can judge that lag";
 
 pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -> ReadyResult {
     let within = copy.rpo.map(|rpo| format!(" within its RPO of {rpo}")).unwrap_or_default();
@@ -24,7 +24,7 @@ pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -
 
 fn ask_members(executor: &CommandExecutor, call: &CommandCall) -> anyhow::Result<Vec<MemberStatus>> {
     let members = parse_members(&executor.output(call)?);
-    ensure!(!members.is_empty(), "no member gave its status");
+    ensure!(!members.is_empty(), "no member reported its status");
     Ok(members)
 }
 
@@ -77,7 +77,10 @@ fn find_leader<'a>(
         return Err("a member TAKES WRITES, so there are two primaries".to_owned());
     }
     if let Some(stranger) = members.iter().find(|member| member.system != primary.system) {
-        return Err(format!("it holds ANOTHER DATABASE: system {} instead of {}", stranger.system, primary.system));
+        return Err(format!(
+            "it holds ANOTHER DATABASE: its system identifier is {} instead of {}",
+            stranger.system, primary.system
+        ));
     }
     members.iter().find(|member| member.source.as_ref() == Some(&probe.upstream)).ok_or_else(|| {
         let behind = primary.position.saturating_sub(members.iter().map(|it| it.position).max().unwrap_or(0));
@@ -93,9 +96,10 @@ fn find_leader<'a>(
 pub(crate) fn judge_silence(executor: &CommandExecutor, probe: &StandbyProbe) -> CheckResult {
     match ask_members(executor, &probe.standby) {
         Err(why) => CheckResult::Unknown(why.to_string()),
-        Ok(members) if members.iter().any(|member| member.source.as_ref() == Some(&probe.upstream)) => {
-            CheckResult::No("it sends WAL, but its API server cannot be reached, so it cannot be fenced".to_owned())
-        }
+        Ok(members) if members.iter().any(|member| member.source.as_ref() == Some(&probe.upstream)) => CheckResult::No(
+            "the old primary still sends WAL, but its API server cannot be reached, so hagen cannot fence it"
+                .to_owned(),
+        ),
         Ok(_) => CheckResult::Yes,
     }
 }
@@ -110,17 +114,20 @@ pub(crate) fn judge_metric(
         .map(|(edge, at)| format!("--{edge}-time={}Z", clock::format_timestamp(at).replace(' ', "T")));
     let answer = executor.output(&metric.query.clone().with_args(&period))?;
     let Some(value) = answer.parse::<f64>().ok().filter(|value| value.is_finite()) else {
-        return Ok(CheckResult::Unknown("CloudWatch has no lag of the last 10 minutes; check `instance`".to_owned()));
+        return Ok(CheckResult::Unknown(
+            "CloudWatch has no lag data for the last 10 minutes; check the store's `instance` in the blueprint"
+                .to_owned(),
+        ));
     };
     let lag = Duration::from_millis((value * 1000.0 / metric.units_per_second as f64) as u64);
     let seen = format!("CloudWatch reports a lag of {lag}");
     Ok(match rpo {
-        _ if value < 0.0 => CheckResult::No("AWS reports that it does not replicate".to_owned()),
+        _ if value < 0.0 => CheckResult::No("AWS reports that this copy does not replicate".to_owned()),
         None => CheckResult::Unknown(format!("{seen}; {NO_RPO}")),
         Some(rpo) if lag <= rpo => CheckResult::Yes,
-        Some(_) if metric.idle.is_some_and(|idle| lag <= idle) => {
-            CheckResult::Unknown(format!("{seen}, as it does for an idle primary; commit something every minute"))
-        }
+        Some(_) if metric.idle.is_some_and(|idle| lag <= idle) => CheckResult::Unknown(format!(
+            "{seen}, which an idle primary can also cause; commit something every minute, so that hagen can tell"
+        )),
         Some(_) => CheckResult::No(seen),
     })
 }

@@ -20,7 +20,9 @@ const PROGRAMS: [&str; 5] = ["aws", "bash", "curl", "gcloud", "git"];
 pub(crate) fn judge_tools(executor: &CommandExecutor, saved: &SavedPlan, steps: &[&RecoveryStep]) -> Vec<ReadyResult> {
     let same = match saved.hagen == VERSION {
         true => CheckResult::Yes,
-        false => CheckResult::No(format!("hagen {} made it; plan again, so that it has all guards", saved.hagen)),
+        false => {
+            CheckResult::No(format!("hagen {} made it; plan again to get this version's safety checks", saved.hagen))
+        }
     };
     let mut results = vec![ReadyTopic::Tools.judge(format!("the plan was made by this hagen, {VERSION}"), same)];
     for site in saved.procedure.sites.iter().filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living)) {

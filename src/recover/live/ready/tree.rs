@@ -22,7 +22,7 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
         match difference.what {
             ChangeKind::Missing => faults.push(CheckResult::No(format!("{name} is missing; apply the tree"))),
             ChangeKind::Changed | ChangeKind::Foreign(_) if difference.exceeds(max) => {
-                let how = format!("`hagen diff --live --region {region}` shows how");
+                let how = format!("`hagen diff --live --region {region}` shows the difference");
                 faults.push(match difference.is_rated() {
                     true => CheckResult::No(format!("{name} differs ({}); {how}", difference.risk().name())),
                     false => CheckResult::Unknown(format!("{name} differs in a way that is not rated; {how}")),
@@ -34,7 +34,8 @@ pub(crate) fn judge_tree(region: &str, comparison: &Comparison, unread: &[String
     if faults.is_empty() {
         faults.push(CheckResult::Yes);
     }
-    let note = ReadyTopic::Tree.note(format!("these differences in {region} do not count"), Some(mild.join(", ")));
+    let note = ReadyTopic::Tree
+        .note(format!("these differences in {region} do not affect the verdict"), Some(mild.join(", ")));
     let results = faults.into_iter().map(|seen| ReadyTopic::Tree.judge(&subject, seen));
     let unseen = comparison.unknown.iter().map(|gap| ReadyTopic::Tree.note(region, Some(gap.clone())));
     results.chain(unseen).chain((!mild.is_empty()).then_some(note)).collect()
@@ -51,7 +52,7 @@ pub(crate) fn judge_store(store: &StoreReadiness, copies: &[CopyProbe]) -> Optio
     match copies.iter().find(|copy| copy.name == store.name).map(|copy| (copy, &copy.source)) {
         Some((copy, LagSource::Alerts)) => Some(match (health, store.is_copy_watched) {
             (CheckResult::Yes, true) => ReadyResult {
-                detail: Some("by the thresholds of its alerts, which are silent".to_owned()),
+                detail: Some("judged by its alerts, none of which is firing".to_owned()),
                 ..copy_result(copy, Ok(CheckResult::Yes))
             },
             (CheckResult::Yes, false) => {
@@ -63,7 +64,7 @@ pub(crate) fn judge_store(store: &StoreReadiness, copies: &[CopyProbe]) -> Optio
         // The provider itself was asked.
         Some((_, LagSource::CloudWatch(_))) if !store.is_shown => None,
         Some((_, LagSource::CloudWatch(_) | LagSource::Members(_))) | None => {
-            Some(ReadyTopic::Tree.judge(format!("{} could take a failure", store.name), health))
+            Some(ReadyTopic::Tree.judge(format!("{} could survive a failure", store.name), health))
         }
     }
 }

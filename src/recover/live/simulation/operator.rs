@@ -24,8 +24,8 @@ const HUNG: u64 = 3600;
 const APPROVE: &str = "hagen recover approve dr ";
 /// The words by which a person knows what an approval means.
 const WARNINGS: [(&str, Consent); 4] = [
-    ("has shown life", Consent::GiveUpLivingRegion),
-    ("counts as alive", Consent::GiveUpLivingRegion),
+    ("The region has shown signs of life.", Consent::GiveUpLivingRegion),
+    ("treats the region as alive", Consent::GiveUpLivingRegion),
     ("loses those writes", Consent::LoseWrites),
     ("you have fenced it", Consent::FencedByHand),
 ];
@@ -159,7 +159,7 @@ impl SimulatedOperator<'_> {
                 self.approve(offer);
                 self.simulation.scheduler.wait(pause / 8);
                 continue;
-            } else if last.contains("is run by") {
+            } else if last.contains("is being run by") {
                 self.count("refused by a lease");
                 // The other person's run is bounded too.
                 calm_runs -= u32::from(is_calm && !self.is_alone);

@@ -95,7 +95,10 @@ impl Stepper<'_> {
                 return Ok(());
             }
         }
-        Err(Halt::Objected("the witnesses keep changing their answers; run again".to_owned(), Vec::new()))
+        Err(Halt::Objected(
+            "the checks of the lost region keep changing their results; run again".to_owned(),
+            Vec::new(),
+        ))
     }
 
     pub(super) fn run_actions(&self, step: &RecoveryStep) -> Result<(), Halt> {

@@ -243,7 +243,7 @@ impl<'a> Stepper<'a> {
             let copied = self.book.saved.procedure.databases.iter().filter(|database| !database.standbys.is_empty());
             if let Some(delay) = copied.filter_map(|it| it.archive_delay).max().filter(|delay| *delay >= step.hold) {
                 let text = format!(
-                    "A living primary may archive only every {}, so this silence can miss its commits. Raise \
+                    "A running primary may archive WAL only every {}, so this wait can miss its commits. Raise \
                      operations.recovery.witness above that.",
                     format_millis(delay * 1000)
                 );
@@ -252,7 +252,11 @@ impl<'a> Stepper<'a> {
         }
         self.guard_step(step)?;
         let is_overruled = self.lock_state().vigil.observed.as_ref().is_some_and(|it| it.silent_since.is_none());
-        let title = if is_overruled { "The region is given up although it was not silent" } else { &step.title };
+        let title = if is_overruled {
+            "The region is given up although it was not confirmed to be silent"
+        } else {
+            &step.title
+        };
         self.finish_step(&RecoveryStep { title: title.to_owned(), ..step.clone() }, JournalEvent::Done)
     }
 

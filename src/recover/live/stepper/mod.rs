@@ -189,7 +189,7 @@ impl<'a> Stepper<'a> {
         }
         let is_next = step.approval && event == JournalEvent::Waits;
         if is_next || !checks.is_empty() {
-            let why = if is_next { "Next" } else { "To go on although this does not hold" };
+            let why = if is_next { "Next" } else { "To overrule this and continue" };
             lines.push(format!("{why}: {}", approve_command(self.display_path, step, checks)));
         }
         self.print_status(step, word, &lines.join("\n"));
@@ -217,7 +217,7 @@ impl<'a> Stepper<'a> {
         let journal = self.book.read_journal();
         if !journal.has_event("", JournalEvent::Started) {
             return Err(Halt::Refused(
-                "this attempt was aborted or has been idle for too long; run again to begin anew".to_owned(),
+                "this attempt was aborted or has been idle for too long; run again to start over".to_owned(),
             ));
         }
         let was_done = journal.completion_entry(&step.id).is_some();
@@ -404,7 +404,11 @@ impl<'a> Stepper<'a> {
                 let first = held.map_or_else(
                     || faults.text(),
                     |held| {
-                        format!("it has held for {} of {}", format_millis(held * 1000), format_millis(step.hold * 1000))
+                        format!(
+                            "the checks have passed for {} of the required {}",
+                            format_millis(held * 1000),
+                            format_millis(step.hold * 1000)
+                        )
                     },
                 );
                 let text = [vec![first], self.book.executor.progress_lines(&step.progress)].concat().join("\n");

@@ -27,7 +27,7 @@ def before_the_night(me):
     each = "{range .items[*]}{.kind}/{.metadata.name}={.metadata.resourceVersion} {end}"
     versions = lambda: me.west.kubectl("get", "configmaps,leases,cronjobs,networkpolicies", f"--output=jsonpath={each}").split()
     before = versions()
-    me.run("--dry-run", 0, "the API server would accept the stage")
+    me.run("--dry-run", 0, "the API server would accept the changes of this step")
     expect(before and versions() == before and not me.journal(), "a dry run changes nothing", (before, versions(), me.journal()))
 
     config = json.loads((me.lab.scratch / "kubeconfig").read_text())
@@ -84,7 +84,7 @@ def two_people(me):
     """The second one has a copy of the plan without the journal, on another laptop."""
     first = me.start("exec hagen recover run dr --wait")
     wait("the first person waits for a decision", PATIENCE, lambda: me.has("git.merge", "waits"))
-    me.type("cp -r dr laptop; rm laptop/journal.jsonl; USER=second hagen recover run laptop", 1, "the recovery is run by lab@")
+    me.type("cp -r dr laptop; rm laptop/journal.jsonl; USER=second hagen recover run laptop", 1, "the recovery is being run by lab@")
     me.type("USER=second hagen recover status laptop", 1, "run by lab@")
     # The old primary may start before the fence holds. south must join all the same.
     me.east.power_on()

@@ -26,7 +26,7 @@ def move(me, old, new, directory, by_hand=()):
     since, volumes = time.monotonic(), lambda: old.kubectl("get", "pvc", "--output=jsonpath={.items[*].metadata.uid}")
     before = volumes()
     me.plan(f"--planned --to {new.name}", directory)
-    me.run("--dry-run", 0, "the API server would accept the stage")
+    me.run("--dry-run", 0, "the API server would accept the changes of this step")
     me.run(says=f"approve {directory} decide.move")
     me.approve("decide.move", confirm=new.name)
     if by_hand:
