@@ -50,7 +50,7 @@ constants! {
         "the backup plugin and the operator return, if their node was lost too", "F-CN-125",
         "both with tolerationSeconds 10";
     OPERATOR_LEASE = "operator-lease", Time::new(1_000, 15_000, 17_000), Vendor, Machine,
-        "the old primary's lease ends", "F-CN-127", "CloudNativePG 1.30";
+        "the old primary's lease expires", "F-CN-127", "CloudNativePG 1.30";
     OPERATOR_PROMOTE = "operator-promote", Time::new(1_000, 3_000, 5_000), Measured, Machine,
         "a standby is promoted", "F-CN-125", "CloudNativePG 1.30, no replay backlog";
     OPERATOR_STANDBY = "operator-standby", Time::new(0, 6_000, 15_000), Measured, Machine,
@@ -58,7 +58,7 @@ constants! {
     OPERATOR_POOL = "operator-pool", Time::new(0, 3_000, 6_000), Measured, Machine,
         "the pool reaches the new primary", "F-CN-125", "CloudNativePG 1.30, with the pool that hagen renders";
     OPERATOR_LAG = "operator-lag", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "the promoted standby may lag, and the operator has no limit for that", "F-CN-122", "CloudNativePG 1.30";
+        "the promoted standby may lag, and the operator does not limit the lag", "F-CN-122", "CloudNativePG 1.30";
     REPMGR_TAKEOVER = "repmgr-takeover", Time::new(1_000, 30_000, 120_000), Guess, Machine,
         "repmgr promotes a standby, and the proxy finds it", "X-MS-210", "";
     ENDPOINT_UPDATE = "endpoint-update", Time::new(0, 500, 1_000), Guess, Machine,
@@ -81,9 +81,9 @@ constants! {
     REDIS_CLIENT_TIMEOUT = "redis-client-timeout", Time::new(0, 0, CLIENT_TIMEOUT), Guess, Machine,
         "a request to the lost primary times out", "X-RD-2", "clients of Redis Cluster with a timeout of 2 s";
     REDIS_REFRESH = "redis-refresh", Time::new(0, 100, CLIENT_REFRESH), Guess, Machine,
-        "clients learn the new primary", "X-RD-2", "clients that ask again after an error";
+        "clients learn the new primary", "X-RD-2", "clients that look up the primary again after an error";
     REDIS_LAG = "redis-lag", Time::open_ended(Bound::Unbounded), Guess, Machine,
-        "a replica may lag by any time", "X-RD-4", "";
+        "a replica may lag by any amount", "X-RD-4", "";
     REDIS_SNAPSHOT = "redis-snapshot", Time::new(1_000, 10_000, 60_000), Guess, Machine,
         "a snapshot is written and uploaded", "X-PG-2", "";
     REDIS_RESTORE = "redis-restore", Time::new(60_000, 180_000, 600_000), Guess, People,
@@ -103,14 +103,14 @@ constants! {
     BUCKET_COPY = "bucket-copy", Time::open_ended(Bound::Unknown), Guess, Machine,
         "the job copies the new objects", "X-PG-2", "";
     BUCKET_RESTORE = "bucket-restore", Time::open_ended(Bound::Unknown), Guess, People,
-        "people bring the objects back", "X-HU-2; it grows with their number", "";
+        "people restore the objects", "X-HU-2; it grows with the number of objects", "";
     BUCKET_SWITCH = "bucket-switch", Time::open_ended(Bound::Unknown), Guess, People,
-        "people roll the services out with the replica's name", "X-HU-2", "";
+        "people redeploy the services with the replica's name", "X-HU-2", "";
     DNS_TTL = "dns-ttl", Time::new(0, 30_000, 60_000), Vendor, Machine,
-        "resolvers forget the old answer", "F-DN-08; clients that ignore the TTL are not counted",
+        "the old answer expires in DNS caches", "F-DN-08; clients that ignore the TTL are not counted",
         "Route 53 aliases to load balancers";
     DNS_CHANGE = "dns-change", Time::new(60_000, 180_000, 360_000), Guess, People,
-        "people change the records, and Route 53 spreads them", "X-DN-3", "";
+        "people change the records, and Route 53 propagates them", "X-DN-3", "";
     PAGE_DELIVERY = "page-delivery", Time::new(0, 5_000, 30_000), Guess, Machine,
         "the page reaches a phone", "X-PR-1", "";
     NOTICE = "notice", Time::open_ended(Bound::Unknown), Guess, People,
@@ -124,27 +124,27 @@ constants! {
     CERTIFICATE_RENEWAL = "certificate-renewal", Time::new(120_000, 600_000, 1_800_000), Guess, People,
         "people get a new certificate and load it", "X-HU-2", "";
     REPAIR = "repair", Time::open_ended(Bound::Unbounded), Guess, People,
-        "people bring back what was lost", "X-HU-2", "";
+        "people repair or replace what was lost", "X-HU-2", "";
     PROVIDER_REPAIR = "provider-repair", Time::open_ended(Bound::Unbounded), Guess, Machine,
         "the provider ends its outage", "R-TG-11", "";
     PROVIDER_REPLACEMENT = "provider-replacement", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "the provider replaces an instance that has no standby", "only they can state it", "";
+        "the provider replaces an instance that has no standby", "no default: ask the provider, or measure it", "";
     PROVIDER_FAILOVER = "provider-failover", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "the provider or operator fails over", "only they can state it", "";
+        "the provider or operator fails over", "no default: ask the provider, or measure it", "";
     PROVIDER_LOSS = "provider-loss", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "the failover of the provider or operator loses writes", "only they can state it", "";
+        "the failover of the provider or operator loses writes", "no default: ask the provider, or measure it", "";
     PROVIDER_RESTORE = "provider-restore", Time::open_ended(Bound::Unknown), Guess, Machine,
         "the provider or operator restores the data", "X-PG-4", "";
     PROVIDER_BACKUP_AGE = "provider-backup-age", Time::open_ended(Bound::Unknown), Guess, Machine,
         "the provider's newest backup lacks the latest writes", "X-PG-2", "";
     CLOUD_RUN_INSTANCE = "cloud-run-instance", Time::new(0, 1_000, 10_000), Guess, Machine,
-        "Cloud Run stops sending to the lost instance", "X-MS-150", "";
+        "Cloud Run stops sending requests to the lost instance", "X-MS-150", "";
     CLOUD_RUN_ZONE = "cloud-run-zone", Time::new(0, 30_000, 120_000), Guess, Machine,
-        "Cloud Run leaves the lost zone", "X-MS-150", "";
+        "Cloud Run moves traffic out of the lost zone", "X-MS-150", "";
     CLOUD_RUN_TRAFFIC = "cloud-run-traffic", Time::new(5_000, 20_000, 60_000), Guess, Machine,
         "Cloud Run moves the traffic to another revision", "X-MS-150", "";
     SERVICE_HEALTH = "service-health", Time::new(0, 30_000, 120_000), Guess, Machine,
-        "the global load balancer leaves the unhealthy region", "F-MS-06, X-MS-150", "";
+        "the global load balancer stops routing to the unhealthy region", "F-MS-06, X-MS-150", "";
     BALANCER_CHANGE = "balancer-change", Time::new(60_000, 150_000, 300_000), Guess, People,
         "people change the backends, and Google's proxies follow", "X-MS-150", "";
     REGION_APPLY = "region-apply", Time::new(60_000, 150_000, 300_000), Guess, People,
@@ -164,15 +164,15 @@ constants! {
     ACCOUNT_REBUILD = "account-rebuild", Time::open_ended(Bound::Unknown), Guess, People,
         "people set up a clean account with machines, secrets, services and DNS", "X-MS-180", "";
     OUTSIDE_COPY_AGE = "outside-copy-age", Time::open_ended(Bound::Unknown), Guess, Machine,
-        "a copy that another tool keeps outside the account ages", "X-MS-180", "";
+        "the copy that another tool keeps outside the account lacks the latest writes", "X-MS-180", "";
     OUTSIDE_COPY_RESTORE = "outside-copy-restore", Time::open_ended(Bound::Unknown), Guess, People,
         "people restore the copy that another tool keeps outside the account", "X-MS-180", "";
     BACKUP_REPLICATION = "backup-replication", Time::open_ended(Bound::Unknown), Guess, Machine,
         "RDS copies the saved WAL to the other region", "F-MS-180; AWS states no limit", "";
     VERCEL_ROLLBACK = "vercel-rollback", Time::new(1_000, 10_000, 60_000), Guess, Machine,
-        "Vercel leads the domains to the former deployment", "F-MS-04", "";
+        "Vercel points the domains to the previous deployment", "F-MS-04", "";
     FUNCTION_DEPLOY = "function-deploy", Time::new(30_000, 120_000, 300_000), Guess, People,
-        "people check out the former code and deploy the function", "X-HU-2", "";
+        "people check out the previous code and deploy the function", "X-HU-2", "";
     RDS_FAILOVER = "rds-failover", Time::new(60_000, 90_000, 120_000), Vendor, Machine,
         "RDS fails over", "F-MS-09", "RDS Multi-AZ instances";
     AURORA_FAILOVER = "aurora-failover", Time::new(0, 30_000, 60_000), Vendor, Machine,
@@ -190,9 +190,10 @@ constants! {
         "the provider has not saved the latest WAL", "F-MS-140, F-MS-141, F-MS-143",
         "RDS, Aurora and Cloud SQL with point-in-time recovery";
     DAILY_SNAPSHOT = "daily-snapshot", Time::new(0, 43_200_000, 86_400_000), Vendor, Machine,
-        "the provider's daily snapshot ages", "F-MS-144, F-MS-145", "ElastiCache and MemoryDB with automatic snapshots";
+        "the provider's daily snapshot lacks the latest writes", "F-MS-144, F-MS-145",
+        "ElastiCache and MemoryDB with automatic snapshots";
     ADDRESS_CHANGE = "address-change", Time::new(120_000, 300_000, 900_000), Guess, People,
-        "people lead the services to the restored instance, which has a new address", "X-HU-2", "";
+        "people point the services to the restored instance, which has a new address", "X-HU-2", "";
     SUPABASE_BACKUP_AGE = "supabase-backup-age", Time::new(0, 60_000, 120_000), Vendor, Machine,
         "Supabase has not uploaded the latest WAL", "F-MS-01", "projects with point-in-time recovery";
 }

@@ -15,9 +15,9 @@ pub(crate) fn data_loss(blueprint: &Blueprint, cluster: &Postgres) -> Option<Der
     let schedule = &cluster.spec.logical_dumps()?.full;
     let ages = Term::new(
         "dump-age",
-        "the last dump ages",
+        "the last dump lacks the latest writes",
         Time::up_to(longest_gap(schedule)),
-        "the longest gap of the schedule (X-PG-160)",
+        "the longest gap in the schedule (X-PG-160)",
     );
     let ages = ages.with_input(&path!["postgres", cluster.name, "backup", "full"], schedule);
     Some(ages.then(DUMP.to_term(blueprint, &ItemRef::Postgres(&cluster.name).to_string())))
@@ -42,7 +42,7 @@ pub(crate) fn rebuild_time(blueprint: &Blueprint, cluster: &Postgres) -> Option<
 pub(crate) fn after_loss_of(blueprint: &Blueprint, cluster: &Postgres, lost: &Region) -> Option<Derivation> {
     let project = blueprint.spec.platform.supabase.as_ref().filter(|_| cluster.spec.manager == Manager::Supabase);
     if project.is_some_and(|project| !lost.is_called(&project.region)) {
-        return Some(Term::zero_time("the project lies in another region", "F-MS-02").into());
+        return Some(Term::zero_time("the project is in another region", "F-MS-02").into());
     }
     rebuild_time(blueprint, cluster)
 }
@@ -53,7 +53,7 @@ pub(crate) fn daily_loss(blueprint: &Blueprint, cluster: &Postgres) -> Option<De
     let applies = cluster.spec.manager == Manager::Supabase && cluster.spec.point_in_time.is_none();
     let plan = blueprint.spec.platform.supabase.as_ref().filter(|_| applies)?.plan;
     let day = Time::up_to(Duration::from_secs(86_400));
-    let daily = Term::new("daily-backup", "Supabase's daily backup ages", day, "F-MS-01")
+    let daily = Term::new("daily-backup", "Supabase's daily backup lacks the latest writes", day, "F-MS-01")
         .with_input(&path!["postgres", cluster.name, "pointInTime"], UNSET);
     let daily = (plan.backup_retention_days() > 0).then(|| Derivation::from(daily));
     let none = || Derivation::from(Term::unbounded("no-backup", "Supabase's free plan has no backups", "F-MS-01"));

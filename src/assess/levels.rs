@@ -139,7 +139,7 @@ impl Level {
             || format!("assumed independent, because `{at}` is not set"),
             |own| {
                 format!(
-                    "{} of failures are common by {}",
+                    "{} of failures have a common cause, according to {}",
                     own.share,
                     describe_origin(&at, own.basis, &own.date, own.source.as_ref())
                 )

@@ -17,6 +17,7 @@ pub(crate) mod state;
 pub(crate) mod survival;
 pub(crate) mod time;
 
+mod counts;
 mod estimate;
 mod problems;
 

@@ -152,7 +152,7 @@ fn notice_step(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Term 
         let (name, page) = (alarm.name, alarm.delivery_time(blueprint, item).time.worst);
         if page > step.time.worst {
             step.time.worst = page;
-            step.source = format!("a guess counts no less than the {page} that {name} would take (X-HU-1)");
+            step.source = format!("the guess is raised to the {page} that the alert {name} would take (X-HU-1)");
         }
     }
     step
@@ -174,7 +174,7 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
             (alarm.delivery_time(blueprint, item), OnCall.met(&escalation, "an alert pages the person on call"))
         }
         _ => {
-            let assumption = "whoever notices a fault that pages nobody reaches the person on call, at any hour";
+            let assumption = "if a fault triggers no page, whoever notices it can reach the person on call at any hour";
             (notice_step(blueprint, item, alarm).into(), OnCall.assumed(&escalation, assumption))
         }
     };

@@ -95,7 +95,7 @@ pub(crate) fn lost_archive_time(cluster: &Postgres, count: u64) -> Estimate {
         PostgresRuntime::Cnpg => probes(3),
         PostgresRuntime::Patroni | PostgresRuntime::External => probes(count).then(patroni_reload_time(cluster)),
     };
-    found.then(Estimate::up_to(20, "20s until its replay rests, assumed"))
+    found.then(Estimate::up_to(20, "20s until WAL replay stops, assumed"))
 }
 
 /// The members stop.

@@ -56,7 +56,7 @@ pub(crate) fn data_restore_time(blueprint: &Blueprint, cluster: &Postgres, newes
     let mut copied = Derivation::from(copy_time(cluster).to_term("copy", "the backup is copied"));
     let mut period = base_interval(backup).millis();
     if newest_is_bad {
-        copied = copied.then(copy_time(cluster).to_term("copy", "the former backup is copied"));
+        copied = copied.then(copy_time(cluster).to_term("copy", "the previous backup is copied"));
         period += longest_gap(&backup.full).millis();
     }
     let derived = copied.then(replay_time(cluster, backup, Duration::from_millis(period)));

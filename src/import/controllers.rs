@@ -71,8 +71,11 @@ impl<'a> PodControllers<'a> {
         if let Some(owner) = owner.filter(|owner| kind == "Pod" || is_operated(owner)) {
             let (group, kind) = group_and_kind(owner);
             let why = match is_operated(owner) || has_pods(owner) {
-                true => format!("the sources lack it; add `{}.{group}` to `kubectl get`", kind.to_lowercase()),
-                false => "hagen does not know how it replaces them".to_owned(),
+                true => format!(
+                    "its definition is not in the sources; add `{}.{group}` to `kubectl get`",
+                    kind.to_lowercase()
+                ),
+                false => "hagen does not know how it replaces lost ones".to_owned(),
             };
             self.unread.insert(format!("{}: it runs pods, but {why}", shown(owner)));
             return;
@@ -92,8 +95,11 @@ impl<'a> PodControllers<'a> {
         }
         for own in self.all.iter_mut().filter(|own| own.service.is_empty()) {
             let (wanted, why) = match is_name(own.name) {
-                true => (format!("{}-{}", own.name, own.kind), "its name is taken"),
-                false => (own.name.to_owned(), "a name has at most 40 characters, begins with a letter and has no dot"),
+                true => (format!("{}-{}", own.name, own.kind), "another workload has the same name"),
+                false => (
+                    own.name.to_owned(),
+                    "hagen needs a name that has at most 40 characters, begins with a letter and has no dot",
+                ),
             };
             own.service = unique_name(&wanted, |name| taken.contains(name));
             own.unmanaged.get_or_insert_with(|| why.to_owned());
@@ -131,7 +137,7 @@ fn find_fault(objects: &NamespaceObjects<'_>, object: &Value) -> Option<String> 
     } else if !["apps/v1", "batch/v1"].contains(&version) {
         Some(format!("Kubernetes does not serve it as {version}"))
     } else if !is_name(objects.namespace) {
-        Some("a namespace has at most 40 characters and begins with a letter".to_owned())
+        Some("hagen needs a namespace that has at most 40 characters and begins with a letter".to_owned())
     } else if version == "apps/v1" && !spec["selector"].is_object() {
         Some("it has no selector".to_owned())
     } else {

@@ -32,7 +32,7 @@ pub(super) fn render_header(
         (28..100).contains(&minor).then(|| format!("1.{minor}"))
     });
     let mut out = writing::CommentedYaml::default();
-    out.push_comment(0, "Written by `hagen import`. ASSUMED marks what the sources do not tell.");
+    out.push_comment(0, "Written by `hagen import`. ASSUMED marks what the sources do not show.");
     out.push_comment(
         0,
         "Each service is adopted: hagen renders it as it runs. Change one field at a time, and read `hagen diff`.",
@@ -40,14 +40,14 @@ pub(super) fn render_header(
     conflicts.iter().for_each(|conflict| out.push_comment(0, &format!("ASSUMED: {conflict}")));
     out.push_line("apiVersion: hagen.dev/v1\nkind: Blueprint");
     let (name, why) = match system_name(objects) {
-        Some(name) => (name, "ASSUMED: the system has the name in the label `part-of` of its workloads."),
+        Some(name) => (name, "ASSUMED: the system is named after the `part-of` label of its workloads."),
         None if namespace == "default" => ("imported", "ASSUMED: the name of the system."),
-        None => (namespace, "ASSUMED: the system has the name of its namespace."),
+        None => (namespace, "ASSUMED: the system is named after its namespace."),
     };
     out.push_comment(0, why);
     out.push_entry(0, "metadata", &json!({"name": name}));
     out.push_line("");
-    out.push_comment(0, "No source tells your targets. Write them, so that `hagen assess` can judge:");
+    out.push_comment(0, "The sources contain no targets. Write yours, so that `hagen assess` can give a verdict:");
     out.push_comment(0, "objectives: {availability: 99.9%, rto: 1h, rpo: 5m}");
     out.push_line("");
     if places::assumes_zones(objects) {

@@ -40,8 +40,10 @@ impl<'a> NamespaceObjects<'a> {
                 .flatten()
                 .filter(|(part, _)| !["metadata", "status"].contains(&part.as_str()));
             if parts.any(|(part, value)| known[part] != *value) {
-                conflicts
-                    .insert(key, format!("{kind} {name} differs between {before} and {source}. The last one counts."));
+                conflicts.insert(
+                    key,
+                    format!("{kind} {name} differs between {before} and {source}. hagen uses the last one."),
+                );
             }
         }
         let all = all.into_iter().map(|(key, (_, object))| (key, object)).collect();

@@ -20,7 +20,10 @@ pub(super) fn render_proposals(state: &State) -> String {
     for deployed in &state.deployed {
         let (why, sections) = match deployed {
             Deployed::Patroni(dynamic) => (
-                format!("From {}. It names no host: add `hosts` and `consensus`, then remove the `#`.", dynamic.source),
+                format!(
+                    "From {}. That output names no hosts: add `hosts` and `consensus`, then remove the `#`.",
+                    dynamic.source
+                ),
                 json!({"postgres": {"main": patroni_section(&dynamic.config)}}),
             ),
             Deployed::Records(source, records) => {
@@ -29,15 +32,16 @@ pub(super) fn render_proposals(state: &State) -> String {
                     out.push_comment(
                         0,
                         &format!(
-                            "{source} has no record with failover or geolocation routing, so its zone stays yours."
+                            "{source} has no record with failover or geolocation routing, so hagen does not manage \
+                             its zone."
                         ),
                     );
                     continue;
                 };
                 (
                     format!(
-                        "From {source}. hagen would replace these records by its own, so read `hagen diff` before you \
-                         apply them."
+                        "From {source}. hagen would replace these records with its own, so read `hagen diff` before \
+                         you apply them."
                     ),
                     sections,
                 )

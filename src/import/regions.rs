@@ -64,7 +64,8 @@ pub(super) fn import_regions(objects: &NamespaceObjects<'_>, draft: &mut Draft<'
     let unjudged = zones.keys().filter(|_| has_workloads);
     let unjudged = Vec::from_iter(unjudged.map(|region| {
         format!(
-            "the loss of {region} or of its zones: it has stores, but none of the workloads; assess its state alone"
+            "the loss of {region} or of its zones: that region has stores but no workloads; assess its Terraform \
+             state separately"
         )
     }));
     for region in draft.stores.iter().flat_map(|store| store.spec.standbys.keys()).filter(|it| *it != primary) {

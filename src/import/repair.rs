@@ -35,7 +35,7 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
         let (mut item, mut out) = (plain::json(&entry.value), CommentedYaml::default());
         let object = origins.find(&path![section, name]).map(|it| format!("{}/{}", it.origin.kind, it.origin.name));
         for (at, id) in fields {
-            let note = format!("`{at}` is left out, because hagen cannot take the value from the sources ({id})");
+            let note = format!("`{at}` is left out, because hagen cannot use the value in the sources ({id})");
             out.push_comment(2, &format!("{note}."));
             let steps = &at.steps()[2..];
             let removed = remove_field(&mut item, steps);

@@ -173,8 +173,8 @@ impl ImportedWorkload {
         own.note_public_routes(related);
         if !hook.is_empty() {
             own.notes.push(format!(
-                "Helm runs it as a hook ({hook}). Applied with the tree, it runs at once and in no order. Leave it to \
-                 Helm, or use `job.before`."
+                "Helm runs it as a hook ({hook}). If you apply it with the rendered files, it runs at once and in no \
+                 defined order. Leave it to Helm, or use `job.before`."
             ));
         } else if is_managed_by_helm(object) && controller.unmanaged.is_none() {
             own.notes.push(HELM_HANDOVER.to_owned());
@@ -197,7 +197,7 @@ impl ImportedWorkload {
         let routes = self.addresses.iter().filter_map(|address| related.routes.get(address.as_str())).flatten();
         let found: Vec<&str> = routes.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
         if !found.is_empty() {
-            self.notes.push(format!("It is public through {}, which stays yours.", found.join(", ")));
+            self.notes.push(format!("It is exposed through {}, which hagen does not manage.", found.join(", ")));
         }
     }
 
@@ -216,8 +216,8 @@ impl ImportedWorkload {
             spec.shift_remove("schedule");
         } else {
             self.notes.push(
-                "`adopted.spec.schedule` keeps the schedule in its own words, and wins. Remove it when you change the \
-                 time."
+                "`adopted.spec.schedule` keeps the original schedule and takes precedence. Remove it when you change \
+                 the time."
                     .to_owned(),
             );
         }
@@ -310,7 +310,9 @@ impl ImportedWorkload {
         });
         if spec.get("replicas").is_some_and(|count| *count == 0) {
             self.notes.push(
-                "It is stopped. `adopted.spec.replicas` keeps it at 0, and wins. Remove that to start it.".to_owned(),
+                "It is stopped. `adopted.spec.replicas` keeps it at 0 and takes precedence. Remove that field to \
+                 start it."
+                    .to_owned(),
             );
         }
         let mut least = written.unwrap_or(1).clamp(1, 10_000);
@@ -331,8 +333,8 @@ impl ImportedWorkload {
                 self.objects.push(("HorizontalPodAutoscaler", own.to_owned()));
             } else {
                 self.notes.push(format!(
-                    "The autoscaler {own} sets its replicas and stays yours, because the blueprint cannot say all of \
-                     it."
+                    "The autoscaler {own} sets its replicas. hagen does not manage it, because a blueprint cannot \
+                     express all of its settings."
                 ));
             }
             insert_nonempty(
@@ -342,7 +344,7 @@ impl ImportedWorkload {
             );
         }
         if kind == "DaemonSet" {
-            self.notes.push("A DaemonSet has one pod on each node, whatever `replicas` says.".to_owned());
+            self.notes.push("A DaemonSet has one pod on each node, regardless of `replicas`.".to_owned());
         }
         insert_nonempty(&mut self.fields, "replicas", replicas);
         let strategy = spec.get("strategy").cloned().unwrap_or_default();

@@ -30,7 +30,7 @@ impl LagCondition {
         let lag_under = Millis(target.0.checked_sub(other_steps)?);
         let watch = lag.watch.filter(|watch| watch.pages_at <= lag_under)?;
         let field = lag.missing.first()?.clone();
-        let source = "the target, less the other steps (F-PT-17)";
+        let source = "the target minus the other steps (F-PT-17)";
         lag.needs.iter().all(|need| !need.is_unmet()).then_some(Self { lag_under, alert: watch.alert, field, source })
     }
 }

@@ -289,6 +289,11 @@ impl Figure {
     }
 }
 
+/// The name of a figure in a sentence, where "the loss of `main`" would read as the failure itself.
+pub(crate) fn figure_noun(name: &str) -> &str {
+    if name == "loss" { "data loss" } else { name }
+}
+
 impl Row {
     /// The outage and the loss, by name.
     pub(crate) fn figures(&self) -> impl Iterator<Item = (&'static str, &Figure)> {

@@ -26,7 +26,7 @@ pub(super) fn plan_rebuild(blueprint: &Blueprint, new: NewRegion) -> RegionRecov
 pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery {
     let procedure = Procedure::new(plan, &intent, &Inputs { arguments: &|_| Vec::new(), joining: None, guessed: &[] });
     let unplanned =
-        || Term::unbounded("rebuild", "people bring it back, for which hagen has no plan", "X-HU-2").by_people().into();
+        || Term::unbounded("rebuild", "people restore it without a plan from hagen", "X-HU-2").by_people().into();
     let serves = procedure
         .derivation(&[Mark::Writes, Mark::Serves])
         .or_else(|| procedure.derivation(&[Mark::Redundant]))

@@ -26,7 +26,7 @@ pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -
     for (node, reached) in graph.spread(&starts, None).into_iter().enumerate() {
         let Some(reached) = reached.filter(|_| !direct.contains(&node)) else { continue };
         let cause = &graph.names()[starts[reached.source].0];
-        let reason = format!("it depends on {cause}, which may have more dependencies");
+        let reason = format!("it depends on {cause}, whose dependencies are not all known");
         all.push(UnreadReference { item: graph.names()[node].clone(), source: fields[reached.source].clone(), reason });
     }
     all

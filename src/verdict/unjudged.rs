@@ -14,7 +14,7 @@ use crate::path;
 use crate::plan::targets::{self, Item, ObjectiveKind};
 
 static NO_TARGETS: LazyLock<Tier> = LazyLock::new(Tier::default);
-const UNUSED_TIER: &str = "no service or store belongs to it";
+const UNUSED_TIER: &str = "no service or store belongs to this tier";
 
 /// The targets of the system, of a tier or of one item.
 struct TargetBlock<'a> {
@@ -104,15 +104,23 @@ impl TargetBlock<'_> {
             .filter_map(|(_, row)| if is_rpo { row.loss.as_ref() } else { Some(&row.outage) })
             .collect();
         if let Some(other) = figures.iter().find_map(|figure| figure.target.as_ref()) {
-            return format!("another target applies to all that it covers, such as `{}`", other.source);
+            return format!("another target applies to everything that this one covers, such as `{}`", other.source);
         }
         match (target.scenario, target.objective) {
-            (Some(name), ObjectiveKind::Rto) => format!("hagen derives no outage in `{name}` for what it covers"),
-            (Some(name), ObjectiveKind::Rpo) => format!("hagen derives no loss of data in `{name}` for what it covers"),
-            (None, ObjectiveKind::Rpo) if figures.is_empty() => {
-                "it covers no store that keeps data; declare the stores, and the `needs` of their callers".to_owned()
+            (Some(name), ObjectiveKind::Rto) => {
+                format!("hagen derives no outage in `{name}` for anything that this target covers")
             }
-            (None, _) => "it applies in no scenario that hits what it covers; write it under `scenarios`".to_owned(),
+            (Some(name), ObjectiveKind::Rpo) => {
+                format!("hagen derives no data loss in `{name}` for anything that this target covers")
+            }
+            (None, ObjectiveKind::Rpo) if figures.is_empty() => {
+                "this target covers no store that keeps data; declare the stores, and the `needs` of their callers"
+                    .to_owned()
+            }
+            (None, _) => {
+                "no scenario in which this target applies affects its services or stores; move it under `scenarios`"
+                    .to_owned()
+            }
         }
     }
 
@@ -136,9 +144,17 @@ impl TargetBlock<'_> {
             }
         }
         Some(match (missing, other) {
-            (Some(field), _) => format!("it has no figure without `{field}` or `assessment.frequency`"),
-            (None, Some(other)) => format!("another target applies to all that it covers, such as `{other}`"),
-            (None, None) => "it covers no service that takes requests; a store counts for its callers".to_owned(),
+            (Some(field), _) => {
+                format!("hagen cannot compute the availability without `{field}` or `assessment.frequency`")
+            }
+            (None, Some(other)) => {
+                format!("another target applies to everything that this one covers, such as `{other}`")
+            }
+            (None, None) => {
+                "this target covers no service that takes requests; a store's availability is judged through its \
+                 callers"
+                    .to_owned()
+            }
         })
     }
 }

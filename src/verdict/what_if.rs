@@ -62,7 +62,7 @@ fn derive_answer(system: &System<'_>, plan: &Plan<'_>, losses: &[Loss], load: Op
 
 /// An item stops if the controllers cannot end its outage. Inside a region, an effect may be only a worst case.
 fn judge_impact(system: &System<'_>, item: String, impact: &Impact<'_>, is_total: bool) -> Serving {
-    let mut serving = Serving::new(item, Survival::Holds, "it needs no help");
+    let mut serving = Serving::new(item, Survival::Holds, "it needs no manual action");
     let mut causes = Vec::from_iter(&impact.causes);
     causes.sort_by_key(|cause| std::cmp::Reverse(cause.outage().time));
     for cause in causes {
@@ -85,9 +85,9 @@ fn judge_impact(system: &System<'_>, item: String, impact: &Impact<'_>, is_total
             _ if system.switches.contains_key(cause.item) => format!("people must turn on {}", cause.item),
             _ if cause.item != serving.name => format!("it needs {}", cause.item),
             (Some(need), _) => need.reason.clone(),
-            _ if outcome == Survival::Unknown => "the time of its recovery is unknown".to_owned(),
+            _ if outcome == Survival::Unknown => "its recovery time is unknown".to_owned(),
             (_, Some(step)) if step.time.bound == Bound::Unbounded || !is_manual => step.what.clone(),
-            _ => "people must bring it back".to_owned(),
+            _ => "it needs a manual recovery".to_owned(),
         };
         serving.degrade_to(outcome, because);
     }

@@ -42,7 +42,7 @@ fn a_figure_that_would_be_ignored_is_named() {
         ("constants: {promot: {worst: 1s, ORIGIN}}", 1, "did you mean `promote`"),
         ("constants: {promote/postgres.gone: {worst: 1s, ORIGIN}}", 0, "`postgres.gone` is not an item"),
         ("constants: {promote: {best: 2s, worst: 1s, ORIGIN}}", 1, "BP321"),
-        ("constants: {step/typo: {worst: 1s, ORIGIN}}", 0, "no outage has the step `typo`"),
+        ("constants: {step/typo: {worst: 1s, ORIGIN}}", 0, "no outage includes the step `typo`"),
         ("commonCause: {date: 2026-02-30}", 1, "no such day"),
         ("constants: {promote: {worst: 1s}}", 1, "basis"),
         ("frequency: {zone-loss: {every: 0s}}", 1, "every 0s"),

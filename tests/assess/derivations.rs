@@ -190,7 +190,7 @@ fn what_a_real_failure_would_break_does_not_hold() {
         ("postgres: {main: {members: 5}}", "zone-loss", "the standbys may lack the latest writes"),
         ("regions: {eu-west-1: {zones: [eu-west-1a, eu-west-1b]}}", "zone-loss", "one zone of eu-west-1 is lost"),
         ("regions: {us-east-1: {nodes: {count: 1, cpu: 90, memory: 900Gi}}}", "node-loss", "no member is left"),
-        ("regions: {us-east-1: {nodes: {cpu: 100m}}}", "node-loss", "find no place"),
+        ("regions: {us-east-1: {nodes: {cpu: 100m}}}", "node-loss", "new pods do not fit"),
         (&unflushed, "postgres-process", "commits are not on disk yet"),
     ] {
         Shell::with_overlay(LARGE, overlay)

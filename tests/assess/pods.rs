@@ -184,5 +184,7 @@ fn a_managed_database_does_not_run_on_the_nodes() {
     let all = assess("{nodes: {count: 1, cpu: 32, memory: 64Gi}}");
     assert_eq!(row(&all, "node-loss", "rows", "postgres.main")["loss"]["worst"], 0);
     let all = assess("{zones: [eu-central-1a]}");
-    assert!(row(&all, "zone-loss", "rows", "postgres.main").to_string().contains("a zone that the blueprint lacks"));
+    assert!(
+        row(&all, "zone-loss", "rows", "postgres.main").to_string().contains("a zone that the blueprint does not list")
+    );
 }

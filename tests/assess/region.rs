@@ -125,7 +125,7 @@ fn plans_and_runbooks_print_the_assessment() {
             Some(0) | None => "none".to_owned(),
             Some(seconds) => Duration::from_secs(seconds).to_string(),
         };
-        let need = if overlay == BANK_AT_HOME { "external.bank lies in us-east-1" } else { "external.bank answers" };
+        let need = if overlay == BANK_AT_HOME { "external.bank is in us-east-1" } else { "external.bank answers" };
         let result = shell.run(&format!("recover plan b.yaml o.yaml --lost {lost} -o dr")).exits(0);
         result.prints(&format!("expected outage: {figure}")).prints(need);
         for page in [shell.read("dr/README.md"), shell.read(&format!("out/runbooks/region-{lost}.md"))] {

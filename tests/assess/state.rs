@@ -159,7 +159,7 @@ fn a_scenario_has_no_bound_if_the_needed_pods_find_no_place() {
         for scenario in ["zone-loss", "node-loss"] {
             let outage = row(&all, scenario, "rows", "services.api")["outage"].to_string();
             assert_eq!(
-                [outage.contains("unbounded"), outage.contains("no place on `regions.home.nodes`")],
+                [outage.contains("unbounded"), outage.contains("do not fit on `regions.home.nodes`")],
                 [is_short; 2],
                 "{outage}"
             );

@@ -30,8 +30,8 @@ fn a_target_without_a_figure_is_listed_with_the_reason() {
          services: {api: {objectives: {rpo: 9h}}}",
     );
     for (field, reason) in [
-        ("objectives.tiers.spare.rto", "no service or store belongs to it"),
-        ("objectives.scenarios.overload.rpo", "no loss of data in `overload`"),
+        ("objectives.tiers.spare.rto", "no service or store belongs to this tier"),
+        ("objectives.scenarios.overload.rpo", "no data loss in `overload`"),
         ("services.api.objectives.rpo", "such as `objectives.rpo`"),
     ] {
         let listed = list(&all["unjudged"]).iter().find(|target| target["source"] == field);

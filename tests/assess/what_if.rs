@@ -56,7 +56,7 @@ fn a_probe_makes_what_it_asks_critical() {
             );
             let figure = outage_without(asked, &overlay);
             assert_eq!(figure["verdict"], "fails");
-            assert!(figure.to_string().contains(&format!("the {probe} probe asks {asked}")), "{figure:#}");
+            assert!(figure.to_string().contains(&format!("the {probe} probe checks {asked}")), "{figure:#}");
         }
     }
 }
@@ -98,7 +98,7 @@ fn a_caller_shows_each_lost_need() {
     let overlay = "services: {web: {needs: {external.maps: {}, external.atlas: {}}}}
 external: {maps: {region: eu-north-1}, atlas: {region: eu-north-1, critical: true}}";
     let figure = outage(overlay, "region-loss", "services.web").to_string();
-    assert!(figure.contains("external.maps lies in") && figure.contains("external.atlas lies in"), "{figure}");
+    assert!(figure.contains("external.maps is in") && figure.contains("external.atlas is in"), "{figure}");
 }
 
 #[test]
@@ -129,6 +129,17 @@ fn a_loss_passes_only_within_the_targets() {
         let shell = Shell::with_overlay(KIOSK, &format!("postgres: {{solo: null}}\nobjectives: {{rto: {rto}}}"));
         shell.run(&format!("assess b.yaml o.yaml {LOSE_ZONE}")).exits(status).prints(text);
     }
+}
+
+#[test]
+fn a_single_pod_is_never_counted_as_one_of_one() {
+    let shell = Shell::with_overlay(KIOSK, "postgres: {solo: null}\nservices: {web: {replicas: {min: 1}}}");
+    let steps = shell.run("assess b.yaml o.yaml --explain process-crash --format markdown");
+    steps.prints("services.web loses its only pod, so the outage lasts until a new pod is ready.").lacks("of 1 ");
+    shell.run(&format!("assess b.yaml o.yaml {LOSE_ZONE} --format json")).lacks("of 1 pods");
+    shell.run("assess b.yaml o.yaml --load 1x --format json").prints("its only pod is running").lacks("of 1 pods");
+    let shell = Shell::with_overlay(KIOSK, "objectives: {rto: 1s}");
+    shell.run("assess b.yaml o.yaml --solve node-loss").prints("Targets fail in this scenario");
 }
 
 #[test]

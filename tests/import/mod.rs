@@ -202,7 +202,7 @@ fn a_full_disk_is_named() {
     for line in ["import k8s", "graph b.yaml"] {
         let Ok(full) = std::fs::File::options().write(true).open("/dev/full") else { return };
         let output = shell.command(line).stdout(full).output().unwrap();
-        RunResult::new(line, output).exits(2).prints("cannot write standard output").lacks("are imported");
+        RunResult::new(line, output).exits(2).prints("cannot write standard output").lacks("Imported ");
     }
 }
 

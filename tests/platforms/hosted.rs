@@ -136,7 +136,7 @@ fn the_providers_failures_are_assessed() {
         worst_case(&Shell::with_overlay(VERCEL, "assessment: null").render(), "zone-loss").0["bound"],
         "unknown"
     );
-    shell.run("assess b.yaml --explain bad-deployment").prints("Vercel leads the domains");
+    shell.run("assess b.yaml --explain bad-deployment").prints("Vercel points the domains");
     shell.run("assess b.yaml --explain dependency-loss").prints("Vercel ends its outage");
 }
 

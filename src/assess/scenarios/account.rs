@@ -93,11 +93,11 @@ impl<'a> AccountRecovery<'a> {
     fn new(account: LostAccount<'a>) -> Self {
         let blueprint = account.blueprint;
         let (at, time) = (path!["operations", "decision", "restore"], blueprint.spec.operations.decision.restore);
-        let decide = Term::from_field("decide", "people give the account up", &at, time, SOURCE).by_people();
+        let decide = Term::from_field("decide", "people decide to abandon the account", &at, time, SOURCE).by_people();
         // A clean account starts with an empty Terraform state, so that is not needed.
         let contents = [(ControlPlane, SourceContent::Configuration), (Secrets, SourceContent::Secrets)];
         let needs = contents.into_iter().flat_map(|(resource, content)| {
-            let assumption = format!("a copy of the {} lies outside the account", content.display_name());
+            let assumption = format!("a copy of the {} is outside the account", content.display_name());
             declared_or_assumed(
                 account.source_requirements(resource, content),
                 resource.assumed(&path!["sources"], assumption),
@@ -127,7 +127,7 @@ impl<'a> AccountRecovery<'a> {
                 "the registry of the images is lost with the account",
                 "keep the images or the code outside the account, and list that place under `sources`",
             ),
-            false => Images.assumed(&at, "the images or the code lie outside the account"),
+            false => Images.assumed(&at, "the images or the code are outside the account"),
         });
         match worst(SourceContent::Code) {
             Some(code) if code.status < images.status => code,
@@ -196,7 +196,7 @@ impl<'a> AccountRecovery<'a> {
     fn bucket_effect(&self, bucket: &SystemPart<'_, ObjectStorage>) -> Effect {
         let Some(loss) = storage::copy_loss(bucket) else {
             let field = (bucket.kind == ObjectStorageKind::Supabase).then_some("`copy` and `to`");
-            return self.without_copies(bucket, "versions and replicas lie in the account, so the objects have", field);
+            return self.without_copies(bucket, "versions and replicas are in the account, so the objects have", field);
         };
         // Only Supabase's buckets have such copies.
         let (provider, restore) =
@@ -210,10 +210,10 @@ impl<'a> AccountRecovery<'a> {
             _ if is_self_hosted => self.without_copies(part, "the data has", field),
             None | Some(Vendor::Other) => {
                 let at = constant::override_path(&format!("{}/{}", constant::OUTSIDE_COPY_AGE.name, part.item));
-                let reason = "others run the store, and its backups may lie in the account";
+                let reason = "a provider or another team runs the store, and its backups may be in the account";
                 self.unrestorable(part, Backup.unknown(&at, reason, outside_copy_fix(&part.item)))
             }
-            Some(_) => self.without_copies(part, "the provider's backups lie in the account, so the data has", field),
+            Some(_) => self.without_copies(part, "the provider's backups are in the account, so the data has", field),
         }
     }
 
@@ -267,7 +267,9 @@ impl<'a> AccountRecovery<'a> {
         let effect = Effect::new(self.rebuilt.clone().then(found.clone()).then(restore)).with_loss(found.then(loss));
         match self.account.fault {
             AccountFault::Deleted => effect,
-            AccountFault::Encrypted => effect.note("The loss counts up to the attack. Later writes are lost, too."),
+            AccountFault::Encrypted => {
+                effect.note("The data loss is measured up to the attack. Later writes are lost, too.")
+            }
         }
     }
 }

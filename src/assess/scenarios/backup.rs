@@ -71,9 +71,9 @@ pub(crate) fn snapshot_age(store: &SystemPart<'_, Redis>) -> Option<Derivation> 
         None => store.constant_term(constant::PROVIDER_BACKUP_AGE).into(),
         Some(backup) => Term::new(
             "snapshot",
-            "the last snapshot ages",
+            "the last snapshot lacks the latest writes",
             Time::up_to(longest_gap(&backup.snapshot)),
-            "the longest gap of the schedule (X-PG-2)",
+            "the longest gap in the schedule (X-PG-2)",
         )
         .with_input(&store.field_path("backup.snapshot"), &backup.snapshot)
         .then(store.constant_term(constant::REDIS_SNAPSHOT)),
@@ -98,7 +98,7 @@ pub(crate) fn unrestorable(need: Requirement) -> Term {
 
 /// The loss of a store that a fault stops, or does not touch, while its data stays.
 pub(crate) fn intact_data() -> Derivation {
-    Term::zero_time("the store keeps its data, and no copy that lags takes over", "X-PG-201").into()
+    Term::zero_time("the store keeps its data, and no lagging copy takes over", "X-PG-201").into()
 }
 
 /// The loss if only the backups outside of some regions survive. `loss` is that of a restore from the nearest ones.
@@ -114,14 +114,14 @@ pub(crate) fn loss_off_site<T>(
         let destination = part.blueprint.spec.backup.get(name)?;
         let at = path!["backup", name, "region"];
         let delay = if destination.region.as_ref().is_none_or(survives) {
-            let term = Term::zero_time(format!("{reference} survives if it lies elsewhere"), "R-BK-04");
+            let term = Term::zero_time(format!("{reference} survives if it is elsewhere"), "R-BK-04");
             let term = match &destination.region {
                 Some(place) => {
-                    term.with_input(&at, place).requiring([Backup.met(&at, format!("{reference} lies in {place}"))])
+                    term.with_input(&at, place).requiring([Backup.met(&at, format!("{reference} is in {place}"))])
                 }
                 None if lost.is_empty() => term,
                 None => {
-                    let why = format!("{reference} may lie in the lost region");
+                    let why = format!("{reference} may be in the lost region");
                     term.requiring([Backup.unknown(&at, why, format!("write `{at}`"))])
                 }
             };

@@ -45,8 +45,13 @@ impl VolumeRecovery {
             if is_lost
                 && let Some((backup, kept)) = volume.claim.backup.as_ref().zip(volume_backup_requirement(volume, fault))
             {
-                loss = Term::new("volume-backup", "the last copy ages", Time::up_to(backup.max_age), "X-K8-16")
-                    .with_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
+                loss = Term::new(
+                    "volume-backup",
+                    "the last copy lacks the latest writes",
+                    Time::up_to(backup.max_age),
+                    "X-K8-16",
+                )
+                .with_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
                 if !kept.is_unmet() {
                     all.restore = Some(pods.constant_term(constant::VOLUME_RESTORE));
                 }
@@ -97,7 +102,7 @@ fn find_store_copy(
 /// The loss of volumes that a fault does not reach, if they keep data.
 pub(super) fn untouched_loss(volumes: &[PodVolume]) -> Option<Derivation> {
     let keeps_data = volumes.iter().any(|volume| !volume.claim.scratch);
-    keeps_data.then(|| Term::zero_time("its volumes lie elsewhere", "X-K8-16").into())
+    keeps_data.then(|| Term::zero_time("its volumes are elsewhere", "X-K8-16").into())
 }
 
 /// The services and jobs that keep data, after a fault that strikes all of it.

@@ -61,8 +61,9 @@ pub(crate) fn zone_lost(run: &CloudRunPart<'_>) -> Option<Effect> {
 
 /// The time from the decision to roll back until the former revision serves.
 pub(crate) fn rollback_time(run: &CloudRunPart<'_>) -> Option<Derivation> {
-    is_created(run)
-        .then(|| run.constant_term(constant::CLOUD_RUN_TRAFFIC).then(start_time(run, "the former revision starts", 1)))
+    is_created(run).then(|| {
+        run.constant_term(constant::CLOUD_RUN_TRAFFIC).then(start_time(run, "the previous revision starts", 1))
+    })
 }
 
 pub(crate) fn overload_effect(run: &CloudRunPart<'_>) -> Option<Effect> {

@@ -43,7 +43,7 @@ pub(super) fn node_loss_detection<T>(cluster: &SystemPart<'_, T>) -> Term {
     let mut term = service::node_detection(cluster).with_description("Kubernetes marks the primary's node as lost");
     // The last heartbeat is up to 10 s old, and the monitor looks every 5 s.
     let (typical, worst) = (term.time.typical.0, term.time.worst.0);
-    term.source = "the node's grace period, less the age of its last heartbeat (X-K8-4, F-K8-14)".to_owned();
+    term.source = "the node's grace period minus the age of its last heartbeat (X-K8-4, F-K8-14)".to_owned();
     term.time = Time::new(worst.saturating_sub(15_000).min(typical), typical, worst);
     term
 }
@@ -93,7 +93,7 @@ pub(crate) fn loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
         return stuck(repair("strict mode blocks writes without enough standbys")).with_loss(loss);
     }
     if cluster.has_failover_quorum() && (takes_standbys || is_strict && members.max_lost(hit) > wanted) {
-        let why = "the standbys that are left may lack commits, so the operator promotes none";
+        let why = "the standbys that are left may lack commits, so the operator promotes none of them";
         return stuck(unconfirmed_standbys(cluster, why, "F-CN-122", members.max_lost(hit))).with_loss(loss);
     }
     let mut outage = failover_time(cluster);
@@ -135,7 +135,7 @@ pub(crate) fn switchover_time(cluster: &CnpgPart<'_>) -> Derivation {
 pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
     if !and_member {
         let goes_on =
-            Term::zero_time("the primary goes on while it reaches another member, or is the only one", "F-CN-127");
+            Term::zero_time("the primary keeps serving if it reaches another member or is the only member", "F-CN-127");
         return Effect::new(goes_on).with_loss(no_loss()).note("No failover is possible meanwhile.");
     }
     let back = cluster

@@ -83,8 +83,8 @@ pub(super) fn is_promoted(loss: &Derivation) -> bool {
 }
 
 pub(super) fn copy_notes(cluster: &Postgres, loss: &Derivation) -> Vec<String> {
-    let logical = "A logical subscriber lacks sequences and changes of the schema, whatever its lag.";
-    let unlimited = "Nothing limits the lag. The loss is whatever the other region lacks when this one fails.";
+    let logical = "A logical subscriber lacks sequences and schema changes, whatever its lag.";
+    let unlimited = "Nothing limits the lag. The data loss is whatever the other region lacks when this one fails.";
     let notes = [standby::is_logical(cluster).then_some(logical), is_promoted(loss).then_some(unlimited)];
     notes.into_iter().flatten().map(str::to_owned).collect()
 }

@@ -28,7 +28,7 @@ fn dump_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Option<Der
 }
 
 fn no_dump() -> Derivation {
-    Term::unbounded("no-backup", "no dump of your own survives the project", "F-MS-02").into()
+    Term::unbounded("no-backup", "none of your dumps survives the loss of the project", "F-MS-02").into()
 }
 
 /// The project of a database, if it has one.
@@ -40,7 +40,7 @@ fn supabase_project<'a>(cluster: &SystemPart<'a, Postgres>) -> Option<&'a Supaba
 pub(crate) fn region_loss(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Option<Derivation> {
     match supabase_project(cluster) {
         Some(project) if lost.iter().all(|region| !region.is_called(&project.region)) => {
-            Some(Term::zero_time("the project lies in another region", "F-MS-02").into())
+            Some(Term::zero_time("the project is in another region", "F-MS-02").into())
         }
         Some(_) => Some(dump_loss(cluster, lost).unwrap_or_else(no_dump)),
         None => dump_loss(cluster, lost),
@@ -55,10 +55,10 @@ fn rebuild_effect(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Effec
     };
     let (at, time) =
         (path!["operations", "decision", "regionFailover"], cluster.blueprint.spec.operations.decision.region_failover);
-    let decide = Term::from_field("decide", "people give the project up", &at, time, "X-HU-1").by_people();
+    let decide = Term::from_field("decide", "people decide to abandon the project", &at, time, "X-HU-1").by_people();
     Effect::new(cluster.time_to_respond(Alarm::new(alert_timing::SUPABASE_DOWN)).then(decide).then(work))
         .with_loss(loss)
-        .note("Supabase's own backups restore only into their region, and end with their project.")
+        .note("Supabase's backups restore only into their own region, and are deleted with their project.")
 }
 
 fn supabase_database<'a>(system: &'a System<'a>) -> Option<SystemPart<'a, Postgres>> {

@@ -62,8 +62,11 @@ pub(super) fn require_limits(
         case.effects.contains_key(item) && (is_promoted(item) || !is_down(item)) && !waits(item)
     };
     for (item, because) in Vec::from_iter(stopped.into_iter().filter(overlooked)) {
-        let because =
-            if ItemRef::service_name(&item).is_none() { format!("{item} lacks room: {because}") } else { because };
+        let because = if ItemRef::service_name(&item).is_none() {
+            format!("{item} lacks room on the nodes: {because}")
+        } else {
+            because
+        };
         let need = Capacity.lost(&path!["regions", region.name, "nodes"], because, "add nodes, or lower the requests");
         require(&mut case.effects, &item, &need);
     }

@@ -14,7 +14,8 @@ use crate::blueprint::raw::{Basis, Broker, BrokerKind};
 use crate::blueprint::vendor::{ManagedStore, StoreSpec, Vendor};
 use crate::blueprint::{Redis, Region};
 
-const UNENFORCED: &str = "Nothing enforces this loss. It holds while the copy lags no more than that.";
+const UNENFORCED: &str =
+    "Nothing enforces this limit on the data loss. It holds only while the replica's lag does not exceed it.";
 
 /// The blueprint's own figure for a constant, if it has one.
 fn overridden_term<T>(part: &SystemPart<'_, T>, constant: Constant) -> Option<Term> {
@@ -130,13 +131,14 @@ pub(crate) fn loss_effect<T>(
         let outage = vendor_failover(part, Some(store.vendor));
         let placement = (is_zone && (1..=count).contains(&part.region.spec.zones.len())).then(|| {
             let at = crate::path!["regions", &part.region.name, "zones"];
-            RecoveryResource::Standby.assumed(&at, "the provider keeps a standby in a zone that the blueprint lacks")
+            RecoveryResource::Standby
+                .assumed(&at, "the provider keeps a standby in a zone that the blueprint does not list")
         });
         return Effect::new(outage.requiring(placement)).with_loss(keeps_data.then(|| loss.into()));
     }
     let outage = if is_zone {
         part.constant_term(constant::PROVIDER_REPAIR)
-            .with_description("no standby is left, until the zone returns or people restore")
+            .with_description("no standby is left, so the store is down until the zone returns or people restore it")
     } else {
         vendor_replacement(part, Some(store.vendor))
             .with_description("no standby is left, so the provider replaces the instance")
@@ -198,7 +200,7 @@ pub(crate) fn without_copy<T>(part: &SystemPart<'_, T>) -> Option<Derivation> {
         .managed_store(&part.item)
         .filter(|store| store.vendor.offer().backup_location == BackupLocation::StoreRegion)?;
     let gone = || {
-        let why = "no copy survives, and the provider's backups lie in the lost region";
+        let why = "no copy survives, and the provider's backups are in the lost region";
         let field = if store.vendor == Vendor::Rds { "instance.backupsTo" } else { "crossRegion.to" };
         let fix = format!("name another region in `{}`", part.field_path(field));
         Term::new("no-backup", why, Time::default(), store.vendor.offer().backups_fact)
@@ -222,7 +224,7 @@ pub(crate) fn replicated_redis(
         return Some(Effect::new(untouched()).with_loss(loss(untouched())));
     }
     let effect = if store.vendor.offer().writes_in_every_region {
-        Effect::new(Term::zero_time("the other regions take writes already", fact))
+        Effect::new(Term::zero_time("the other regions already accept writes", fact))
     } else {
         Effect { caller_outage: Some(recovery.serves.clone()), ..Effect::new(recovery.writes.clone()) }
     };

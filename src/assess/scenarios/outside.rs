@@ -19,15 +19,17 @@ fn timeout_effect(pods: &SystemPart<'_, Service>, need: &Need, fallback: Option<
     let time = need.spec.timeout.map(Time::up_to).unwrap_or_default();
     let waits = Term::new("timeout", "a call waits for its timeout", time, "timeout (X-IS-2)")
         .require_input(&at.key("timeout"), need.spec.timeout);
-    let how = fallback
-        .map_or_else(|| format!("works without {lost}, as `critical: false` says"), |other| format!("uses {other}"));
+    let how = fallback.map_or_else(
+        || format!("works without {lost}, because it is `critical: false`"),
+        |other| format!("uses {other}"),
+    );
     let effect = Effect { is_degraded: true, ..Effect::new(waits) }.note(format!("{} then {how}.", pods.item));
     if need.spec.breaker.is_some() { effect } else { effect.note("Without a `breaker`, every call waits that long.") }
 }
 
 pub(crate) fn dependency_cases(system: &System<'_>) -> Vec<FaultCase> {
     let down = |item: &str| {
-        let what = format!("{item} is down, and nothing stands in for it until it returns");
+        let what = format!("{item} is down, and has no fallback");
         (item.to_owned(), Effect::new(constant::PROVIDER_REPAIR.to_term(system.blueprint, item).with_description(what)))
     };
     let mut cases = super::hosted::outage_cases(system);
@@ -41,12 +43,12 @@ pub(crate) fn dependency_cases(system: &System<'_>) -> Vec<FaultCase> {
                 goes_on.then(|| (pods.item.clone(), timeout_effect(&pods, need, fallback)))
             })
         };
-        let first = FaultCase::new("it does not answer", timeouts(true)).with_subject(&lost);
+        let first = FaultCase::new("the dependency does not answer", timeouts(true)).with_subject(&lost);
         cases.push(FaultCase { outside: [down(&lost)].into(), ..first });
         let fallbacks: BTreeSet<&str> =
             callers.iter().filter_map(|(_, need)| Some(need.spec.fallback.as_ref()?.as_str())).collect();
         if !fallbacks.is_empty() {
-            let second = FaultCase::second_failure("its fallback fails, too", timeouts(false)).with_subject(&lost);
+            let second = FaultCase::second_failure("the fallback fails, too", timeouts(false)).with_subject(&lost);
             cases.push(FaultCase { outside: fallbacks.into_iter().chain([&*lost]).map(down).collect(), ..second });
         }
     }

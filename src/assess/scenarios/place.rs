@@ -42,7 +42,7 @@ pub(crate) fn node_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             .chain(map_effects(system.brokers().filter(move |_| count == 1), super::managed::broker_zone))
     };
     vec![
-        FaultCase::new("the machine that matters most is lost", effects(1)),
+        FaultCase::new("the most critical machine is lost", effects(1)),
         FaultCase::second_failure("a second machine is lost", effects(2)),
     ]
 }
@@ -185,8 +185,8 @@ fn without_api<T>(part: &SystemPart<'_, T>, and_node: bool) -> Effect {
     Effect::new(match and_node {
         true => part
             .constant_term(constant::PROVIDER_REPAIR)
-            .with_description("lost pods get requests until the Kubernetes API returns"),
-        false => Term::zero_time("running pods go on; nothing is scaled, replaced or deployed", "X-K8-4"),
+            .with_description("lost pods still get requests until the Kubernetes API returns"),
+        false => Term::zero_time("running pods keep serving; nothing is scaled, replaced or deployed", "X-K8-4"),
     })
 }
 

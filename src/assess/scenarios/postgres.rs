@@ -206,7 +206,8 @@ impl PatroniPlacement {
         } else if spec.replication.is_synchronous()
             && members.max_lost(hit.last_failure()) > spec.synchronous_nodes as usize
         {
-            let why = "one zone may hold the primary and its synchronous standbys, and Patroni then promotes nobody";
+            let why =
+                "one zone may hold the primary and its synchronous standbys, and Patroni then promotes no standby";
             Some(unconfirmed_standbys(cluster, why, "X-PT-11", members.max_lost(hit.last_failure())))
         } else {
             let routers = self
@@ -344,7 +345,7 @@ fn crashed_under_patroni(cluster: &AssessedPatroni<'_>) -> Effect {
     }
     let time = Time::new(0, limit.millis().min(3000), limit.millis());
     let source = "up to primaryStartTimeout; 3 s were measured with little WAL (X-PT-3)";
-    let waited = Term::new("start-timeout", "PostgreSQL recovers, or Patroni gives it up", time, source)
+    let waited = Term::new("start-timeout", "PostgreSQL recovers, or Patroni stops waiting for it", time, source)
         .with_input(&cluster.field_path("failover.primaryStartTimeout"), limit);
     let given_up =
         next_loop(cluster, "Patroni releases the leader key", "loopWait (F-PT-04)").then(takeover_time(cluster, 1));
@@ -389,7 +390,7 @@ fn patroni_without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool) ->
     let (failsafe, at) = (cluster.spec.failover.failsafe, cluster.field_path("failover.failsafe"));
     if failsafe && !and_member {
         let goes_on =
-            Term::zero_time("the primary goes on while it reaches all members", "F-PT-08").with_input(&at, true);
+            Term::zero_time("the primary keeps serving while it reaches all members", "F-PT-08").with_input(&at, true);
         return Effect::new(goes_on).with_loss(no_loss()).note("No failover is possible meanwhile.");
     }
     let back = match cluster.spec.consensus.kind {

@@ -47,7 +47,7 @@ pub(super) fn probe_effect(
     let lost = (down.bound == Bound::Unbounded).then(|| {
         Readiness.lost(
             &at,
-            format!("the {key} probe asks {item}, so no pod passes it until that is back"),
+            format!("the {key} probe checks {item}, so no pod passes it until {item} is back"),
             "let the probe check only the process, and remove the entry from `asks`",
         )
     });

@@ -116,8 +116,9 @@ pub(crate) fn loss_effect(store: &RedisPart<'_>, hit: Hit<'_>) -> Effect {
     let loss = if left == 0 {
         backup::snapshot_loss(store).map(|loss| loss.requiring(outlives_machines(store.blueprint, to.unwrap_or(&[]))))
     } else if restarts_empty(store) && matches!(hit, Hit::Primaries(_)) {
-        let emptied = Term::zero_time("the primary may restart empty, and its replicas copy that", "R-RD-23")
-            .with_input(&store.field_path("persistence.appendFsync"), "never");
+        let emptied =
+            Term::zero_time("the primary may restart empty, and its replicas then copy the empty data set", "R-RD-23")
+                .with_input(&store.field_path("persistence.appendFsync"), "never");
         let restored = backup::snapshot_loss(store).map(|loss| emptied.then(loss));
         failover_loss(store).into_iter().chain(restored).max_by_key(|loss| loss.time)
     } else {

@@ -77,7 +77,7 @@ fn service_effect(
     let Some(record) = records.iter().find(|record| pods.host.as_ref() == Some(&record.host)) else {
         let survivor = recovery.survivor.as_deref().and_then(|name| pods.blueprint.region(name));
         return match (runs(survivor), pods.is_public() && lost.is_primary()) {
-            (true, false) => elsewhere("its pods in the other region go on"),
+            (true, false) => elsewhere("its pods in the other region keep serving"),
             (_, true) | (false, false) => Effect::new(recovery.serves.clone()),
         };
     };
@@ -129,7 +129,7 @@ pub(super) fn survivor_lost(system: &System<'_>) -> Option<FaultCase> {
         true => Effect::new(recovery.serves.clone()),
         false if !blueprint.spec.reserve_regions.is_empty() => Effect::new(rebuilt.serves.clone()),
         false => Effect::new(
-            Term::unbounded("rebuild", "people build it anew from backups, for which hagen has no plan", "X-HU-2")
+            Term::unbounded("rebuild", "people rebuild it from backups without a plan from hagen", "X-HU-2")
                 .by_people(),
         ),
     };

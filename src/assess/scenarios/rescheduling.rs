@@ -104,7 +104,7 @@ fn member_step(pods: &SystemPart<'_, Service>, constant: constant::Constant, wha
 /// The failover among such pods, if any is left.
 pub(super) fn member_failover(pods: &SystemPart<'_, Service>, left: u64, all: u64) -> Term {
     let minority = (all > 2 && left * 2 <= all).then(|| {
-        let reason = format!("{} keeps {left} of {all} pods, which is no majority", pods.name);
+        let reason = format!("{} keeps only {left} of its {all} pods, which is not a majority", pods.name);
         let fix = "spread an odd number of pods over three zones, with one on each node";
         RecoveryResource::Standby.unknown(&pods.field_path("spread"), reason, fix)
     });
@@ -167,11 +167,11 @@ pub(super) fn return_time(
         && wanted + site.lost_nodes > site.live_zones().count() as u64;
     let manual = (profile.hold_reason())
         .or(is_replaced.then_some("new pods wait for the lost volume"))
-        .or(is_blocked.then_some("the lost pod keeps others out of its zone"));
+        .or(is_blocked.then_some("the lost pod blocks new pods in its zone"));
     let mut steps = match manual {
         Some(why) => {
             let why = holder.map_or_else(|| why.to_owned(), |holder| format!("{holder}, and {why}"));
-            let what = format!("people delete what was lost, because {why}");
+            let what = format!("people delete the lost pods or volumes, because {why}");
             pods.time_to_respond(down_alarm(pods))
                 .then(pods.constant_term(constant::INTERVENTION).with_description(what))
         }

@@ -16,8 +16,8 @@ use crate::blueprint::offer::Days;
 use crate::blueprint::raw::Reference;
 use crate::blueprint::{Postgres, Redis, Region};
 
-const UNNOTICED: &str = "The outage counts from the first failing request. The loss counts up to the damage; a \
-    restore in place also drops what was written after it.";
+const UNNOTICED: &str = "The outage is measured from the first failing request, and the data loss up to the time of \
+    the damage. A restore in place also drops all later writes.";
 
 /// A restore needs everything that its data loss rests on.
 pub(super) fn restore_effect(decided: Derivation, work: Derivation, loss: Derivation) -> Effect {

@@ -11,6 +11,7 @@ use super::rescheduling::{
 };
 use super::system::{System, SystemPart, map_effects};
 use crate::assess::constants as constant;
+use crate::assess::counts::describe_pod_shortage;
 use crate::assess::derivation::{Actor, Derivation, Term};
 use crate::assess::people::Alarm;
 use crate::assess::requirement::{RecoveryResource, Requirement};
@@ -58,7 +59,7 @@ fn running_pods(pods: &ServicePart<'_>) -> usize {
 fn replacement_effect(pods: &ServicePart<'_>, left: usize, removed: Derivation, mut back: Derivation) -> Effect {
     if left >= needed_pods(pods) {
         let note = match pods.spec.has_no_port() {
-            true => "Only the work that the lost pods had begun waits.",
+            true => "Only the work in progress on the lost pods is delayed.",
             false => "Only the requests to the lost pods fail.",
         };
         return Effect { is_partial: true, ..Effect::new(removed.with_follow_up(back)) }.note(note);
@@ -70,12 +71,7 @@ fn replacement_effect(pods: &ServicePart<'_>, left: usize, removed: Derivation, 
     if let Some(last) = back.steps.pop() {
         back.steps.push(last.with_input(&pods.field_path("replicas.min"), pods.spec.replicas.min));
     }
-    let note = format!(
-        "{} keeps at most {left} of {} pods and needs {}, so it waits for new ones.",
-        pods.item,
-        running_pods(pods),
-        needed_pods(pods)
-    );
+    let note = describe_pod_shortage(&pods.item, left as u64, running_pods(pods) as u64, needed_pods(pods) as u64);
     Effect::new(removed.then(back)).note(note)
 }
 
@@ -148,7 +144,8 @@ fn hang_effect(pods: &ServicePart<'_>, count: usize) -> Effect {
                 ),
                 _ => (
                     "probes.readiness.http",
-                    "A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would take it out.",
+                    "A hung process passes TCP probes. With `probes.readiness.http`, Kubernetes would stop sending it \
+                     requests.",
                 ),
             };
             if found.time.bound == Bound::Unknown {
@@ -301,7 +298,7 @@ pub(crate) fn bad_deployment(system: &System<'_>) -> Vec<FaultCase> {
         Effect::new(noticed(pods).then(replaced)).note("A rollback does not undo a migration; see data-corruption.")
     };
     let stuck = |pods: &ServicePart<'_>| {
-        Effect::new(noticed(pods).then(pods.repair_step("the former release does not start", "X-HU-2")))
+        Effect::new(noticed(pods).then(pods.repair_step("the previous release does not start", "X-HU-2")))
     };
     vec![
         FaultCase::new(
@@ -321,7 +318,7 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
     let profile = pod_profile(pods);
     let keeps_own_data = profile.volumes.iter().any(|it| !it.claim.scratch && (it.is_attached() || !it.is_common()));
     let more = more.requiring(if keeps_own_data || profile.kind == WorkloadKind::DaemonSet {
-        let reason = "pods that belong to a node or a volume may not share their load with new ones";
+        let reason = "new pods may not take any load off pods that are bound to a node or a volume";
         let fix = "size the pods for twice the load, and write `load`";
         vec![RecoveryResource::Capacity.unknown(&pods.field_path("load"), reason, fix)]
     } else {
@@ -340,7 +337,7 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
         }
         None => pods
             .time_to_respond(Alarm::error_budget(pods.blueprint, pods))
-            .then(pods.constant_term(constant::INTERVENTION).with_description("people raise the replicas")),
+            .then(pods.constant_term(constant::INTERVENTION).with_description("people raise the replica count")),
     };
     Effect::new(scale_up.then(more)).note("`--load 2x` shows the limits of nodes and stores.")
 }

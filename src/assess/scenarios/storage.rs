@@ -21,7 +21,8 @@ type BucketPart<'a> = SystemPart<'a, ObjectStorage>;
 fn total_loss(bucket: &BucketPart<'_>, why: &str, field: &str) -> Effect {
     let field = if bucket.kind == ObjectStorageKind::Supabase { "to" } else { field };
     let at = bucket.field_path(field);
-    let term = unrestorable(RecoveryResource::Backup.lost(&at, why, format!("keep a copy that survives, with `{at}`")));
+    let term =
+        unrestorable(RecoveryResource::Backup.lost(&at, why, format!("set `{at}` to keep a copy that survives")));
     Effect::new(term.clone()).with_loss(Derivation::from(term))
 }
 
@@ -30,9 +31,9 @@ pub(super) fn copy_loss(bucket: &BucketPart<'_>) -> Option<Derivation> {
     let schedule = bucket.copy.as_ref()?;
     let ages = Term::new(
         "copy",
-        "the last copy ages",
+        "the last copy lacks the latest writes",
         Time::up_to(longest_gap(schedule)),
-        "the longest gap of the schedule (X-PG-2)",
+        "the longest gap in the schedule (X-PG-2)",
     );
     Some(ages.with_input(&bucket.field_path("copy"), schedule).then(bucket.constant_term(constant::BUCKET_COPY)))
 }
@@ -54,7 +55,7 @@ pub(super) fn bucket_restore(bucket: &BucketPart<'_>) -> Effect {
         let at = bucket.field_path("versions");
         let kept = retention_requirement(blueprint, &at, Some(time), decided.worst());
         Derivation::from(
-            Term::zero_time("former versions are kept", "F-MS-171").with_input(&at, time).requiring([kept]),
+            Term::zero_time("previous versions are kept", "F-MS-171").with_input(&at, time).requiring([kept]),
         )
     });
     let copies =
@@ -118,7 +119,7 @@ fn after_loss(bucket: &BucketPart<'_>, lost: &[&Region], recovery: &RegionRecove
         Some(loss) => {
             Effect::new(recovery.serves.clone().then(bucket.constant_term(constant::BUCKET_RESTORE))).with_loss(loss)
         }
-        None => total_loss(bucket, "no copy of the bucket lies elsewhere", "replicateTo"),
+        None => total_loss(bucket, "the bucket has no copy outside the lost region", "replicateTo"),
     })
 }
 

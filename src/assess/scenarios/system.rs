@@ -263,7 +263,7 @@ impl<'a, T> SystemPart<'a, T> {
     pub(crate) fn repair_step(&self, why: &str, source: &str) -> Term {
         Term {
             source: source.to_owned(),
-            ..self.constant_term(REPAIR).with_description(format!("{why}, until people repair it"))
+            ..self.constant_term(REPAIR).with_description(format!("{why}, and only a manual repair ends the outage"))
         }
     }
 }

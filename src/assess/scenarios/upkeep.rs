@@ -29,10 +29,11 @@ fn full_disk_effect<T>(store: &SystemPart<'_, T>, alarm: Alarm, can_grow: bool) 
     let work = if can_grow {
         store.constant_term(constant::DISK_GROWTH)
     } else {
-        store.repair_step("the data needs other disks", "X-HU-2")
+        store.repair_step("the data must move to other disks", "X-HU-2")
     };
     Effect::new(store.time_to_respond(alarm).then(work)).note(
-        "This counts a disk that fills without warning. The copies hold the same data, so a failover does not help.",
+        "This figure assumes that the disk fills without warning. The copies hold the same data, so a failover does \
+         not help.",
     )
 }
 
@@ -91,8 +92,8 @@ pub(crate) fn slow_disk(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 fn renewal_time<T>(part: &SystemPart<'_, T>, alarm: Option<Alarm>, issuer_is_down: bool) -> Derivation {
-    let waits =
-        issuer_is_down.then(|| part.constant_term(constant::PROVIDER_REPAIR).with_description("the issuer returns"));
+    let waits = issuer_is_down
+        .then(|| part.constant_term(constant::PROVIDER_REPAIR).with_description("the certificate's issuer returns"));
     waits
         .into_iter()
         .fold(part.time_to_respond(alarm), Derivation::then)
@@ -112,6 +113,6 @@ pub(crate) fn certificate_expiry_cases(system: &System<'_>) -> Vec<FaultCase> {
     };
     vec![
         FaultCase::new("a certificate expires despite its warnings", effects(false)),
-        FaultCase::second_failure("its issuer is down, too", effects(true)),
+        FaultCase::second_failure("the certificate's issuer is down, too", effects(true)),
     ]
 }

@@ -200,7 +200,7 @@ fn pod_limit(site: &DamagedRegion<'_>, service: &Service, load: Load) -> Option<
         let most = if tally.running.most < tally.before { tally.running.most } else { asked.most };
         (
             site.nodes_field(),
-            Count::from_span(CountRange::new(tally.running.least, most), "the pods that find a place (X-K8-13)"),
+            Count::from_span(CountRange::new(tally.running.least, most), "the pods that can be scheduled (X-K8-13)"),
         )
     } else if on_cloud_run || service.autoscaled(site.plan.region) {
         (

@@ -148,7 +148,7 @@ impl Serving {
 
     /// An item without pods or hosts to count. Only the effects of the scenarios can stop it.
     pub(super) fn placed_by_others(name: String) -> Self {
-        Self::new(name, Survival::Holds, "it needs no help")
+        Self::new(name, Survival::Holds, "it needs no manual action")
     }
 
     /// Takes an outcome and its reason if it is worse.

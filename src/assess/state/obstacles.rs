@@ -43,7 +43,7 @@ pub(super) fn find_obstacle(
     let volumes = claims.map(|volume| volume_requirement(volume, fault)).filter(Requirement::is_unmet);
     let occupied = (profile.is_exclusive(PodDomain::Zone) && site.lost_nodes > 0).then(|| PodObstacle {
         running: CountRange::new(left.least.max(zones.saturating_sub(site.lost_nodes)), pods),
-        reason: "a lost pod keeps others out of its zone".to_owned(),
+        reason: "a lost pod blocks new pods in its zone".to_owned(),
     });
     let limits = site.limits().into_iter().map(|limit| obstacle(limit.pods, limit.need));
     let all = volumes.map(|need| obstacle(0, need)).chain(limits).chain(occupied);

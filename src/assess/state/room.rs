@@ -53,7 +53,7 @@ fn missing_room(region: &Region, is_certain: bool) -> Requirement {
     let at = nodes_path(region);
     let fix = format!("raise `{at}.count`, use larger nodes, or lower the pods' requests");
     match is_certain {
-        true => Capacity.lost(&at.key("count"), format!("new pods find no place on `{at}`"), fix),
+        true => Capacity.lost(&at.key("count"), format!("new pods do not fit on `{at}`"), fix),
         false => Capacity.unknown(&at.key("count"), format!("new pods may not fit on `{at}`"), fix),
     }
 }
@@ -61,8 +61,13 @@ fn missing_room(region: &Region, is_certain: bool) -> Requirement {
 /// A job can wait for room, but not for a larger node.
 pub(crate) fn job_room_requirement(job: &Service, region: &Region) -> Option<Requirement> {
     let (nodes, pod, at) = (region.spec.nodes?, ResourceRequest::for_service(job), nodes_path(region));
-    (pod.cpu > nodes.cpu.millis() || pod.memory > nodes.memory.get())
-        .then(|| Capacity.lost(&at, format!("the job requests more than one of `{at}` has"), "use larger nodes there"))
+    (pod.cpu > nodes.cpu.millis() || pod.memory > nodes.memory.get()).then(|| {
+        Capacity.lost(
+            &at,
+            format!("the job requests more CPU or memory than one node of `{at}` has"),
+            "use larger nodes in that region",
+        )
+    })
 }
 
 fn record_shortages(all: &mut Shortages, workloads: &[ScheduledWorkload<'_>], schedule: &RegionSchedule) {
@@ -170,7 +175,7 @@ impl RegionShortages {
             let at = nodes_path(region);
             Capacity.unknown(
                 &at.key("count"),
-                format!("`{at}` cannot hold all pods, and no `load` says how many are needed"),
+                format!("`{at}` cannot hold all pods, and without `load` it is unknown how many are needed"),
                 format!("raise `{at}.count`, or write the `load` of the services"),
             )
         })

@@ -26,12 +26,12 @@ pub(super) fn own_states(site: &DamagedRegion<'_>) -> ServingByName {
             Survival::MayFail if loses_all => Survival::Unknown,
             outcome => outcome,
         };
-        let mut because = format!("{} of {} pods run", scheduling.running, workload.pods);
+        let mut because = scheduling.running.describe_running(workload.pods, "pod");
         if outcome != Survival::Holds {
             let why = match site.schedule.nodes {
                 None => "is not set, so the replacements may not fit",
-                Some(_) if scheduling.evictable => "gives its room to a higher tier first",
-                Some(_) => "is short of room",
+                Some(_) if scheduling.evictable => "has too little room, and pods of a higher tier go first",
+                Some(_) => "has too little room",
             };
             let why = site.shortage_reason(workload, scheduling).unwrap_or(format!("{} {why}", site.nodes_field()));
             because = if loses_all { why } else { format!("{because}: {why}") };
@@ -113,8 +113,10 @@ pub(super) fn stuck_records(plan: &Plan<'_>, lost: &Region, left: &[&DamagedRegi
             record.answers.iter().filter(|entry| entry.order.first().is_some_and(|entry| entry.name == lost.name));
         let stuck = answers.find_map(|answer| {
             match answer.order.iter().position(|next| left.iter().any(|site| site.name() == next.name)) {
-                None => Some("it fails over to no region that is left"),
-                Some(at) => (0..at).any(|at| record.is_gated(&answer.order, at)).then_some("people must open its gate"),
+                None => Some("none of its failover regions is left"),
+                Some(at) => (0..at)
+                    .any(|at| record.is_gated(&answer.order, at))
+                    .then_some("its failover is gated, so people must start it"),
             }
         });
         if let Some(because) = stuck {

@@ -105,7 +105,7 @@ impl Shortfalls {
         for limit in node_limits(site, load, scaling).filter(|limit| limit.outcome == Survival::Fails) {
             let need = match scaling == Scaling::Raised || site.schedule.overfull {
                 true => limit_requirement(&limit, &at, "lower the requests"),
-                false => Some(Capacity.assumed(&at, "not all pods find a place, and the others carry the load")),
+                false => Some(Capacity.assumed(&at, "some pods cannot be scheduled, but the others carry the load")),
             };
             self.add(&limit, need, || service_items(site.blueprint.services.iter().filter(lacks_pods)));
         }
@@ -116,11 +116,12 @@ fn limit_requirement(limit: &Limit, at: &Path, other_fix: &str) -> Option<Requir
     let name = &limit.name;
     match limit.outcome {
         Survival::Holds | Survival::Unknown => None,
-        Survival::MayFail => Some(Capacity.assumed(at, format!("enough is left of the {name}"))),
+        Survival::MayFail => Some(Capacity.assumed(at, format!("the limit on the {name} is not exceeded"))),
         Survival::Fails => {
             let [needed, has] = [&limit.needed, &limit.available].map(|count| limit.unit.format(count));
-            let needed = if limit.needed.least.is_some() { needed } else { "more".to_owned() };
-            let reason = format!("the limit on the {name} breaks: {needed} are needed, and there are {has}");
+            let needed = if limit.needed.least.is_some() { needed } else { "higher".to_owned() };
+            let reason =
+                format!("the limit on the {name} is exceeded: the demand is {needed}, and the capacity is {has}");
             Some(Capacity.lost(at, reason, format!("raise `{at}`, or {other_fix}")))
         }
     }

@@ -117,8 +117,8 @@ impl<'a> DamagedRegion<'a> {
         }
         let source = match self.schedule.nodes {
             _ if self.schedule.overfull => format!("{field} cannot run all pods even without a loss (R-K8-14)"),
-            _ if self.schedule.unplaced.most == 0 => "every pod runs in the end (X-K8-13)".to_owned(),
-            Some(nodes) => format!("{nodes} of {field} are left (X-K8-13); pods with volumes do not move (F-K8-12)"),
+            _ if self.schedule.unplaced.most == 0 => "every pod is running after rescheduling (X-K8-13)".to_owned(),
+            Some(nodes) => format!("nodes left in {field}: {nodes} (X-K8-13); pods with volumes do not move (F-K8-12)"),
             None => "pods with volumes do not move (F-K8-12)".to_owned(),
         };
         Some(Count::from_span(self.schedule.unplaced, source))
@@ -142,7 +142,7 @@ impl<'a> DamagedRegion<'a> {
         let name = alike[0].origin.to_string();
         let tally = self.tally(alike[0].id.kind, alike[0].item()).unwrap_or_default();
         let source = match alike.iter().find(|entry| entry.zones.is_empty()).and_then(|entry| host_name(entry)) {
-            Some(host) => format!("the hosts that are left; `zone` of the host {host} is not set"),
+            Some(host) => format!("the hosts that may be left, because the host {host} has no `zone`"),
             None => "the hosts that are left".to_owned(),
         };
         let left = Count::from_span(tally.running, source);
@@ -177,7 +177,7 @@ impl<'a> DamagedRegion<'a> {
             (true, _) if workload.profile.places.as_ref().is_some_and(|it| it.has_nodes) => {
                 "the nodes that are left take the replacements".to_owned()
             }
-            (true, _) => format!("their requests against {nodes} (X-K8-13)"),
+            (true, _) => format!("the pods' requests, compared with {nodes} (X-K8-13)"),
             (false, _) => "pods with volumes do not move (F-K8-12)".to_owned(),
         };
         let placed = self.shortage_reason(workload, outcome).unwrap_or(placed);

@@ -4,6 +4,8 @@ use std::fmt;
 use std::iter::Sum;
 use std::ops::{Add, Mul, Sub};
 
+use crate::assess::counts;
+
 /// A count from `least` to `most`, both included.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CountRange {
@@ -27,6 +29,11 @@ impl CountRange {
     /// The share of one place if `all` are spread evenly.
     pub(crate) fn even_share(all: u64, places: u64) -> Self {
         Self::new(all / places.max(1), all.div_ceil(places.max(1)))
+    }
+
+    /// A clause about an item of which so many of `all` instances run.
+    pub(super) fn describe_running(self, all: u64, noun: &str) -> String {
+        counts::describe_running(self.least, self.most, all, noun)
     }
 
     /// Narrows a part of `all` by what is known of the rest.

@@ -22,7 +22,11 @@ pub(crate) fn store_states(site: &DamagedRegion<'_>) -> Vec<Serving> {
 fn managed_postgres_state(site: &DamagedRegion<'_>, name: String) -> Serving {
     let damage = site.damage;
     if !damage.region.is_primary() && damage.region.spec.zones.iter().any(|zone| damage.is_zone_lost(zone)) {
-        return Serving::new(name, Survival::Unknown, "the provider chooses the zone of this copy; the writer goes on");
+        return Serving::new(
+            name,
+            Survival::Unknown,
+            "the provider chooses the zone of this replica, so it may be lost; the primary is not affected",
+        );
     }
     Serving::placed_by_others(name)
 }
@@ -40,9 +44,9 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     let Some(Tally { before, running }) = site.tally(Kind::Member, &cluster.name) else {
         return managed_postgres_state(site, name);
     };
-    let mut store = Serving::new(name, Survival::from_count(running, 1), format!("{running} of {before} members run"));
+    let mut store = Serving::new(name, Survival::from_count(running, 1), running.describe_running(before, "member"));
     if !site.plan.region.is_primary() {
-        store.because += ", as a copy for reads";
+        store.because += ", as a read replica";
     }
     if let Some(etcd) = site.tally(Kind::Etcd, &cluster.name) {
         let quorum = check_quorum(&mut store, "etcd members", etcd);
@@ -64,17 +68,17 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
         {
             let because = match cluster.runtime() {
                 PostgresRuntime::Cnpg => {
-                    "the operator promotes nobody if the standbys that are left may lack commits (F-CN-122)"
+                    "the operator does not fail over if the remaining standbys may lack commits (F-CN-122)"
                 }
                 PostgresRuntime::Patroni | PostgresRuntime::External => {
-                    "Patroni promotes nobody if the primary and its synchronous standbys are lost (X-PT-11)"
+                    "Patroni promotes no standby if the primary and its synchronous standbys are lost (X-PT-11)"
                 }
             };
             store.degrade_to(Survival::MayFail, because);
         }
     }
     if let Some(Tally { before, running }) = site.tally(Kind::Router, &cluster.name) {
-        store.degrade_to(Survival::from_count(running, 1), format!("{running} of {before} routers run"));
+        store.degrade_to(Survival::from_count(running, 1), running.describe_running(before, "router"));
     }
     store
 }
@@ -131,7 +135,7 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
     let shards: Vec<_> =
         nodes.iter().filter(|entry| entry.is_primary()).map(|entry| ShardSurvival::new(site, &nodes, entry)).collect();
     let primaries = Tally { before: shards.len() as u64, running: shards.iter().map(|entry| entry.nodes[0].1).sum() };
-    let mut store = Serving::new(name, Survival::Holds, format!("{} of {} nodes run", all.running, all.before));
+    let mut store = Serving::new(name, Survival::Holds, all.running.describe_running(all.before, "node"));
     let quorum;
     if spec.is_sentinel() {
         let sentinels = site.tally(Kind::Sentinel, &redis.name).unwrap_or(all);
@@ -145,10 +149,16 @@ fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
     }
     let writes = 1 + u64::from(spec.min_replicas_to_write);
     for (number, ShardSurvival { copies, .. }) in shards.iter().enumerate() {
-        let has = format!("shard {number} keeps {copies} of its nodes");
+        let has = match (copies.least, copies.most) {
+            (_, 0) => format!("shard {number} has no node left"),
+            (0, _) => format!("shard {number} may have no node left"),
+            _ => format!("shard {number} keeps {copies} of its nodes"),
+        };
         store.degrade_to(Survival::from_count(*copies, 1), &has);
-        store
-            .degrade_to(Survival::from_count(*copies, writes), format!("{has}, and minReplicasToWrite needs {writes}"));
+        store.degrade_to(
+            Survival::from_count(*copies, writes),
+            format!("{has}, but needs {writes} for `minReplicasToWrite`"),
+        );
     }
     for zone in region.spec.zones.iter().filter(|zone| !site.damage.is_zone_lost(zone)) {
         let count = shards.iter().map(|shard| shard.leads_in(zone, quorum)).sum();

@@ -102,16 +102,17 @@ impl LostAccount<'_> {
             .or((destination.kind == DestinationKind::Directory).then_some(false));
         let elsewhere = "send copies to a destination in another account, and write `otherAccount: true` in it";
         let place = match (is_outside, self.fault) {
-            (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} lies outside the account")),
-            (Some(true), AccountFault::Encrypted) => {
-                Backup.assumed(&at, format!("the credential that writes to {owner} cannot destroy its former versions"))
-            }
-            (Some(false), AccountFault::Deleted) => {
-                Backup.lost(&owner, format!("{owner} ends with the account, and no lock prevents that"), elsewhere)
-            }
+            (Some(true), AccountFault::Deleted) => Backup.met(&at, format!("{owner} is outside the account")),
+            (Some(true), AccountFault::Encrypted) => Backup
+                .assumed(&at, format!("the credential that writes to {owner} cannot destroy its previous versions")),
+            (Some(false), AccountFault::Deleted) => Backup.lost(
+                &owner,
+                format!("{owner} is deleted with the account, and no lock prevents that"),
+                elsewhere,
+            ),
             (Some(false), AccountFault::Encrypted) => Backup.lost(
                 &owner,
-                format!("{owner} lies in the account and has no lock"),
+                format!("{owner} is in the account and has no lock"),
                 format!("lock it and write `immutable`, or {elsewhere}"),
             ),
             (None, _) => Backup.unknown(
@@ -150,13 +151,14 @@ impl LostAccount<'_> {
     fn lock_period(self, name: &str, period: Duration, full_gap: Option<Duration>) -> Requirement {
         let (at, lock) = (path!["backup", name, "immutable"], format!("the lock of backup.{name}"));
         let Some(gap) = full_gap else {
-            let reason = format!("{lock} has ended for all that was last changed more than {period} ago");
+            let reason = format!("{lock} has expired for every object that was last changed more than {period} ago");
             return Backup.lost(&at, reason, "send the copies to a destination in another account");
         };
         let notice = self.blueprint.spec.operations.notice_corruption;
         let needed = Duration::from_millis(gap.millis().saturating_add(notice.map_or(1, |time| time.millis())));
         if period < needed {
-            let unnoticed = notice.map(|time| format!(", which may go unnoticed for {time}")).unwrap_or_default();
+            let unnoticed =
+                notice.map(|time| format!(", and the attack may go unnoticed for {time}")).unwrap_or_default();
             return Backup.lost(
                 &at,
                 format!("{lock} lasts {period}, but the last full copy may be {gap} old at the attack{unnoticed}"),
@@ -167,7 +169,7 @@ impl LostAccount<'_> {
             return Backup.met(&at, format!("{lock} outlasts the time to notice the attack"));
         }
         let left = Duration::from_millis(period.millis() - gap.millis());
-        let assumption = format!("people notice the attack within {left}, before {lock} ends");
+        let assumption = format!("people notice the attack within {left}, before {lock} expires");
         Backup.assumed(&path!["operations", "noticeCorruption"], assumption)
     }
 
@@ -217,14 +219,14 @@ impl LostAccount<'_> {
                 Some(own != AccountProvider::of_region(source.region.as_deref()?)?)
             });
         Some(match is_outside {
-            Some(true) => Backup.met(&at, format!("{subject} lies outside the account")),
+            Some(true) => Backup.met(&at, format!("{subject} is outside the account")),
             Some(false) => Backup.lost(
                 &owner,
                 format!("{subject} is lost with the account"),
-                "copy it to another account with `to`, or write `otherAccount: true` if it lies in one",
+                "copy it to another account with `to`, or write `otherAccount: true` if it is in one",
             ),
             None if source.region.as_deref() == Some("global") => {
-                Backup.assumed(&at, format!("{subject} lies outside the account"))
+                Backup.assumed(&at, format!("{subject} is outside the account"))
             }
             None => Backup.unknown(
                 &at,

@@ -70,7 +70,7 @@ pub(crate) fn provider_backup(blueprint: &Blueprint, store: &ManagedStore<'_>) -
     let at = store.retention_field();
     match provider_retention(blueprint, store) {
         Some(kept) if kept.millis() == 0 => {
-            Backup.lost(&at, "the provider keeps no backups", "buy its backups, or write a `backup` of your own")
+            Backup.lost(&at, "the provider keeps no backups", "buy its backups, or add a `backup`")
         }
         None if !store.vendor.offer().always_backs_up => Backup.assumed(&at, "the provider's store has backups"),
         Some(_) | None => Backup.met(&at, "the provider keeps backups"),
@@ -109,11 +109,11 @@ pub(crate) fn redis_backup(blueprint: &Blueprint, store: &Redis) -> Requirement 
     let is_unexported = is_never_exported(blueprint, store)
         || store.spec.platform == StorePlatform::Memorystore && store.spec.backup.is_none();
     match blueprint.managed_store(&item) {
-        Some(_) if is_unexported && has_own_job => Backup.assumed(&at, "a job of your own exports Memorystore"),
+        Some(_) if is_unexported && has_own_job => Backup.assumed(&at, "your own job exports Memorystore"),
         Some(_) if is_unexported && blueprint.spec.creates_memorystore(&store.spec) => missing_backup(&at),
         Some(_) if is_unexported => Backup.lost(
             &at,
-            "no job exports this Memorystore, and users cannot restore its own snapshots",
+            "no job exports this Memorystore, and users cannot restore its built-in snapshots",
             format!("export it with a job of your own, and write the constant `provider-backup-age/{item}`"),
         ),
         Some(managed) if managed.vendor.is_aws() || store.spec.backup.is_none() => provider_backup(blueprint, &managed),
@@ -164,13 +164,13 @@ pub(crate) fn outlives_machines(blueprint: &Blueprint, to: &[Reference]) -> Opti
         Some(match (destination.kind, &destination.region) {
             (DestinationKind::Directory, None) => Backup.unknown(
                 &at,
-                format!("the directory {reference} may lie on a lost machine"),
+                format!("the directory {reference} may be on a lost machine"),
                 format!("write `{at}`, or add a bucket as a destination"),
             ),
             (DestinationKind::Directory, Some(place)) if blueprint.primary().is_called(place) => {
-                Backup.assumed(&at, format!("the directory {reference} lies on none of the lost machines"))
+                Backup.assumed(&at, format!("the directory {reference} is not on a lost machine"))
             }
-            _ => Backup.met(&at, format!("{reference} lies apart from the store")),
+            _ => Backup.met(&at, format!("{reference} is separate from the store")),
         })
     };
     to.iter().filter_map(judge).min_by_key(|need| need.status)
@@ -197,7 +197,7 @@ pub(crate) fn undersized_volume(cluster: &Postgres) -> Option<Requirement> {
     let (volume, data) = (cluster.spec.storage.as_ref()?.size, cluster.spec.data.as_ref()?.size?);
     let at = path!["postgres", cluster.name, "storage", "size"];
     (cluster.is_self_hosted() && cluster.on_kubernetes() && data.get() > volume.get()).then(|| {
-        let why = format!("{data} of data do not fit into a new volume of {volume}");
+        let why = format!("{data} of data does not fit into a new volume of {volume}");
         Volume.lost(&at, why, format!("set `{at}` to more than {data}"))
     })
 }

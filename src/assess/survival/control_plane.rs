@@ -14,7 +14,8 @@ pub(crate) const ROUTE_53_API_REGION: &str = "us-east-1";
 /// The requirement for editing a record.
 pub(crate) fn record_edit_requirement(lost: LostRegions<'_>, record: &Record<'_>) -> Requirement {
     let at = path!["dns", "records", record.label];
-    let reason = format!("{} moves only through Route 53's API, which runs in {ROUTE_53_API_REGION}", record.host);
+    let reason =
+        format!("{} can be changed only through Route 53's API, which runs in {ROUTE_53_API_REGION}", record.host);
     if !lost.contains(ROUTE_53_API_REGION) {
         return ControlPlane.met(&at, reason);
     }
@@ -44,11 +45,9 @@ pub(crate) fn source_requirement(
         return resource.met(&place.at, format!("a copy of {subject} survives"));
     }
     match places.iter().find(|place| place.region.is_none()) {
-        Some(place) => resource.unknown(
-            &place.at,
-            format!("{subject} may lie in the lost region"),
-            format!("write `{}`", place.at),
-        ),
+        Some(place) => {
+            resource.unknown(&place.at, format!("{subject} may be in the lost region"), format!("write `{}`", place.at))
+        }
         None => resource.lost(
             &at,
             format!("every copy of {subject} is lost with the region"),
@@ -83,7 +82,8 @@ pub(crate) fn content_requirements(lost: LostRegions<'_>, content: SourceContent
         sources.map(|(name, source)| source_requirement(ControlPlane, lost, name.as_str(), source)).collect();
     if !is_used {
         let mention = |need: &Requirement| {
-            ControlPlane.assumed(&need.at, format!("{}, but nobody needs it before clients are served", need.reason))
+            ControlPlane
+                .assumed(&need.at, format!("{}, but no step needs it before clients are served again", need.reason))
         };
         return needs.iter().filter(|need| need.is_unmet()).map(mention).collect();
     }

@@ -100,7 +100,7 @@ impl CopySearch<'_> {
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
                 work: self.constant_term(constant::VOLUME_RESTORE),
-                loss: Term::new("volume-backup", "the last copy ages", age, "X-K8-16"),
+                loss: Term::new("volume-backup", "the last copy lacks the latest writes", age, "X-K8-16"),
                 need: volume_backup_requirement(volume, self.fault).filter(|need| !need.is_unmet())?,
             });
         }
@@ -193,7 +193,7 @@ impl CopySearch<'_> {
             }
         };
         match survives {
-            Some(true) => Backup.met(&at.key(field), format!("{subject} outlives the {place}")),
+            Some(true) => Backup.met(&at.key(field), format!("{subject} survives the loss of the {place}")),
             Some(false) => Backup.lost(&at.key(field), format!("{subject} is lost with the {place}"), fix),
             None => Backup.unknown(&at.key(field), format!("{subject} may be lost with the {place}"), fix),
         }
@@ -205,18 +205,20 @@ impl CopySearch<'_> {
         let fix = "keep the copies in object storage outside the cluster";
         let Some(name) = &backup.claim else {
             if backup.in_cluster {
-                let reason = format!("{subject} lies in the same cluster, and may be lost with the same {place}");
+                let reason = format!("{subject} is in the same cluster, and may be lost with the same {place}");
                 return Backup.unknown(&at.key("inCluster"), reason, fix);
             }
             return Backup.assumed(at, format!("{subject} does not depend on one {place}"));
         };
         let claim = self.blueprint.extensions.claims.get(name.as_str()).cloned().unwrap_or_default();
-        let (at, subject) = (at.key("claim"), format!("{subject} lies on the claim {name}"));
+        let (at, subject) = (at.key("claim"), format!("{subject} is on the claim {name}"));
         let only = if let [zone] = claim.zones.as_slice() { Some(zone.as_str()) } else { None };
         match claim.zone.as_deref().or(only).filter(|_| !self.lost_zones.is_empty()) {
-            _ if claim.scope > Some(reach) => Backup.met(&at, format!("{subject}, which outlives a {place}")),
+            _ if claim.scope > Some(reach) => {
+                Backup.met(&at, format!("{subject}, which survives the loss of a {place}"))
+            }
             _ if claim.scope.or(claim.assumed_scope) > Some(reach) => {
-                Backup.assumed(&at, format!("{subject}, which outlives a {place}"))
+                Backup.assumed(&at, format!("{subject}, which survives the loss of a {place}"))
             }
             Some(zone) if !self.lost_zones.contains(&zone) => Backup.met(&at, format!("{subject} in {zone}")),
             Some(zone) if reach == VolumeScope::Zone => {

@@ -50,15 +50,15 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
     };
     match (blueprint.extensions.external_region(name), named_region(lost, host)) {
         (Some(place), _) if is_promoted => {
-            Dependency.assumed(&at, format!("your own steps of the phase promote move {item} out of {place}"))
+            Dependency.assumed(&at, format!("your own steps in the `promote` phase move {item} out of {place}"))
         }
-        (Some(place), _) if lost.contains(place) => Dependency.lost(&at, format!("{item} lies in {place}"), replace()),
+        (Some(place), _) if lost.contains(place) => Dependency.lost(&at, format!("{item} is in {place}"), replace()),
         (Some(GLOBAL), _) => Dependency.met(&at, format!("{item} depends on none of your regions")),
-        (Some(place), _) if is_known(place) => Dependency.met(&at, format!("{item} lies in {place}")),
-        (Some(place), _) => Dependency.assumed(&at, format!("{place}, where {item} lies, is none of your regions")),
+        (Some(place), _) if is_known(place) => Dependency.met(&at, format!("{item} is in {place}")),
+        (Some(place), _) => Dependency.assumed(&at, format!("{item} is in {place}, which is not one of your regions")),
         (None, Some(region)) if has_provider_name(host, region) && !is_promoted => Dependency.lost(
             &path!["external", name, "url"],
-            format!("{item} lies in {}, as its host name shows", region.name),
+            format!("{item} is in {}, as its host name shows", region.name),
             replace(),
         ),
         (None, Some(region)) => {
@@ -121,10 +121,10 @@ pub(crate) fn setting_requirements(lost: LostRegions<'_>, service: &Service) -> 
             Dependency.unknown(
                 &at,
                 format!("{name} holds an address in {}, and no step changes it", region.name),
-                "remove the address, or declare what it leads to in `external` and `needs`",
+                "remove the address, or declare what it points to in `external` and `needs`",
             )
         } else {
-            Dependency.assumed(&at, format!("{name} names {0}, but nothing in {0} is needed", region.name))
+            Dependency.assumed(&at, format!("{name} mentions {0}, but needs nothing there", region.name))
         });
     }
     needs

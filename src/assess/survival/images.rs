@@ -90,7 +90,7 @@ impl<'a> RegistryAccess<'a> {
         let unmatched_source = unmatched.filter(|(_, need)| need.is_unmet()).max_by_key(|(_, need)| need.status);
         let unmatched_source = unmatched_source.map(|(name, need)| {
             let at = path!["sources", name, "at"];
-            let fix = format!("write the start of its images' addresses in `{at}`");
+            let fix = format!("write the prefix of its image names in `{at}`");
             Images.unknown(&at, format!("{}, and the images may come from it", need.reason), fix)
         });
         Self { lost, target, unmatched_source }
@@ -103,13 +103,13 @@ impl<'a> RegistryAccess<'a> {
         let host = registry_host(&image);
         if let Some(place) = address_region(blueprint, &image) {
             let at = self.target.map_or_else(|| path!["regions"], |target| path!["regions", target.name, "registries"]);
-            let reason = format!("the registry {host} lies in {place}");
+            let reason = format!("the registry {host} is in {place}");
             return match (self.lost.contains(place), is_cloud_region(place)) {
                 (false, _) => Images.met(&at, reason),
                 (true, true) => Images.lost(&at, reason, mirror_fix(self.target, written)),
                 (true, false) => Images.unknown(
                     &path!["sources"],
-                    format!("the name of the registry {host} suggests that it lies in {place}"),
+                    format!("the name of the registry {host} suggests that it is in {place}"),
                     format!("add `{{holds: images, at: {host}, region: REGION}}` to `sources`"),
                 ),
             };

@@ -1,6 +1,7 @@
 //! Names the pods and volumes that a loss takes from an adopted workload, and the assumptions behind that.
 
 use super::placement::PodSite;
+use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::{Placement, Volume};
 use crate::assess::requirement::Requirement;
 use crate::blueprint::raw::{SpreadMode, WorkloadKind};
@@ -64,12 +65,7 @@ impl<'a> PodSite<'a> {
         let volume = self.profile.volumes.iter().filter(is_lost).max_by_key(|volume| volume.is_common());
         let is_short = all < u64::from(service.spec.replicas.min) && self.profile.places.is_some();
         let pod = if is_short { "ready pod" } else { "pod" };
-        let pods = match all {
-            1 => format!("the only {pod}"),
-            2 if lost == all => format!("both {pod}s"),
-            _ if lost == all => format!("all {all} {pod}s"),
-            _ => format!("{lost} of the {all} {pod}s"),
-        };
+        let pods = describe_share(lost, all, pod);
         let what = match volume {
             Some(it) if it.is_common() && (all > 1 || service.spec.is_job() || it.access == VolumeAccess::Shared) => {
                 format!("the volume `{}`", it.name)
@@ -87,10 +83,8 @@ impl<'a> PodSite<'a> {
         let mut all = Vec::from_iter(guessed.map(|volume| {
             // The usual guess names no claim, so that the report lists it once.
             let assumption = match volume.worst_scope() {
-                VolumeScope::Node => format!("the claim `{}` lies on one node", volume.name),
-                VolumeScope::Zone => {
-                    "a disk whose place was not read lies in one zone, on no particular node".to_owned()
-                }
+                VolumeScope::Node => format!("the claim `{}` is on one node", volume.name),
+                VolumeScope::Zone => "a disk with no known location is bound to one zone, but not to a node".to_owned(),
                 VolumeScope::Region | VolumeScope::Global => format!("the claim `{}` spans zones", volume.name),
             };
             Volume.assumed(&volume.field_path("scope"), assumption)
@@ -101,14 +95,14 @@ impl<'a> PodSite<'a> {
         let is_zone = !self.lost_zones.is_empty();
         if cluster.zones_assumed && is_zone {
             let assumption = match self.region.spec.zones.as_slice() {
-                [_] => "all nodes lie in one zone".to_owned(),
+                [_] => "all nodes are in one zone".to_owned(),
                 zones => format!("the cluster has nodes in {} zones ({})", zones.len(), zones.join(", ")),
             };
             all.push(Placement.assumed(&path!["cluster", "zonesAssumed"], assumption));
         }
         let assumption = match if is_zone { service.spec.spread.zone } else { service.spec.spread.node } {
             _ if pods < 2 || self.knows_places() || self.profile.kind == WorkloadKind::DaemonSet => None,
-            SpreadMode::None => Some("pods that nothing keeps apart may share a zone or a node"),
+            SpreadMode::None => Some("pods without a spread rule may share a zone or a node"),
             SpreadMode::Soft => Some("the scheduler has followed the preferred spread of the pods"),
             SpreadMode::Hard => None,
         };

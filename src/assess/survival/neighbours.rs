@@ -184,7 +184,7 @@ impl PodNeighbours {
         }
         if let Some(rule) = own.profile.rules.iter().rfind(|rule| rule.kind == DomainRuleKind::Exclusive) {
             nodes.retain(|node| own.places.iter().all(|pod| pod.node.as_ref() != Some(&node.name)));
-            let reason = format!("each node that is left takes only one pod of {}", own.name);
+            let reason = format!("each remaining node can run only one pod of {}", own.name);
             limits.push(PodLimit { pods: nodes.len() as u64, need: Placement.lost(&rule.at, reason, "add a node") });
         }
         (nodes, limits)
@@ -205,12 +205,13 @@ impl PodNeighbours {
             nodes.retain(is_beside);
             return None;
         }
-        let (at, fix) = (own.pod_path("affinity").key("podAffinity"), "make that affinity a preferred one");
+        let (at, fix) =
+            (own.pod_path("affinity").key("podAffinity"), "make that affinity preferred instead of required");
         let tie = |to: &str| format!("a required affinity ties {} to {to}", own.name);
         let need = match (others.iter().find(|it| it.name != own.name && it.may_move(lost)), others.first()) {
             (Some(other), _) => Placement.unknown(&at, tie(&format!("{}, which must move first", other.name)), fix),
             (None, Some(other)) => Placement.lost(&at, tie(&format!("the lost pods of {}", other.name)), fix),
-            (None, None) => Placement.unknown(&at, tie("pods whose places are unknown"), fix),
+            (None, None) => Placement.unknown(&at, tie("pods whose location is unknown"), fix),
         };
         Some(PodLimit { pods: 0, need })
     }
@@ -222,7 +223,7 @@ impl PodNeighbours {
         nodes: &mut Vec<&ObservedNode>,
     ) -> Vec<PodLimit> {
         let (mut limits, mut rivals, mut contested) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-        let fix = "add nodes, or make that anti-affinity a preferred one";
+        let fix = "add nodes, or make that anti-affinity preferred instead of required";
         for PodRepulsion { other, topology, at } in self.repulsions.get(&own.name).into_iter().flatten() {
             let Some(workload) = self.workloads.get(other).filter(|_| !nodes.is_empty()) else { continue };
             // The scenario has people delete its own lost pods where those block a zone.
@@ -241,7 +242,7 @@ impl PodNeighbours {
         for (topology, (other, at)) in contested {
             let pods = node_domains(nodes, topology).len().saturating_sub(rivals.values().sum()) as u64;
             let reason =
-                format!("{other} may take the last place that a required anti-affinity leaves to {}", own.name);
+                format!("{other} may take the last node that a required anti-affinity allows for {}", own.name);
             limits.push(PodLimit { pods, need: Placement.unknown(at, reason, fix) });
         }
         limits
@@ -276,7 +277,7 @@ impl PodNeighbours {
         let rivals = rivals.flat_map(|other| &other.places).filter(|pod| lost.takes_pod(pod)).count() as u64;
         let (at, fix) =
             (own.pod_path("topologySpreadConstraints"), "write `nodeTaintsPolicy: Honor` and no `minDomains`");
-        let reason = format!("the hard spread of {} lets no `{key}` hold more pods than {most}", own.name);
+        let reason = format!("the hard spread of {} limits the pods per `{key}` to {most}", own.name);
         vec![
             PodLimit { pods: room, need: Placement.lost(&at, &reason, fix) },
             PodLimit { pods: room.saturating_sub(rivals), need: Placement.unknown(&at, reason, fix) },

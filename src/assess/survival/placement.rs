@@ -77,8 +77,8 @@ impl<'a> PodSite<'a> {
         let (at, region, is_hit) = (&subset.at, &self.region.name, self.fault().is_some());
         if self.open_nodes() == Some(0) || (is_hit && subset.named == Some(1)) {
             let (reason, place) = match is_hit {
-                true => (format!("`{at}` allows no node that is left"), "several zones"),
-                false => (format!("`{at}` allows no node of {region}"), "every region"),
+                true => (format!("`{at}` matches none of the remaining nodes"), "several zones"),
+                false => (format!("`{at}` matches no node in {region}"), "every region"),
             };
             return Some(Placement.lost(at, reason, format!("remove it, or let it match nodes in {place}")));
         }
@@ -113,7 +113,7 @@ impl<'a> PodSite<'a> {
         let (each, fix) = match rule.kind {
             DomainRuleKind::Beside => {
                 let reason = format!("`{at}` ties new pods to other pods, which may not return");
-                let need = Placement.unknown(at, reason, "make that affinity a preferred one");
+                let need = Placement.unknown(at, reason, "make that affinity preferred instead of required");
                 return is_hit.then_some(PodLimit { pods: 0, need });
             }
             DomainRuleKind::Exclusive => (1, format!("add a {place}, or let pods share one")),
@@ -125,9 +125,9 @@ impl<'a> PodSite<'a> {
             }
             DomainRuleKind::Spread { .. } => return None,
         };
-        let reason = format!("`{at}` lets no {place} take more pods than {each}");
+        let reason = format!("`{at}` limits the pods per {place} to {each}");
         let need = if domains.is_some() {
-            Placement.lost(at, format!("{reason}, which makes {} in all", least * each), fix)
+            Placement.lost(at, format!("{reason}, which allows {} in total", least * each), fix)
         } else {
             let nodes = path!["regions", &self.region.name, "nodes"];
             Placement.unknown(&nodes, format!("{reason}, and the nodes are not declared"), format!("write `{nodes}`"))

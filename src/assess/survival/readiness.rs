@@ -47,7 +47,7 @@ pub(crate) fn down_requirement(service: &Service) -> Option<Requirement> {
         RecoveryResource::Readiness.lost(
             &path!["services", &service.name, "adopted", "places"],
             format!("{} is down now: none of its pods is ready", service.name),
-            "get its pods ready, and list their places",
+            "get its pods ready, and list their `places`",
         )
     })
 }

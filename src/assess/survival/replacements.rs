@@ -160,7 +160,7 @@ impl PlacedCluster {
         };
         let pod = format!("a new pod of {name} ({}m CPU, {}Mi)", request[0], request[1]);
         let need = match workload.pod.field("priorityClassName") {
-            Value::Null => Capacity.lost(field, format!("no node that is left has room for {pod}"), fix),
+            Value::Null => Capacity.lost(field, format!("no remaining node has room for {pod}"), fix),
             _ => Capacity.unknown(field, format!("{pod} fits only if its priority evicts other pods"), fix),
         };
         let slots = nodes.iter().map(|node| free_slots(node, request)).sum();
@@ -221,14 +221,14 @@ fn allowed_nodes<'n>(
         let passing = |key, accepts: &dyn Fn(Option<&str>) -> bool| nodes.iter().any(|node| accepts(node.label(key)));
         let narrowest = selection.conditions().min_by_key(|it| passing(it.key, &|label| it.accepts(label)));
         let field = narrowest.map_or("nodeSelector", |condition| condition.field);
-        let reason = format!("the {field} of {name} matches no node that is left");
+        let reason = format!("the {field} of {name} matches none of the remaining nodes");
         Placement.lost(&workload.pod_path(field), reason, "let it match nodes in several zones")
     })?;
     let tolerations = workload.pod.field("tolerations");
     let example = selected.first().and_then(|&node| Some((node.name.as_str(), node.repelling_taint(tolerations)?)));
     keep_nodes(selected, |node| node.repelling_taint(tolerations).is_none()).ok_or_else(|| {
         let (node, taint) = example.unwrap_or_default();
-        let reason = format!("every node that is left for {name} is cordoned or tainted ({node} has `{taint}`)");
+        let reason = format!("every remaining node for {name} is cordoned or tainted ({node} has `{taint}`)");
         Box::new(Placement.lost(
             &workload.pod_path("tolerations"),
             reason,
@@ -254,7 +254,7 @@ fn nodes_near_volumes<'n>(
         nodes = keep_nodes(nodes, |node| zones.is_empty() || may_lie_in(node.zone.as_deref(), &zones)).ok_or_else(
             || {
                 let zones = zones.join(" or ");
-                let reason = format!("the claim `{}` lies in {zones}, where no node is left for its pod", volume.name);
+                let reason = format!("the claim `{}` is in {zones}, where no node is left for its pod", volume.name);
                 Placement.lost(&path!["cluster", "nodes"], reason, format!("add a node in {zones}"))
             },
         )?;

@@ -44,7 +44,7 @@ fn replay_requirement(cluster: &Postgres) -> Requirement {
             format!("a standby that replays {rate} never catches up with {wal} of WAL an hour"),
             format!("replay at least {}MiB/s, or write less WAL", wal.get().div_ceil(3600 << 20)),
         ),
-        Some((wal, rate)) => Standby.met(&at, format!("{rate} are enough to replay {wal} of WAL an hour")),
+        Some((wal, rate)) => Standby.met(&at, format!("{rate} is enough to replay {wal} of WAL an hour")),
         None => Standby.assumed(&at, "standbys replay WAL as fast as the primary writes it"),
     }
 }

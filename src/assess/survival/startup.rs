@@ -23,7 +23,7 @@ const SCHEDULED: Reliance = Reliance::Possible("and a job may start on a node th
 const IMPORTED: Reliance = Reliance::Unneeded("but Cloud Run keeps the image of a revision, and nobody deploys one");
 const KEPT: Reliance = Reliance::Unneeded("but the other region keeps the secrets that it already uses");
 const UNTRIED: Reliance = Reliance::Possible("and no pod runs in the other region to show that it has its secrets");
-const UNREAD: Reliance = Reliance::Unneeded("but nothing reads a secret that the blueprint does not name");
+const UNREAD: Reliance = Reliance::Unneeded("but a workload without secrets in the blueprint reads none");
 
 impl Reliance {
     fn apply_to(self, need: Requirement) -> Requirement {

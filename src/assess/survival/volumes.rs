@@ -37,7 +37,7 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
     match volume.claim.scope {
         Some(scope) if scope > reach => Volume.met(&at, format!("{subject} survives the loss of a {place}")),
         None if volume.worst_scope() > reach => {
-            Volume.assumed(&at, format!("{subject}, which several nodes mount, depends on none of them"))
+            Volume.assumed(&at, format!("{subject}, which several nodes mount, survives the loss of any of them"))
         }
         None if widest > reach => Volume.unknown(
             &at,

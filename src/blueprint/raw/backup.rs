@@ -183,7 +183,7 @@ pub struct PostgresBackup {
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
     /// A number above 0 starts new repositories, in the directory `pgbackrest-gNUMBER` (CloudNativePG: `REGION-gNUMBER`).
-    /// The former ones stay and no longer expire.
+    /// The previous ones stay and no longer expire.
     /// `hagen recover` raises it after the loss of the primary region, because an old primary that returns writes into its archive.
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]

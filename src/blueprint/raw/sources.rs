@@ -41,7 +41,7 @@ pub struct Source {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["0 3 * * *"]))]
     pub copy: Option<Cron>,
-    /// The retention of former versions.
+    /// The retention of previous versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["90d"]))]
     pub retention: Option<Duration>,

@@ -18,7 +18,7 @@ pub struct Assess {
     /// Show the steps of a scenario, such as `region-loss`, with their fields and sources. `availability` and `all` work too.
     #[arg(long, value_name = "SCENARIO")]
     pub explain: Option<String>,
-    /// Show the range of each field in which the targets of a scenario hold.
+    /// For each field, show the range of values with which the targets of a scenario hold.
     #[arg(long, value_name = "SCENARIO", conflicts_with = "explain")]
     pub solve: Option<String>,
     /// List the built-in constants, which `assessment.constants` can replace.
@@ -36,7 +36,7 @@ pub struct Assess {
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
-    /// Also write a page with pictures of the system and of each scenario. It is one file and needs no network.
+    /// Also write an HTML page with pictures of the system and of each scenario. It is one file and needs no network.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["constants", "lose", "load"])]
     pub html: Option<PathBuf>,
 }

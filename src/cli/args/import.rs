@@ -11,7 +11,7 @@ pub struct Import {
     /// or the output of `aws route53 list-resource-record-sets` or `patronictl show-config`. `-` means standard input.
     #[arg(value_name = "DUMP", required_unless_present = "live")]
     pub dumps: Vec<String>,
-    /// Read the namespace from a running cluster. hagen only lists objects, and no Secrets.
+    /// Read the namespace from a running cluster. hagen only lists objects, and never reads Secrets.
     #[arg(long)]
     pub live: bool,
     /// The context of the kubeconfig for `--live`. Default: the current one.
@@ -21,7 +21,7 @@ pub struct Import {
     #[arg(long, value_name = "DURATION", value_parser = super::parse_duration, default_value = "30s")]
     pub timeout: std::time::Duration,
     /// The namespace to import. Default: the context's with `--live`, otherwise the one with the most workloads.
-    /// Objects without a namespace count as its own.
+    /// Objects without a namespace are treated as part of it.
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
     /// The file to write, instead of standard output. hagen does not overwrite a file.

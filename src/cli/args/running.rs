@@ -16,7 +16,7 @@ pub struct RunningArgs {
     /// a directory of manifests, or Terraform's state. `-` means standard input.
     #[arg(long, value_name = "SOURCE", num_args = 1.., help_heading = HEADING)]
     pub from: Vec<String>,
-    /// Read a namespace of a running cluster. hagen only lists objects, and no Secrets.
+    /// Read a namespace of a running cluster. hagen only lists objects, and never reads Secrets.
     #[arg(long, help_heading = HEADING)]
     pub live: bool,
     /// The namespace. Default: the context's with `--live`, otherwise the one with the most workloads.

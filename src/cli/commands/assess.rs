@@ -140,7 +140,7 @@ impl AnswerForm<'_> {
                 Some(_) => {
                     "\n`--verbose` adds each dependency with its evidence. `--explain SCENARIO` shows the steps."
                 }
-                None => "\n`--explain SCENARIO` shows the steps with their needs and guesses.",
+                None => "\n`--explain SCENARIO` shows each step, what it depends on, and the guesses.",
             });
         }
         Ok(())
@@ -150,7 +150,7 @@ impl AnswerForm<'_> {
 pub(crate) fn run(args: &Assess, is_verbose: bool, output: &mut Console) -> Result<ExitStatus, Failure> {
     if args.constants {
         if args.format == Format::Json {
-            return Err(Failure::new("`--constants` has no JSON")
+            return Err(Failure::new("`--constants` has no JSON output")
                 .hint("the JSON of an assessment lists the constants of each step"));
         }
         print_blocks(&derivation::constants_table(), args.format, output);

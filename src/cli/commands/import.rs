@@ -53,18 +53,24 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     let services = loaded.blueprint.iter().flat_map(|it| it.services.iter().chain(&it.jobs));
     let (covered, all) = (services.clone().count(), imported.workloads);
     for object in services.filter_map(|service| service.unmanaged_object()) {
-        output.note(&report::one_line(&format!("note: {object} is assessed, but not rendered; its comment says why")));
+        output.note(&report::one_line(&format!(
+            "note: {object} is assessed, but not rendered; its comment in the blueprint gives the reason"
+        )));
     }
     imported.gaps.iter().for_each(|gap| output.note(&report::one_line(&format!("not read: {gap}"))));
     let stores = match loaded.blueprint.as_ref().map_or(0, |it| it.declared_stores().count()) {
         0 => String::new(),
-        1 => ", and 1 store".to_owned(),
-        count => format!(", and {count} stores"),
+        1 => " and 1 store".to_owned(),
+        count => format!(" and {count} stores"),
     };
     let against = if args.live { "--live".to_owned() } else { format!("--against {}", imported.paths.join(" ")) };
+    let workloads = match (covered, all) {
+        (1, 1) => "1 workload".to_owned(),
+        (0, 1) => "no workload (the sources have 1)".to_owned(),
+        _ => format!("{covered} of {all} workloads"),
+    };
     output.note(&report::one_line(&format!(
-        "{covered} of {all} workloads are imported{stores}. Read the comments in {name}. \
-         Next: hagen diff {name} {against}"
+        "Imported {workloads}{stores}. Read the comments in {name}. Next: hagen diff {name} {against}"
     )));
     Ok(ExitStatus::Ok)
 }

@@ -43,7 +43,7 @@ impl DeadEnd {
     pub(super) fn describe(self) -> &'static str {
         match self {
             Self::NoService => "a host without a Service in the sources",
-            Self::NoWorkload => "a Service that leads to no known workload or store",
+            Self::NoWorkload => "a Service that routes to no known workload or store",
             Self::Ring => "a gossip ring, which does not show who calls whom",
             Self::OtherNamespace => "a host in another namespace",
             Self::OutsideStore => "a store outside the sources",

@@ -97,7 +97,7 @@ pub(super) fn infer_needs(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>)
     for ((name, workload), (found, unread)) in draft.services.iter_mut().zip(results) {
         let mut needs = JsonFields::new();
         for (reference, evidence) in found {
-            workload.notes.push(format!("It needs {reference}: {}.", evidence.describe()));
+            workload.notes.push(format!("It needs {reference} (evidence: {}).", evidence.describe()));
             draft.origins.add(path!["services", *name, "needs", reference], evidence.into_origin(workload));
             needs.insert(reference, json!({}));
         }

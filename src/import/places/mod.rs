@@ -124,7 +124,7 @@ fn add_placement_origins(service: &str, workload: &ImportedWorkload, origins: &m
     let origin = Origin::new(&workload.kind, &workload.name, "status");
     origins.add(
         path!["services", service, "adopted", "places"],
-        origin.advice("get its pods ready; `kubectl describe pod` shows the obstacle"),
+        origin.advice("get its pods ready; `kubectl describe pod` shows the cause"),
     );
 }
 
@@ -183,13 +183,14 @@ fn push_claims(out: &mut CommentedYaml, mut claims: ClaimsByName) {
         out.push_line("");
         out.push_comment(
             0,
-            "To a volume without `backup`, add `backup: {maxAge: 1d}` or `scratch: true` if that is so.",
+            "For each volume without `backup`, add `backup: {maxAge: 1d}` if it is backed up, or `scratch: true` if \
+             it may start empty.",
         );
         out.push_line("claims:");
     }
     for (name, claim) in claims {
         if claim.scope.or(claim.assumed_scope).is_none() {
-            out.push_comment(2, "The sources do not tell its `scope`. Write node, zone or region.");
+            out.push_comment(2, "The sources do not show its `scope`. Write node, zone or region.");
         }
         out.push_entry(2, &name, &json!(claim));
     }

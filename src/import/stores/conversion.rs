@@ -103,7 +103,7 @@ impl<'a> StoreConversion<'a> {
             self.stop(self.origin(at.field).at(at.span).advice("remove this setting to start the store"));
         }
         if let Some(at) = store.switch(StoreDuty::Failover) {
-            self.stop_failover(self.origin(at.field).at(at.span).advice("switch automatic failover on"));
+            self.stop_failover(self.origin(at.field).at(at.span).advice("turn on automatic failover"));
         }
         if let Some(delay) = store.failover_delay.filter(|delay| delay.value > 0) {
             self.spec.failover.delay = Some(Duration::from_secs(delay.value.into()));

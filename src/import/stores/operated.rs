@@ -50,7 +50,7 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
         helpers.add_helpers(&mut own);
         add_backups(&mut own, objects, draft, backed_up.contains(name));
         if store.is_standby {
-            own.spec.unread.push("it follows another store, whose loss is not judged here".to_owned());
+            own.spec.unread.push("it replicates from another store, whose loss is not judged here".to_owned());
         }
         let labels = groups().take(1).flat_map(|group| &group.labels);
         let entry = ImportedStore {
@@ -86,7 +86,7 @@ fn count_without_pods(own: &mut StoreConversion<'_>, objects: &NamespaceObjects<
     if let Some(ready) = ready {
         count_ready(own, ready.min(own.spec.members.unwrap_or(1).into()) as u32);
     } else if object["metadata"]["uid"].is_string() && !own.spec.stopped && objects.of_kind("Pod").next().is_some() {
-        own.spec.unread.push("the sources have pods, but none of this store".to_owned());
+        own.spec.unread.push("the sources have pods, but none that belongs to this store".to_owned());
     } else if let Some(fenced) = own.store.switch(StoreDuty::SomeMembers) {
         own.spec.unread.push(format!("{} stops some of its members", fenced.field));
     }
@@ -99,8 +99,8 @@ fn count_ready(own: &mut StoreConversion<'_>, ready: u32) {
         return;
     }
     if ready < wanted {
-        own.assume(&format!("only its ready members count, {ready} of {wanted}"));
-        own.advise("members", "status", &format!("repair the members that are not ready: {ready} of {wanted} are"));
+        own.assume(&format!("only its ready members are counted ({ready} of {wanted})"));
+        own.advise("members", "status", &format!("repair the members that are not ready (ready: {ready} of {wanted})"));
     }
     own.spec.members = Some(ready);
 }

@@ -133,7 +133,7 @@ fn archiving_fault(own: &StoreConversion<'_>, site: &BackupSite<'_>, status: &Va
     let lacks_stanza = repositories.any(|it| it["name"].as_str() == site.repository && it["stanzaCreated"] == false);
     (lacks_stanza || is_false(status, "ContinuousArchiving")).then(|| {
         let origin = own.origin("status.conditions").advice("repair the archiving; the primary's log has the cause");
-        ("its status says that archiving fails".to_owned(), origin)
+        ("its status shows that archiving fails".to_owned(), origin)
     })
 }
 
@@ -146,10 +146,10 @@ fn schedule_fault(own: &StoreConversion<'_>, backup: &StoreBackup<'_>, status: &
     } else if let Some(at) = backup.lacks {
         fault(&format!("its method needs {} in the Cluster", at.value), at.field, "name a method that the Cluster has")
     } else if let Some(at) = backup.schedule.filter(|at| schedule_gap(at.value) == Ok(None)) {
-        fault("its schedule never comes", at.field, "schedule it for every day")
+        fault("its schedule never fires", at.field, "schedule it for every day")
     } else if is_false(status, "LastBackupSucceeded") && !is_backing_up(status) {
         let origin = own.origin("status.conditions").advice("repair the backup; the last Backup has the cause");
-        Some(("its status says that the last backup failed".to_owned(), origin))
+        Some(("its status shows that the last backup failed".to_owned(), origin))
     } else {
         None
     }

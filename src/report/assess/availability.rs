@@ -57,7 +57,8 @@ pub(super) fn budget_point(assessment: &Assessment, verdict: Verdict) -> Option<
     let (items, downtime) =
         (words::summarize_items(&objective.items, &assessment.items), format_typical(expected.downtime));
     let largest = expected.events.iter().max_by_key(|event| (event.time.bound, event.time.typical));
-    let cause = |event: &Event| format!("{} decides; `--explain availability` shows the sum.", event.scenario);
+    let cause =
+        |event: &Event| format!("{} costs the most downtime; `--explain availability` shows the sum.", event.scenario);
     Some(ReportPoint {
         label: words::verdict_label(verdict, false),
         tone: verdict,
@@ -83,10 +84,10 @@ pub(super) fn summary_table(assessment: &Assessment, is_folded: bool) -> Vec<Rep
         all.iter().flat_map(|objective| &objective.levels.missing).map(String::as_str).collect();
     let mut notes = vec![match all.iter().any(|objective| objective.expected.is_some()) {
         true => "The expected downtime counts only the scenarios in `assessment.frequency`.".to_owned(),
-        false => "For the expected downtime, hagen needs `assessment.frequency`.".to_owned(),
+        false => "To compute the expected downtime, hagen needs `assessment.frequency`.".to_owned(),
     }];
     if !missing.is_empty() {
-        notes.push(format!("For the service levels, hagen needs `{}`.", Vec::from_iter(missing).join("`, `")));
+        notes.push(format!("To compute the service levels, hagen needs `{}`.", Vec::from_iter(missing).join("`, `")));
     }
     let head = ["service", "target", "budget", "service levels", "expected downtime", "worst single outage"];
     vec![
@@ -126,7 +127,7 @@ pub(crate) fn detail_blocks(assessment: &Assessment) -> Vec<ReportBlock> {
         ));
         if !sum.uncounted.is_empty() {
             blocks.push(ReportBlock::Text(format!(
-                "These have no frequency and are not counted: {}.",
+                "These scenarios have no frequency and are not counted: {}.",
                 sum.uncounted.join(", ")
             )));
         }

@@ -10,7 +10,7 @@ use crate::assess::requirement::RequirementStatus;
 use crate::assess::time::Bound;
 use crate::blueprint::account::ACCOUNT_LOSS;
 use crate::document::Document;
-use crate::verdict::model::{Assessment, Figure, Row, Scenario, Verdict};
+use crate::verdict::model::{Assessment, Figure, Row, Scenario, Verdict, figure_noun};
 
 /// Further reasons of one concern are only counted, unless the report is verbose.
 const MAX_REASONS: usize = 4;
@@ -161,7 +161,7 @@ impl Concern<'_> {
         let target = figure.target.as_ref().map(|it| format!("; the target is {}", it.seconds)).unwrap_or_default();
         match loses_data {
             true => format!("The data of {items} can be lost for good{target}."),
-            false => format!("The {name} for {items} is {}{target}.", words::worst_case(figure)),
+            false => format!("The {} for {items} is {}{target}.", figure_noun(name), words::worst_case(figure)),
         }
     }
 

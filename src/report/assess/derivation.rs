@@ -10,7 +10,7 @@ use crate::assess::constants;
 use crate::assess::derivation::{Actor, Role, Term};
 use crate::assess::time::{Bound, Time};
 use crate::document::Document;
-use crate::verdict::model::{Assessment, Figure, Range, Row, Scenario};
+use crate::verdict::model::{Assessment, Figure, Range, Row, Scenario, figure_noun};
 
 /// The cells best, typical and worst.
 fn time_cells(time: Time) -> Vec<String> {
@@ -25,7 +25,7 @@ fn row_heading(scenario: &Scenario, row: &Row) -> [ReportBlock; 2] {
     let items = words::list_items(&row.items);
     [
         ReportBlock::Heading(format!("{}{subject}: {}", scenario.id, row.fault)),
-        ReportBlock::Text(format!("For {items}.")),
+        ReportBlock::Text(format!("Applies to {items}.")),
     ]
 }
 
@@ -33,7 +33,7 @@ fn verdict_block(name: &str, figure: &Figure) -> ReportBlock {
     let target =
         figure.target.as_ref().map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
     let (time, verdict) = (words::figure_time(figure), words::qualified_verdict(&[figure]));
-    ReportBlock::Text(format!("The {name} is {time}{}: {verdict}.", target.unwrap_or_default()))
+    ReportBlock::Text(format!("The {} is {time}{}: {verdict}.", figure_noun(name), target.unwrap_or_default()))
 }
 
 fn step_blocks(figure: &Figure, item: &str) -> [ReportBlock; 2] {
@@ -87,7 +87,9 @@ pub(crate) fn explain_blocks(assessment: &Assessment, document: Option<&Document
                     ReportBlock::List(reasons::explain_figure(figure, document)),
                 ]);
                 match is_repeated && name == "outage" {
-                    true => blocks.push(ReportBlock::Text("The steps are those of the outage above.".to_owned())),
+                    true => {
+                        blocks.push(ReportBlock::Text("The steps are the same as for the outage above.".to_owned()))
+                    }
                     false => blocks.extend(step_blocks(figure, &row.items[0])),
                 }
             }
@@ -109,15 +111,15 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
                 row.figures().flat_map(|(name, figure)| figure.ranges.iter().map(move |range| (name, range)))
             {
                 if narrowest.get(range.field.as_str()).is_none_or(|(known, _)| range.position < known.position) {
-                    narrowest.insert(&range.field, (range, format!("the {name} of {}", row.items[0])));
+                    narrowest.insert(&range.field, (range, format!("the {} of {}", figure_noun(name), row.items[0])));
                 }
             }
         }
         let note = match narrowest.is_empty() {
-            true => "No field has a range, because no target with a known figure depends on one.",
+            true => "No range is shown, because no target with a known figure depends on a field that hagen can vary.",
             false => {
-                "Each range applies while all other fields keep their values. It also ends where the blueprint would \
-                 be invalid."
+                "Each range assumes that all other fields keep their values, and excludes values that make the \
+                 blueprint invalid."
             }
         };
         let rows = narrowest.into_values().map(|(range, by)| {
@@ -126,7 +128,7 @@ pub(crate) fn solve_blocks(assessment: &Assessment, summary: summary::Assessment
         });
         blocks.extend([
             ReportBlock::Heading(format!("The fields that decide {}", scenario.id)),
-            ReportBlock::table(&["field", "now", "its targets hold with", "limited by"], rows),
+            ReportBlock::table(&["field", "now", "targets hold with", "limited by"], rows),
             ReportBlock::Text(note.to_owned()),
         ]);
     }

@@ -15,7 +15,7 @@ fn entry_lines(key: &str, step: &Term, scenarios: &[&str]) -> Vec<String> {
     // A step of a recovery may contain the constant as only one of its parts.
     let part = constants::ALL.iter().find(|it| it.name == constants::split_key(key).0 && it.name != step.id);
     let what = words::capitalize(part.map_or(step.what.as_str(), |constant| constant.what));
-    let comment = format!("{what}: how long at most? For {}.", words::list_items(scenarios));
+    let comment = format!("{what}: how long at most? Needed for {}.", words::list_items(scenarios));
     let mut lines = wrap_text(&comment, "    # ", "    # ");
     let key = format!("    {}:", yaml_string(key));
     match key.len() + BLANK.len() < COLUMNS {
@@ -41,8 +41,8 @@ pub(super) fn missing_blocks(assessment: &Assessment, includes_untargeted: bool)
     if lines.is_empty() {
         return Vec::new();
     }
-    let how = "Add these to the blueprint or an overlay. TIME is a duration with its unit, BASIS is `measured`, \
-               `vendor` or `guess`, and DATE is the day on which you got the figure, as YYYY-MM-DD.";
+    let how = "Add these lines to the blueprint or an overlay. TIME is a duration with its unit, BASIS is `measured`, \
+         `vendor` or `guess`, and DATE is the day on which you got the figure, as YYYY-MM-DD.";
     vec![
         ReportBlock::Heading("Missing times".to_owned()),
         ReportBlock::Text(how.to_owned()),

@@ -68,21 +68,21 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
         }
     }
     let mut parts = Vec::from_iter((!named.is_empty()).then(|| words::list_items(&named)));
-    parts.extend((!keys.is_empty()).then(|| format!("your time for {}", words::list_items(&keys))));
+    parts.extend((!keys.is_empty()).then(|| format!("a time for {}", words::list_items(&keys))));
     (!parts.is_empty()).then(|| format!("hagen needs {}.", parts.join(", and ")))
 }
 
 fn describe_remediations(figure: &Figure) -> String {
-    let Some(remediations) = &figure.remediations else { return "`--solve` searches for a mend.".to_owned() };
+    let Some(remediations) = &figure.remediations else { return "`--solve` searches for a fix.".to_owned() };
     let describe = |change: &Change, effect: &str| {
-        format!("`{}: {}` {effect} (then: {}).", change.field, change.value, change.time)
+        format!("Setting `{}: {}` {effect} (result: {}).", change.field, change.value, change.time)
     };
     let smallest = remediations.smallest.as_ref().map_or_else(
         || "hagen found no single change that is enough.".to_owned(),
-        |change| describe(change, "mends it"),
+        |change| describe(change, "meets the target"),
     );
     match remediations.gains_most.as_ref().filter(|change| remediations.smallest.as_ref() != Some(*change)) {
-        Some(change) => format!("{smallest} {}", describe(change, "gains most")),
+        Some(change) => format!("{smallest} {}", describe(change, "helps most")),
         None => smallest,
     }
 }
@@ -94,12 +94,13 @@ pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
         let is_open = |step: &&Term| step.time.bound == Bound::Unbounded && !step.has_lost_need();
         let step = figure.derivation.counted_steps().find(is_open)?;
         let constant = step.inputs.iter().find(|input| constants::override_key(&input.field).is_some());
-        let own = constant.map(|it| format!(" Nothing limits that; if you know a limit, write it in `{}`.", it.field));
+        let own =
+            constant.map(|it| format!(" This step has no time limit; if you know one, write it in `{}`.", it.field));
         (step, format!("{}.{}", step.what, own.unwrap_or_default()))
     } else {
         let step = figure.main_cause().filter(|_| fails)?;
         match step.is_never_zero {
-            true => (step, format!("{}, and the target leaves no time for that.", step.what)),
+            true => (step, format!("{}, and the target leaves no time for this step.", step.what)),
             false => (step, format!("the longest step takes up to {}: {}.", step.time.worst, step.what)),
         }
     };
@@ -122,12 +123,12 @@ pub(super) fn caveat_reasons(figure: &Figure) -> impl Iterator<Item = FigureReas
     figure.derivation.counted_steps().filter(|_| figure.verdict == Verdict::Holds).filter_map(|step| {
         let text = match &figure.condition {
             Some(condition) if step.missing.contains(&condition.field) => format!(
-                "the target is met only {condition}. {} pages before that, but nothing limits the lag. Measure it and \
-                 write `{}`.",
+                "the target is met only {condition}. The alert {} pages before the lag gets that high, but nothing \
+                 limits the lag. Measure it and write `{}`.",
                 condition.alert, condition.field
             ),
             _ if step.is_vendor_typical => format!(
-                "{} is only the vendor's typical time ({}). An incident may last much longer.",
+                "{} is only the vendor's typical time (step: {}). An incident may last much longer.",
                 step.time.worst, step.what
             ),
             _ => return None,

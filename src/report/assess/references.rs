@@ -11,8 +11,8 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
     }
     if let Some(first) = assessment.unread_references.first() {
         lines.push(format!(
-            "To judge such a workload, add what is missing to the sources, or complete its `needs` in an overlay and \
-             clear its list, as in `{}: []`.",
+            "To get such a workload judged, add the missing objects to the input. Or complete its `needs` in an \
+             overlay and clear its list of unread references, as in `{}: []`.",
             first.source
         ));
     }
@@ -23,8 +23,8 @@ pub(super) fn list_references(assessment: &Assessment) -> Vec<String> {
 pub(super) fn describe_uncalled_stores(assessment: &Assessment) -> Option<String> {
     (!assessment.uncalled_stores.is_empty()).then(|| {
         format!(
-            "{}: no calling service is known, so a failure may stop more than is shown. Add it to the `needs` of its \
-             callers.",
+            "{}: no calling service is known, so a failure may stop more than is shown. Add each store to the `needs` \
+             of its callers.",
             words::list_items(&assessment.uncalled_stores)
         )
     })

@@ -57,26 +57,41 @@ fn region_blocks(state: &State, region: &RegionState) -> Vec<ReportBlock> {
         );
         row
     });
-    let unplaced =
-        region.unplaced.iter().map(|entry| format!("Pods without a place: {}; {}.", format_count(entry), entry.source));
+    let unplaced = region
+        .unplaced
+        .iter()
+        .map(|entry| format!("Pods that cannot be scheduled: {}; {}.", format_count(entry), entry.source));
     let mut notes: Vec<String> = unplaced.chain(region.items.iter().filter_map(describe_quorum)).collect();
     let unsure = region.parts.iter().filter(|part| part.object.is_none() && part.left.least != part.left.most);
-    notes.extend(unsure.map(|part| format!("{} counts {}.", part.name, part.left.source)));
+    notes.extend(unsure.map(|part| format!("{} is shown as a range, which counts {}.", part.name, part.left.source)));
     vec![
         ReportBlock::Heading(heading),
-        ReportBlock::table(&["part", "before", "left", "in the end", "no place", "may evict", "capacity left"], parts),
+        ReportBlock::table(
+            &["part", "before", "left", "after rescheduling", "pending", "evictable", "capacity left"],
+            parts,
+        ),
         ReportBlock::List(notes),
     ]
 }
 
 fn describe_quorum(item: &Serving) -> Option<String> {
     let quorum = item.quorum.as_ref()?;
-    let left = format!("{} of {} {}", format_count(&quorum.left), quorum.before, quorum.voters);
+    let state = match (quorum.before, quorum.left.least, quorum.left.most) {
+        (1, Some(1), _) => "keeps its only voter, which is a quorum".to_owned(),
+        (1, _, Some(0)) => "loses its only voter, and so its quorum".to_owned(),
+        (1, ..) => "may lose its only voter, and so its quorum".to_owned(),
+        (all, ..) => format!(
+            "keeps {} of {all} {}, and its quorum is {}",
+            format_count(&quorum.left),
+            quorum.voters,
+            quorum.needed
+        ),
+    };
     let zones: Vec<_> =
         item.primaries.iter().map(|entry| format!("{} in {}", format_count(&entry.count), entry.zone)).collect();
     let primaries =
-        if zones.is_empty() { String::new() } else { format!(" Primaries afterwards: {}.", zones.join(", ")) };
-    Some(format!("{} keeps {left}, and its quorum is {}.{primaries}", item.name, quorum.needed))
+        if zones.is_empty() { String::new() } else { format!(" Primaries after the failover: {}.", zones.join(", ")) };
+    Some(format!("{} {state}.{primaries}", item.name))
 }
 
 /// Adds the region to a name if there are several.

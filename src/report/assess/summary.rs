@@ -30,7 +30,7 @@ pub(crate) struct AssessmentSummary {
 fn describe_verdict(assessment: &Assessment) -> String {
     let (verdict, all) = (assessment.verdict(), &assessment.scenarios);
     let count = all.iter().filter(|scenario| scenario.verdict() == verdict).count();
-    let share = format!("{count} of {}", words::count_noun(all.len(), "scenario"));
+    let share = words::scenario_share(count, all.len());
     let is_complete =
         assessment.unjudged.is_empty() && assessment.unread_references.is_empty() && assessment.unread.is_empty();
     match verdict {
@@ -60,7 +60,9 @@ pub(super) fn choose_headline(assessment: &Assessment) -> (Verdict, String) {
         [only] => format!("data can be lost for good ({})", only.title),
         [_, ..] => "data can be lost for good".to_owned(),
         [] if rows().any(Row::may_lose_data_for_good) => "some data may have no copy".to_owned(),
-        [] if holds && !assessment.unjudged.is_empty() => format!("hagen did not judge {}", assessment.unjudged.len()),
+        [] if holds && !assessment.unjudged.is_empty() => {
+            format!("hagen did not judge {}", words::count_noun(assessment.unjudged.len(), "target"))
+        }
         [] if holds && !assessment.unread_references.is_empty() => "some dependencies are unknown".to_owned(),
         [] if holds && !assessment.unread.is_empty() => "some parts were not read".to_owned(),
         [] => return (if is_qualified { Verdict::Unknown } else { verdict }, text),
@@ -73,7 +75,7 @@ fn describe_counts(assessment: &Assessment) -> String {
     let resting_on = |what: &str, applies: fn(&Figure) -> bool| {
         let holding = assessment.scenarios.iter().filter(|scenario| scenario.verdict() == Verdict::Holds);
         let count = holding.filter(|it| it.figures().any(|figure| figure.target.is_some() && applies(figure))).count();
-        (count > 0).then(|| format!("{count} on {what}"))
+        (count > 0).then(|| format!("{count} based on {what}"))
     };
     let caveats = [
         resting_on("a condition", |figure| figure.condition.is_some()),

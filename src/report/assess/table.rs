@@ -76,9 +76,12 @@ pub(super) fn scenario_table(assessment: &Assessment, detail: TableDetail) -> [R
     }
     let note = match folded.is_empty() {
         true => String::new(),
-        false => format!("Folded rows: {}. `--verbose` shows them.", words::count_verdicts(&folded)),
+        false => format!("Rows not shown: {}. `--verbose` shows them.", words::count_verdicts(&folded)),
     };
-    [ReportBlock::table(&["scenario", "outage", "target", "loss", "target", "verdict"], lines), ReportBlock::Text(note)]
+    [
+        ReportBlock::table(&["scenario", "outage", "target", "data loss", "target", "verdict"], lines),
+        ReportBlock::Text(note),
+    ]
 }
 
 /// The reason why a row has a figure without a limit.
@@ -102,5 +105,5 @@ pub(super) fn second_failures(scenarios: &[Scenario], all: &[String]) -> ReportB
             }
         }
     }
-    ReportBlock::table(&["second failure", "outage", "loss", "for"], lines)
+    ReportBlock::table(&["second failure", "outage", "data loss", "affects"], lines)
 }

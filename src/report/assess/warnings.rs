@@ -60,8 +60,8 @@ pub(crate) fn implausible_constants(blueprint: &Blueprint, assessment: &Assessme
         let shown = if derived.bound == Bound::Known { derived.to_string() } else { format!("≥ {}", derived.best) };
         is_far(own, derived).then(|| {
             format!(
-                "`{}` is {own}, far from the {shown} that hagen derives; hagen uses yours, so check that it covers \
-                 the whole step at today's size",
+                "`{}` is {own}, far from the {shown} that hagen derives; hagen uses your value, so check that it \
+                 covers the whole step at today's size",
                 input.field
             )
         })
@@ -81,7 +81,9 @@ pub(crate) fn unused_constants(blueprint: &Blueprint, assessment: &Assessment) -
     let unused = constants::all_overrides(blueprint).filter(|(key, _)| !used.contains(*key));
     let warnings =
         unused.filter_map(|(key, own)| match (key.strip_prefix(constants::STEP), constants::split_key(key)) {
-            (Some(id), _) => Some(format!("no outage has the step `{id}`, so its time counts only in `hagen recover`")),
+            (Some(id), _) => {
+                Some(format!("no outage includes the step `{id}`, so its time is used only by `hagen recover`"))
+            }
             (None, (_, Some(item))) if ItemRef::service_name(item).is_some_and(|name| untraced.contains(name)) => None,
             (None, (_, Some(_))) => {
                 Some(format!("no figure uses the constant `{key}`; `--explain all` names those in use"))

@@ -70,8 +70,8 @@ pub(crate) fn what_if_blocks(answer: &WhatIf, assessment: &Assessment, is_verbos
     let line = |item: &ItemAnswer<'_>| {
         let state = match item.outcome() {
             Survival::Holds if answer.state.lost.is_empty() => "-".to_owned(),
-            Survival::Holds if item.is_interrupted => "returns".to_owned(),
-            outcome => outcome_label(outcome, ["serves", "MAY STOP", "STOPS"]),
+            Survival::Holds if item.is_interrupted => "recovers".to_owned(),
+            outcome => outcome_label(outcome, ["survives", "MAY STOP", "STOPS"]),
         };
         vec![item.label.clone(), state, format_figure(item.outage()), format_figure(item.loss())]
     };
@@ -100,7 +100,7 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
     let findings = [
         list("Stops", &|item| item.outcome() == Survival::Fails),
         list("May stop", &|item| item.outcome() == Survival::MayFail),
-        list("Interrupted, returns by itself", &|item| item.outcome() == Survival::Holds && item.is_interrupted),
+        list("Interrupted, recovers by itself", &|item| item.outcome() == Survival::Holds && item.is_interrupted),
         describe_limits(&answer.state),
         list("Does not recover", &|item| item.outcome() == Survival::Holds && item.outage().is_some_and(is_endless)),
         list("May lose any amount of data", &|item| item.loss().is_some_and(is_endless)),
@@ -116,8 +116,11 @@ fn verdict_text(answer: &WhatIf, items: &[ItemAnswer<'_>]) -> String {
     let mut sentences: Vec<String> = findings.into_iter().flatten().collect();
     if !answer.state.lost.is_empty() && answer.passes() {
         let longest = answer.rows.iter().map(|row| row.outage.derivation.time).max().filter(|time| !time.is_none());
-        let how_long = if items.iter().any(|item| item.is_interrupted) { " for good" } else { "" };
-        sentences.insert(0, format!("The loss stops nothing{how_long}."));
+        let verdict = match items.iter().any(|item| item.is_interrupted) {
+            true => "Nothing stays down after the loss.",
+            false => "The loss stops nothing.",
+        };
+        sentences.insert(0, verdict.to_owned());
         sentences.extend(longest.map(|time| format!("Some requests fail for up to {}.", time.worst)));
         let loses = |item: &ItemAnswer<'_>| item.loss().is_some_and(|loss| !loss.derivation.time.is_none());
         sentences.extend(list("May lose its latest writes", &loses));
@@ -136,9 +139,11 @@ fn describe_limits(state: &State) -> Option<String> {
     }
     let (load, all) = (state.load.as_ref()?, state.limits.len());
     Some(match state.limits.iter().filter(|limit| limit.outcome == Survival::Unknown).count() {
-        0 if all == 0 => "Unknown: hagen counts no limit on these platforms.".to_owned(),
+        0 if all == 0 => "Unknown: hagen knows no capacity limits for these platforms.".to_owned(),
         0 => format!("No known limit breaks at {load}."),
-        unknown => format!("It is unknown whether {load} the load holds. Unknown limits: {unknown} of {all}."),
+        unknown => format!(
+            "It is unknown whether the system can carry {load} the declared load. Unknown limits: {unknown} of {all}."
+        ),
     })
 }
 
@@ -186,10 +191,10 @@ fn describe_caveats(answer: &WhatIf) -> Vec<String> {
         needs.filter(|need| need.status == RequirementStatus::Assumed).map(|need| &need.reason).collect();
     let faults: BTreeSet<_> = answer.rows.iter().map(|row| (&row.of, &row.fault)).collect();
     let notes = [
-        (faults.len() > 1, "Each figure is for one of the losses alone. Together they can do more harm."),
+        (faults.len() > 1, "Each figure assumes only one of the losses. Together, the losses can do more harm."),
         (
             figures().any(|figure| !figure.guesses.is_empty() || !figure.vendor_typical.is_empty()),
-            "Some figures rest on guesses or on typical times. `--explain SCENARIO` shows them.",
+            "Some figures are based on guesses or on typical times. `--explain SCENARIO` shows them.",
         ),
     ];
     let notes = notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned());

@@ -26,7 +26,7 @@ pub(crate) fn summarize_items(subset: &[String], all: &[String]) -> String {
         }
         _ => names.push(format!("{count} services")),
     }
-    names.join(", ")
+    names.join(" and ")
 }
 
 /// The scenario, with what fails if its rows differ in that.
@@ -125,6 +125,11 @@ pub(super) fn count_verdicts(verdicts: &[Verdict]) -> String {
 
 pub(super) fn count_noun(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Such as "2 of 14 scenarios". `--solve` and `--explain` assess only one.
+pub(super) fn scenario_share(count: usize, all: usize) -> String {
+    if all == 1 { "this scenario".to_owned() } else { format!("{count} of {all} scenarios") }
 }
 
 pub(super) fn capitalize(text: &str) -> String {

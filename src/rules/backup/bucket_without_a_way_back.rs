@@ -1,4 +1,4 @@
-//! A bucket keeps no former versions.
+//! A bucket keeps no previous versions.
 //!
 //! # What it finds
 //! An entry of `storage` has neither `versions` nor a `copy`, or its versions expire before `operations.noticeCorruption` has passed.
@@ -66,7 +66,7 @@ fn find_buckets_without_versions_in_files(files: &View<'_>, findings: &mut Vec<D
         let Some(setting) = bucket.keeps_versions.filter(|keeps| !keeps.value) else { continue };
         let mut finding = RULE
             .finding(setting.place(), format!("nothing brings back a deleted object of `{}`", bucket.name))
-            .because("the bucket keeps no former versions (R-BK-21)")
+            .because("the bucket keeps no previous versions (R-BK-21)")
             .fix(format!("enable versioning with `{}`", setting.field));
         files.mark_doubted(&mut finding, "the objects may be disposable, or copied elsewhere");
         findings.push(finding);

@@ -6,7 +6,7 @@
 //! In a blueprint, validation rejects such a range.
 //!
 //! # Why it matters
-//! The API server rejects the HorizontalPodAutoscaler. The workload keeps its former autoscaler, or has none.
+//! The API server rejects the HorizontalPodAutoscaler. The workload keeps its previous autoscaler, or has none.
 //!
 //! # Example
 //! ```yaml

@@ -5,7 +5,8 @@
 //! item or in a service that cannot work without it, or one of its commands uses the variable with the item's address.
 //!
 //! # Why it matters
-//! Nobody can set or read a maintenance flag in a database that is being restored. The restore also brings back its former value.
+//! Nobody can set or read a maintenance flag in a database that is being restored. The restore also brings back its
+//! previous value.
 //!
 //! # Example
 //! ```yaml

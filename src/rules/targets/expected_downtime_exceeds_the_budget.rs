@@ -63,7 +63,7 @@ fn find_spent_budgets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             findings.push(
                 RULE.finding(Place::Value(at), format!("the expected downtime of `{item}` is {total}"))
                     .label(format!("allows {}", group.budget))
-                    .because(format!("{} costs most: {} (X-AV-4)", most.scenario, most.source))
+                    .because(format!("{} costs the most downtime: {} (X-AV-4)", most.scenario, most.source))
                     .fix(
                         "make that failure rarer or shorter, or lower the objective; `hagen assess --explain \
                          availability` shows the sum",

@@ -9,7 +9,7 @@ use crate::assess::time::Bound;
 use crate::blueprint::ItemRef;
 use crate::blueprint::raw::Basis;
 use crate::rules::prelude::*;
-use crate::verdict::model::{Assessment, Remediations, Row, Scenario, Verdict};
+use crate::verdict::model::{Assessment, Remediations, Row, Scenario, Verdict, figure_noun};
 use crate::verdict::remediation;
 
 /// Each candidate remediation resolves the whole blueprint, so `check` leaves larger ones to `hagen assess`.
@@ -145,7 +145,7 @@ impl<'a> Miss<'a> {
             Bound::Unknown => format!("may exceed {}", time.worst),
             Bound::Unbounded => "has no bound".to_owned(),
         };
-        format!("the {name} of `{}` in `{}` {amount}", self.worst.row.items[0], scenario.id)
+        format!("the {} of `{}` in `{}` {amount}", figure_noun(name), self.worst.row.items[0], scenario.id)
     }
 
     /// A finding at its target.
@@ -163,12 +163,15 @@ impl<'a> Miss<'a> {
         if let Some(change) = remediations.smallest {
             return format!(
                 "write `{}: {}`; the {} is then {}",
-                change.field, change.value, self.worst.name, change.time
+                change.field,
+                change.value,
+                figure_noun(self.worst.name),
+                change.time
             );
         }
         let change = match remediations.gains_most {
             Some(change) => {
-                format!("write `{}: {}`, which gains most but is not enough alone", change.field, change.value)
+                format!("write `{}: {}`, which helps most but is not enough alone", change.field, change.value)
             }
             None if self.cause.id == "no-backup" => {
                 format!("give `{}` a `backup` that survives this failure", self.cause.item)

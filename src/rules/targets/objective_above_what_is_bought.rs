@@ -65,10 +65,13 @@ fn find_unreachable_availability(blueprint: &Blueprint, findings: &mut Vec<Diagn
         findings.push(
             RULE.finding(
                 Place::Key(path!["services", service.name, "needs", reference]),
-                format!("`{}` cannot meet {objective}: its dependencies together promise {shown}%", service.name),
+                format!(
+                    "`{}` cannot meet {objective}: the combined availability of its dependencies is {shown}%",
+                    service.name
+                ),
             )
             .label("the service is down without it")
-            .also(Place::Value(declared_at.clone()), format!("promises {share}"))
+            .also(Place::Value(declared_at.clone()), format!("its availability is {share}"))
             .because(format!("critical dependencies limit the availability: {product} < {objective} (X-AV-2)"))
             .fix("add a `fallback`, queue the work (`critical: false`), or lower the objective"),
         );

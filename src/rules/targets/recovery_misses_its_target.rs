@@ -6,7 +6,7 @@
 //! finding is waived or turned off.
 //!
 //! If the failure also takes away something that the recovery needs, such as a volume, an image or a backup, the finding
-//! stands at the field that decides that need.
+//! points at the field that decides that need.
 //!
 //! # Why it matters
 //! Detection, people and the recovery itself add up. Each setting can look harmless while their sum misses the target.

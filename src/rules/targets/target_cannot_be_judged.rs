@@ -4,7 +4,7 @@
 //! The known steps of a scenario fit an RTO or RPO, but another step needs a field that is not set. The rule reports each target
 //! once. It leaves out the fields that other rules ask for, such as BK016 and RB001.
 //!
-//! If the blueprint does not show whether something that the recovery needs survives, the finding stands at the field
+//! If the blueprint does not show whether something that the recovery needs survives, the finding points at the field
 //! that would show it.
 //!
 //! # Why it matters

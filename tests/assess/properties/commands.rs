@@ -94,7 +94,7 @@ fn compare_what_ifs(tally: &mut Tally, sample: &'static Sample, shell: &Shell) {
 
 /// A finding that quotes a figure quotes that of the table.
 fn compare_findings(tally: &mut Tally, sample: &'static Sample) {
-    let quote = Regex::new(r"the (outage|loss) of `(\S+)` in `(\S+)` may reach ([^,]+),").unwrap();
+    let quote = Regex::new(r"the (?:data )?(outage|loss) of `(\S+)` in `(\S+)` may reach ([^,]+),").unwrap();
     for found in sample.findings.iter().filter_map(|finding| quote.captures(&finding.title)) {
         let words: Vec<&str> = found[4].split(' ').collect();
         let seconds = words.chunks(2).map(|part| {

@@ -68,9 +68,9 @@ fn the_places_of_the_members_decide_a_zone_loss() {
     for (zones, more, expected, text) in [
         ("a", "", "fails fails", "a holds the only member of db"),
         ("bbb", "", "fails fails", "b holds all 3 members of db"),
-        ("abb", "majority: true", "fails holds", "b holds 2 of the 3 members of db, and the rest is no majority"),
+        ("abb", "majority: true", "fails holds", "b holds 2 of the 3 members of db, and the rest are not a majority"),
         ("abc", "majority: true", "holds holds", "another member of db takes over"),
-        ("ab", "engine: mongodb", "fails holds", "the rest is no majority"),
+        ("ab", "engine: mongodb", "fails holds", "the rest are not a majority"),
         ("ab", "engine: mongodb, majority: false", "holds holds", "another member of db takes over"),
         ("ab", "engine: mysql", "holds holds", "another member of db takes over"),
         ("abc", "engine: etcd", "holds holds", "another member of db takes over"),
@@ -79,7 +79,7 @@ fn the_places_of_the_members_decide_a_zone_loss() {
         ("aabbcc", "shards: 3", "unknown unknown", "may be every copy of a shard"),
         ("abc", "shards: 3", "fails fails", "no other member has that data"),
         ("abc", "unread: [a Secret holds its settings]", "unknown unknown", "a Secret holds"),
-        ("abc", "stopped: true", "fails holds", "db is stopped already"),
+        ("abc", "stopped: true", "fails holds", "db is already stopped"),
     ] {
         let all = assess_store(&format!("{SYNC}, {}, {more}", places(zones)));
         assert_eq!(verdicts(&all, "zone-loss", STORE), expected, "{zones} {more}");

@@ -157,8 +157,8 @@ fn variables_are_expanded_and_secret_values_stay_hidden() {
         + &client("worker", &format!("envFrom: [{{secretRef: {{name: s}}}}], {}", variable("A", "redis://$(NAME)")))
         + &object("v1", "Secret", "s", "stringData: {NAME: hidden, URL: 'http://u:hidden@orders', HOST: hidden2}");
     (with_dump(&dump).run("import dump.yaml").exits(0).lacks("hidden"))
-        .prints("It needs services.orders: the command of container main.")
-        .prints("It needs services.orders: stringData.URL of Secret s.")
+        .prints("It needs services.orders (evidence: the command of container main).")
+        .prints("It needs services.orders (evidence: stringData.URL of Secret s).")
         .prints("variable A names a host without a Service");
 }
 

@@ -100,7 +100,7 @@ fn an_archive_needs_a_base_backup_and_a_healthy_status() {
     assert_eq!(archive(String::new())["unusable"], "no schedule of base backups was found");
     assert!(archive("status: {firstRecoverabilityPoint: '2026-01-01T00:00:00Z'}".into())["unusable"].is_null());
     let failing = "status: {conditions: [{type: ContinuousArchiving, status: 'False'}]}\n".to_owned();
-    assert_eq!(archive(failing + &schedule(""))["unusable"], "its status says that archiving fails");
+    assert_eq!(archive(failing + &schedule(""))["unusable"], "its status shows that archiving fails");
 }
 
 #[test]

@@ -134,7 +134,7 @@ fn a_volume_stops_its_pod_only_with_its_own_zone() {
     let regional =
         |zones| web_on(&["a1"], mounts_files()).claim("files", "failure-domain.beta.kubernetes.io/zone", zones);
     regional("a__b").expect("a", "holds certain", "");
-    regional("a__c").expect("a", "fails", "lies in c");
+    regional("a__c").expect("a", "fails", "is in c");
     regional("a").set("pv-files", "spec", json!({"nfs": {"server": "nas"}})).expect("b", "unknown", "`files`");
 }
 
@@ -212,11 +212,11 @@ fn one_namespace_shows_the_zones_of_its_pods() {
 fn manifests_alone_print_their_assumptions() {
     let manifests = |cluster: Cluster| cluster.without(&["Node", "Pod", "PersistentVolume"]).outage("zone-loss");
     let stateful = manifests(web_on(&["a1"], mounts_files()).claim("files", ZONE, "a"));
-    assert_outage(&stateful, "fails", "was not read lies in one zone");
+    assert_outage(&stateful, "fails", "no known location is bound to one zone");
     let shared = web_on(&["a1"], mounts_files()).deploy("worker", &["a1"], mounts_files()).claim("files", ZONE, "a");
     assert_outage(&shared.without(&["Node", "Pod"]).outage("node-loss"), "unknown", "only one node");
     let stateless = manifests(web_on(&["a1", "b1"], json!({})));
-    for assumption in ["nodes in 3 zones", "have room", "nothing keeps apart"] {
+    for assumption in ["nodes in 3 zones", "have room", "without a spread rule"] {
         assert_outage(&stateless, "holds", assumption);
     }
 }
@@ -228,7 +228,7 @@ fn a_cluster_fails_with_its_only_node_or_zone() {
     assert_outage(&single.outage("node-loss"), "fails", "no other ready node");
     let unlabelled = single.set("a1", "metadata.labels", json!({})).without(&["Pod"]);
     assert_outage(&unlabelled.outage("node-loss"), "fails", "");
-    assert_outage(&unlabelled.outage("zone-loss"), "fails", "all nodes lie in one zone");
+    assert_outage(&unlabelled.outage("zone-loss"), "fails", "all nodes are in one zone");
 }
 
 #[test]

@@ -81,7 +81,7 @@ pub(crate) fn control_plane_effects(system: &System<'_>, and_node: bool) -> Vec<
         let at = store.field_path("failover.failsafe");
         let reason =
             format!("without the Kubernetes API, {} takes writes only in Patroni's failsafe mode", store.name());
-        let step = Term::new("failsafe", "the primary goes on in failsafe mode", Time::default(), "F-PT-08");
+        let step = Term::new("failsafe", "the primary keeps serving in failsafe mode", Time::default(), "F-PT-08");
         let outage = match store.failover.failsafe {
             Some(true) if !and_node => step,
             None if !and_node => step.requiring([ControlPlane.unknown(&at, reason, format!("write `{at}`"))]),
@@ -127,7 +127,7 @@ pub(crate) fn reserve_region_cases(system: &System<'_>) -> Vec<FaultCase> {
         (path!["operations", "decision", "regionFailover"], blueprint.spec.operations.decision.region_failover);
     keep_nonempty(blueprint.spec.reserve_regions.iter().map(|(name, spec)| {
         let region = Region { name: name.clone(), spec: spec.clone() };
-        let decide = Term::from_field("decide", "people give the region up", &at, time, DECLARED).by_people();
+        let decide = Term::from_field("decide", "people decide to abandon the region", &at, time, DECLARED).by_people();
         let recovery =
             RegionRecovery { serves: time_to_respond(blueprint, "", None).then(decide), ..RegionRecovery::default() };
         let effects = region_effects(system, LostRegions::new(blueprint, &[&region]), &recovery);

@@ -49,7 +49,7 @@ pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Ef
     let (name, members) = (store.name(), MemberGroup::members(store));
     let mut effect = match pods {
         _ if store.stopped => {
-            let need = Standby.lost(&store.field_path("stopped"), format!("{name} is stopped already"), "start it");
+            let need = Standby.lost(&store.field_path("stopped"), format!("{name} is already stopped"), "start it");
             let outcome = StoreFault::worst_effect(store, &members, hit, pods);
             Effect { is_certain: true, ..Effect::new(open_step(need)).with_loss(outcome.loss) }
         }
@@ -160,7 +160,7 @@ impl StoreFault<'_> {
     fn blocker(&self, loses_primary: bool) -> Option<(Requirement, bool)> {
         let (store, members) = (self.store, &self.members);
         let minority = |voters: &GroupLoss| {
-            let reason = format!("{}, and the rest is no majority", voters.clause);
+            let reason = format!("{}, and the rest are not a majority", voters.clause);
             (!voters.keeps_majority).then(|| Standby.lost(&voters.at, reason, "run three of them, one in each zone"))
         };
         let has_sentinels = store.run_by == Some(RunBy::Sentinel);
@@ -276,13 +276,13 @@ impl StoreFault<'_> {
         let start = match is_operated {
             true => store.constant_term(constant::CRASH_RECOVERY),
             false => managed::vendor_replacement(store, store.vendor())
-                .with_description(format!("{clause}, and a new one starts")),
+                .with_description(format!("{clause}, and a replacement starts")),
         };
         match self.hit.hit {
             Hit::Nodes(_) | Hit::Zones(_) if is_operated => {
                 by_people("delete the lost pod").then(store.constant_term(constant::VOLUME_DETACH)).then(start)
             }
-            Hit::Zones(_) => by_people("start one in another zone").then(start),
+            Hit::Zones(_) => by_people("start a replacement in another zone").then(start),
             Hit::Primaries(_) | Hit::Nodes(_) => start.into(),
         }
     }

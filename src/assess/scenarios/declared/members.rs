@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use crate::assess::counts::describe_share;
 use crate::assess::requirement::RecoveryResource::Placement;
 use crate::assess::requirement::Requirement;
 use crate::assess::scenarios::hit::{CopyPlacement, Hit};
@@ -56,7 +57,7 @@ impl<'a> StoreHit<'a> {
     /// The start of a clause about what is lost, such as "eu-west-1a holds".
     fn holder(&self, is_exact: bool, is_single: bool) -> String {
         let (names, count) = match self.hit {
-            Hit::Primaries(_) => return "the fault takes".to_owned(),
+            Hit::Primaries(_) => return "the fault takes down".to_owned(),
             Hit::Zones(zones) => (zones, zones.len()),
             Hit::Nodes(count) => (self.nodes.as_slice(), count),
         };
@@ -159,12 +160,7 @@ impl<'a> MemberGroup<'a> {
         let lost = most.clamp(known, known + open);
         let (left, is_exact, noun) = (self.running - lost, lost == known, self.noun);
         let ready = if self.running < self.size { "ready " } else { "" };
-        let share = match (self.running, left) {
-            (1, _) => format!("the only {ready}{noun}"),
-            (2, 0) => format!("both {ready}{noun}s"),
-            (all, 0) => format!("all {all} {ready}{noun}s"),
-            (all, _) => format!("{lost} of the {all} {ready}{noun}s"),
-        };
+        let share = describe_share(lost as u64, self.running as u64, &format!("{ready}{noun}"));
         let at = match self.workloads.first() {
             _ if lost <= 1 => self.at.key("members"),
             Some((service, ..)) => crate::path!["services", &service.name, "spread", hit.domain()],
@@ -211,12 +207,16 @@ impl<'a> MemberGroup<'a> {
         let subject = format!("the {}s of {}", self.noun, store.name());
         match rule {
             Some(SpreadRule::Required) => (even, None),
-            Some(SpreadRule::Preferred) => {
-                (even, Some(Placement.assumed(&at, format!("{subject} are spread over {domain}s, as they prefer"))))
-            }
+            Some(SpreadRule::Preferred) => (
+                even,
+                Some(
+                    Placement
+                        .assumed(&at, format!("{subject} are spread over {domain}s, although that is only preferred")),
+                ),
+            ),
             Some(SpreadRule::Together | SpreadRule::Unconstrained) => (self.size, None),
             None => {
-                let fix = format!("write `{at}: required` if they are kept apart, or their `places`");
+                let fix = format!("write `{at}: required` if they are kept apart, or list their `places`");
                 (even, Some(Placement.unknown(&at, format!("the {domain}s of {subject} are unknown"), fix)))
             }
         }

@@ -36,11 +36,11 @@ pub(super) fn sync_standbys(store: &StorePart<'_>) -> usize {
 /// From the detection of a lost node until Kubernetes has replaced a helper's pods.
 pub(super) fn helper_return(helper: &GroupLoss) -> Term {
     let time = Time::between(DEFAULT_TOLERATION.millis(), DEFAULT_TOLERATION.millis() + START.millis());
-    let what = format!("{}, until Kubernetes starts another", helper.clause);
+    let what = format!("{}, so Kubernetes must start a replacement", helper.clause);
     Term::new("helper", what, time, "the default toleration, and 30 s to start (X-K8-5)")
         .with_input(&helper.at, helper.lost)
         .requiring(helper.is_pinned.then(|| {
-            let reason = format!("{}, and no new one may run elsewhere", helper.clause);
+            let reason = format!("{}, and no replacement is allowed to run elsewhere", helper.clause);
             Standby.lost(&helper.at, reason, "let its pods run in several zones")
         }))
 }
@@ -92,7 +92,7 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
         Some(RunBy::RedisCluster) => redis_failover(store, CLUSTER_TIMEOUT, None),
         Some(RunBy::Repmgr) => {
             let (at, time) = (store.field_path("failover.detection"), store.failover.detection);
-            Term::from_field("detection", "repmgr gives the primary up", &at, time, DECLARED)
+            Term::from_field("detection", "repmgr declares the primary failed", &at, time, DECLARED)
                 .then(store.constant_term(constant::REPMGR_TAKEOVER))
         }
         Some(_) | None => {
@@ -101,7 +101,13 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
         }
     };
     let delay = store.failover.delay.filter(|_| !is_stated).map(|delay| {
-        Term::from_field("delay", "the failover waits", &store.field_path("failover.delay"), Some(delay), DECLARED)
+        Term::from_field(
+            "delay",
+            "the failover delay passes",
+            &store.field_path("failover.delay"),
+            Some(delay),
+            DECLARED,
+        )
     });
     let waits = operator.map(|back| service::node_detection(store).then(back)).unwrap_or_default();
     delay.into_iter().fold(waits, Derivation::then).then(time)
@@ -116,7 +122,7 @@ pub(super) fn failover_loss(store: &StorePart<'_>, lost: usize, keeps_majority: 
     let is_confirmed = confirming > 0 && (lost <= confirming || (store.majority == Some(true) && keeps_majority));
     let offer = store.vendor().filter(|_| store.replication != Some(ReplicationMode::Async)).map(|it| it.offer());
     if let Some(source) = offer.and_then(|offer| offer.lossless).or(is_confirmed.then_some(DECLARED)) {
-        return Term::zero_time("a member that is left has every acknowledged write", source).into();
+        return Term::zero_time("a remaining member has every acknowledged write", source).into();
     }
     let usual = store.constant_term(match store.run_by {
         Some(RunBy::CloudnativePg) => constant::OPERATOR_LAG,

@@ -124,7 +124,7 @@ impl BackupCronJob<'_> {
         dump: &StepDump,
     ) -> Result<(BackupSubject, FoundBackup), &'static str> {
         let (step, mut backup) = (&self.steps[at], self.new_backup());
-        let store = targets.find_store(self.workload, step, dump).ok_or("its dump leads to no known store")?;
+        let store = targets.find_store(self.workload, step, dump).ok_or("hagen cannot find the store that it dumps")?;
         let (target, field) = (&self.draft.stores[store], step.view.origin("command").field);
         if dump.is_partial {
             backup.reject("it dumps only the schema, the roles or single tables", &field, "dump the whole database");

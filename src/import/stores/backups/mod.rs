@@ -70,7 +70,7 @@ fn add_to_claim(draft: &mut Draft<'_>, name: &str, backup: FoundBackup) {
     let reason = match (spec.unusable.as_deref(), spec.max_age) {
         (Some(reason), _) => reason,
         (None, None) => "its schedule was not read",
-        (None, Some(_)) if spec.in_cluster || spec.claim.is_some() => "its copies lie in the same cluster",
+        (None, Some(_)) if spec.in_cluster || spec.claim.is_some() => "its copies are in the same cluster",
         (None, Some(max_age)) => {
             claim.backup = Some(VolumeBackup { max_age, region: spec.region, isolated: false });
             backup.origins.into_iter().for_each(|(key, origin)| draft.origins.add(at.key(key), origin));

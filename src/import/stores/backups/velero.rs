@@ -161,11 +161,11 @@ impl ScheduleReader<'_> {
         }
         if schedule.read_only.is_some() || location(&["status", "phase"]) == Some("Unavailable") {
             let advice = "name a location that is available and not ReadOnly";
-            backup.reject("its storage location takes no backups", "spec.template.storageLocation", advice);
+            backup.reject("its storage location accepts no backups", "spec.template.storageLocation", advice);
         }
         if let Some(gap) = schedule.data_gap.filter(|gap| gap.value != VeleroDataGap::Method) {
             let field = format!("spec.template.{}", gap.field);
-            backup.reject("it saves no data of volumes", &field, "include pods, claims and their volumes");
+            backup.reject("it saves no volume data", &field, "include pods, claims and their volumes");
         }
         if backup.spec.retention.is_some_and(|ttl| Some(ttl) < backup.spec.max_age) {
             backup.reject("each backup expires before the next one", "spec.template.ttl", "raise it");

@@ -58,6 +58,6 @@ function drawCopies({ items, regions }, chosen) {
       [el("i.dot"), "one copy, before autoscaling"],
       has((cell) => cell.fixed.some(Boolean)) && [el("i.zone"), "runs in this zone"],
       has((cell) => cell.scheduled) && [el("i.band"), "the scheduler chooses the zones"],
-      others.length && [null, `hagen does not place ${others.join(", ")}.`],
+      others.length && [null, `hagen does not decide the zones of ${others.join(", ")}.`],
     ));
 }

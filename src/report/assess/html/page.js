@@ -83,7 +83,7 @@ const tools = [
   button("plain", () => openAll(".scenario"), "Open all"),
   button("plain", () => all(".scenario").forEach(close), "Close all"),
 ];
-const about = "Targets are compared with the worst case. Each line shows the case that uses most of its target. Open a line for its steps, and a step for its working.";
+const about = "Targets are compared with the worst case. Each line shows the case that uses most of its target. Open a line for its steps, and a step for its calculation.";
 for (const title of all(".concern a")) title.onclick = () => reveal(title.hash.slice(1));
 document.getElementById("tables").replaceWith(section("system", [], pictures), section("scenarios", tools, el("p.note", about), scenarioLegend(), list));
 fold(document.getElementById("availability"));

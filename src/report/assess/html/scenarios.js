@@ -40,7 +40,7 @@ function summaryOf(label, rows) {
 
 function caseContent(row) {
   const names = row.items.map(shortName);
-  const whose = `The steps are those of ${names[0]}.`;
+  const whose = `The steps shown are for ${names[0]}.`;
   return [
     figuresOf([row]).map(waterfall),
     row.notes.map((note) => el("p.note", phrase(note))),

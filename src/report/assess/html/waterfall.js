@@ -73,7 +73,7 @@ function totalLine(figure, track) {
 
 function rangeList(ranges) {
   const range = ({ field, now, holds }) => el("li", el("code", field), ` is ${now}: `, holds ? `the target holds with ${holds}` : "not enough alone");
-  return ranges.length && el("div.reason", "Each range holds while all other fields keep their values.", el("ul", ranges.map(range)));
+  return ranges.length && el("div.reason", "Each range assumes that all other fields keep their values.", el("ul", ranges.map(range)));
 }
 
 function waterfall(figure) {

@@ -141,18 +141,19 @@ impl<'a> FindingWriter<'a> {
                 let at = self.subject(cause.items[0]).parse::<Path>().unwrap_or_default().key("lag");
                 let fix = format!("measure the lag and write `{at}` in an overlay, or `cache: true` for a cache");
                 let fix = at.starts_with(&crate::path!["stores"]).then_some(fix);
-                return (format!("{what}, and nothing limits how many"), fix, vec![at]);
+                return (format!("{what}, and nothing limits the data loss"), fix, vec![at]);
             }
             CauseKind::Endless => what.clone(),
             CauseKind::Manual => format!("the outage lasts until {what}"),
             CauseKind::Slow if cause.is_loss => format!("{extent} {total} of writes can be lost: {what}"),
             CauseKind::Slow if cause.step.by == Actor::People => {
                 let key = cause.step.inputs.first().map(|it| format!(" in `{}` of an overlay", it.field));
-                let reason = format!("the outage lasts {extent} {total}, and its longest step is a time of people");
-                let fix = format!("shorten that step ({what}: {worst}), and write yours{}", key.unwrap_or_default());
+                let reason = format!("the outage lasts {extent} {total}, and its longest step is manual");
+                let fix =
+                    format!("shorten that step ({what}: {worst}), and write your own time{}", key.unwrap_or_default());
                 return (reason, Some(fix), Vec::new());
             }
-            CauseKind::Slow => format!("the outage lasts {extent} {total}, of which {worst} pass until {what}"),
+            CauseKind::Slow => format!("the outage lasts {extent} {total}, including {worst} until {what}"),
         };
         let fields = Vec::from_iter(cause.items.iter().map(|item| self.deciding_field(scenario, item, cause)));
         let advice = fields.first().and_then(|at| self.names.advice(at));
@@ -160,7 +161,7 @@ impl<'a> FindingWriter<'a> {
         let is_own = cause.own.time == cause.figure.derivation.time;
         match cause.figure.remediations.as_ref().and_then(|found| found.smallest.as_ref()) {
             Some(change) if is_own && advice.is_none() => {
-                let fix = format!("set `{}` to {} (then: {})", change.field, change.value, change.time);
+                let fix = format!("set `{}` to {} (result: {})", change.field, change.value, change.time);
                 (reason, Some(self.names.reword(&fix)), Vec::from_iter(change.field.parse().ok()))
             }
             Some(_) | None => {

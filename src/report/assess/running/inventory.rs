@@ -108,7 +108,7 @@ pub(super) fn list_stores(
         let own = store.backups.iter().map(|(name, backup)| describe_backup(name.as_str(), backup));
         let of_volumes = services.iter().flat_map(|service| volume_backups(blueprint, service)).flatten();
         let otherwise = match (store.cache, store.no_other_backups) {
-            (true, _) => "none: a cache",
+            (true, _) => "none (it is a cache)",
             (false, true) => "none",
             (false, false) => NONE_FOUND,
         };

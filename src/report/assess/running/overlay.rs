@@ -14,7 +14,7 @@ use crate::report::assess::words;
 use crate::report::one_line;
 use crate::verdict::model::{Row, Verdict};
 
-const ELSEWHERE: &str = "if it has one elsewhere";
+const ELSEWHERE: &str = "only if it is backed up elsewhere";
 
 /// A value that no blueprint accepts, so that an overlay that is pasted unchanged cannot make a target hold.
 #[derive(Clone)]
@@ -36,7 +36,10 @@ fn blank_for(at: &Path, step: &Term) -> Option<OverlayBlank> {
             let name = constants::split_key(key).0;
             let part = constants::ALL.iter().find(|it| it.name == name && it.name != step.id);
             let what = part.map_or(step.what.as_str(), |constant| constant.what);
-            (BLANK, if name == constants::NOTICE.name { "until somebody works on a fault" } else { what })
+            (
+                BLANK,
+                if name == constants::NOTICE.name { "the time until somebody starts to work on a fault" } else { what },
+            )
         }
         ["stores", name] => {
             let service = yaml_string(name);
@@ -45,7 +48,9 @@ fn blank_for(at: &Path, step: &Term) -> Option<OverlayBlank> {
         }
         ["stores", _, "backups"] => ("{own: {maxAge: TIME, restoreTime: TIME}}", ELSEWHERE),
         ["claims", _, "backup"] => ("{maxAge: TIME}", ELSEWHERE),
-        ["claims", _, "scope"] | ["stores", _, "volume"] => ("SCOPE", "lost with its node, zone or region"),
+        ["claims", _, "scope"] | ["stores", _, "volume"] => {
+            ("SCOPE", "node, zone or region: the failure that destroys the volume")
+        }
         ["stores", _, "members"] => ("COUNT", "the primary and its standbys"),
         ["stores", _, "replication"] => ("MODE", "none, async or sync"),
         ["stores", _, "failover"] => ("{mode: MODE, time: TIME}", "automatic or manual"),

@@ -42,7 +42,7 @@ impl ScenarioFindings<'_> {
         let [outage, loss] = table::deciding_figures(&Vec::from_iter(&self.scenario.rows));
         let outage = outage.map(|figure| match figure.derivation.time.bound {
             Bound::Known if figure.derivation.time.is_none() => "no outage".to_owned(),
-            Bound::Unbounded => "outage without a limit".to_owned(),
+            Bound::Unbounded => "outage with no time limit".to_owned(),
             Bound::Unknown if figure.verdict != Verdict::Fails => "outage of unknown length".to_owned(),
             Bound::Known | Bound::Unknown => format!("outage {}", words::worst_case(figure)),
         });
@@ -93,7 +93,7 @@ fn describe_alike(alike: &[&RunningFinding]) -> String {
     let others = Vec::from_iter(alike.iter().copied().filter(|it| it.items != alike[0].items));
     match others.is_empty() {
         true => describe_cause(alike[0]),
-        false => format!("{} Likewise {}.", describe_cause(alike[0]), name_subjects(&others)),
+        false => format!("{} The same goes for {}.", describe_cause(alike[0]), name_subjects(&others)),
     }
 }
 
@@ -181,7 +181,7 @@ pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Rep
         let figures = Vec::from_iter(scenario.figures());
         let timed = format!("{title} ({})", entry.describe_figures());
         let (label, text) = match scenario.verdict() {
-            Verdict::Unknown => ("UNKNOWN only for a time that no object tells".to_owned(), title.to_owned()),
+            Verdict::Unknown => ("UNKNOWN only because a time is missing".to_owned(), title.to_owned()),
             Verdict::Holds | Verdict::Fails => (words::capitalize(&words::qualified_verdict(&figures)), timed),
             Verdict::NoTarget if entry.is_covered => ("No target".to_owned(), timed),
             Verdict::NoTarget => {

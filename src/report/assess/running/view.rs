@@ -72,7 +72,7 @@ fn list_assumptions<'a>(
     let groups = words::group_by(reasons, |&it| Vec::from_iter(it.split('`').step_by(if is_verbose { 1 } else { 2 })));
     let lines = groups.into_iter().map(|alike| match alike.len() - 1 {
         0 => names.reword(alike[0]),
-        more => format!("{}; likewise {more} more", names.reword(alike[0])),
+        more => format!("{}; the same goes for {more} more", names.reword(alike[0])),
     });
     lines.collect()
 }
@@ -80,10 +80,10 @@ fn list_assumptions<'a>(
 /// Without a target nothing holds, so the tone is never that of `Holds`.
 fn untargeted_headline(all: &[ScenarioFindings<'_>]) -> (Verdict, String) {
     let covered = || all.iter().filter(|entry| entry.is_covered);
-    let share = |count: usize| format!("{count} of {}", words::count_noun(covered().count(), "scenario"));
+    let share = |count: usize| words::scenario_share(count, covered().count());
     match (covered().filter(|it| it.loses_data()).count(), covered().filter(|it| !it.findings.is_empty()).count()) {
         (0, 0) => (Verdict::NoTarget, "No scenario has a target".to_owned()),
-        (0, count) => (Verdict::Unknown, format!("Something can stop or lose writes in {}", share(count))),
+        (0, count) => (Verdict::Unknown, format!("A workload can stop or writes can be lost in {}", share(count))),
         (count, _) => (Verdict::Fails, format!("Data can be lost for good in {}", share(count))),
     }
 }
@@ -114,7 +114,7 @@ impl RunningView {
             count => format!("{count} dependencies"),
         };
         let next = match assessment.verdict() {
-            Verdict::NoTarget => " Nothing passes or fails without targets, such as `--rto 30m --rpo 5m`.",
+            Verdict::NoTarget => " To get a verdict, set targets, such as `--rto 30m --rpo 5m`.",
             Verdict::Holds | Verdict::Unknown | Verdict::Fails => "",
         };
         format!("Found {workloads}, {stores} and {calls}.{next}")
@@ -126,7 +126,7 @@ impl RunningView {
                    `measured` or `guess`, and DATE is YYYY-MM-DD.";
         let how = ReportBlock::Text(if shown.is_empty() { String::new() } else { how.to_owned() });
         let file = ReportBlock::Yaml(overlay::overlay_lines(shown));
-        how.with_heading("What no object tells").into_iter().chain([file, more]).collect()
+        how.with_heading("What the sources do not show").into_iter().chain([file, more]).collect()
     }
 
     fn detail_blocks(&self, assessment: &Assessment, names: ObjectNames<'_>, is_verbose: bool) -> Vec<ReportBlock> {
