@@ -56,7 +56,15 @@ impl Scraping {
         static TAG: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"(\{\{.*?\}\})|\{[%#].*?[%#]\}").ok());
         let has_key = |key: &&str| text.split(key).skip(1).any(|rest| rest.trim_start_matches('s').starts_with(':'));
         let Some(tag) = TAG.as_ref().filter(|_| KEYS.iter().any(has_key)) else { return };
-        let plain = tag.replace_all(text, |found: &regex_lite::Captures<'_>| found.get(1).map_or("", |_| GAP));
+        // No tag spans lines, and the regular expression is slow on a large file of rules.
+        let mut plain = String::with_capacity(text.len());
+        for line in text.split_inclusive('\n') {
+            if ["{{", "{%", "{#"].iter().any(|start| line.contains(start)) {
+                plain += &tag.replace_all(line, |found: &regex_lite::Captures<'_>| found.get(1).map_or("", |_| GAP));
+            } else {
+                plain += line;
+            }
+        }
         for root in yaml::parse_foreign(&Source::new("", plain), 0).0 {
             if root.get("scrape_configs").or(root.get("rule_files")).is_some() && root.get("tests").is_none() {
                 let is_set = |path: &[&str]| {

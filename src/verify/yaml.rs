@@ -104,7 +104,7 @@ fn parse_strict(text: &str) -> Result<Vec<Node<'_>>, StrictYamlError> {
     let whole = text.is_empty() || text.ends_with('\n');
     let odd = |text: &str| text.contains('\r') || text.contains('\0');
     // Most files are ASCII throughout, and have none of the others.
-    let wide = |text: &str| !text.is_ascii() && text.contains(['\u{85}', '\u{2028}', '\u{2029}']);
+    let wide = |text: &str| !text.is_ascii() && ['\u{85}', '\u{2028}', '\u{2029}'].iter().any(|c| text.contains(*c));
     if !whole || text.starts_with('\u{feff}') || odd(text) || wide(text) {
         return Err(StrictYamlError::Unsupported);
     }

@@ -248,9 +248,10 @@ thread_local! {
 fn expression_shape(text: &str) -> String {
     let mut shape = String::with_capacity(text.len());
     let mut rest = text;
-    while let Some(at) = rest.find(['"', '\'', '`', '#']) {
+    while let Some(at) = find_byte(rest, |byte| matches!(byte, b'"' | b'\'' | b'`' | b'#')) {
         let inner = &rest[at + 1..];
-        let end = inner.find('"').filter(|end| rest.as_bytes()[at] == b'"' && !inner[..*end].contains(['\\', '\n']));
+        let end = find_byte(inner, |byte| matches!(byte, b'"' | b'\\' | b'\n'))
+            .filter(|end| rest.as_bytes()[at] == b'"' && inner.as_bytes()[*end] == b'"');
         // Other quotes, comments and texts with an escape: from here on nothing is taken out.
         let Some(end) = end else { break };
         shape.push_str(&rest[..=at]);
@@ -262,9 +263,14 @@ fn expression_shape(text: &str) -> String {
     shape
 }
 
+/// Searches bytes, because decoding the characters of every rendered expression costs several times as much.
+fn find_byte(text: &str, is_wanted: impl Fn(u8) -> bool) -> Option<usize> {
+    text.as_bytes().iter().position(|byte| is_wanted(*byte))
+}
+
 /// Replaces each run of name characters outside a character class with `x`. Keeps a pattern with `{` or `?` unchanged.
 fn mask_names(text: &str, shape: &mut String) {
-    if text.contains(['{', '?']) {
+    if text.contains('{') || text.contains('?') {
         shape.push_str(text);
         return;
     }
