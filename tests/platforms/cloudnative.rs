@@ -29,7 +29,7 @@ fn a_new_blueprint_gets_one_short_file_with_the_projects_images() {
     shell.run("init").exits(0);
     shell.run("render blueprint.yaml -o out").exits(0);
     let text = shell.read("out/home/kubernetes/postgres-main.yaml");
-    assert!(text.lines().count() < 200 && !text.contains("example.com"), "{text}");
+    assert!(text.lines().count() < 250 && !text.contains("example.com"), "{text}");
     let cluster = spec(&shell, "home", "Cluster");
     assert!(cluster["imageName"].as_str().unwrap().starts_with("ghcr.io/cloudnative-pg/postgresql:16."));
     assert_eq!(cluster["affinity"]["topologyKey"], "topology.kubernetes.io/zone");

@@ -34,7 +34,7 @@ pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failu
         }
         Err(error) => return Err(Failure::from_io("write", &schema, &error)),
     };
-    output.note(&format!("{}{written} written. Next: hagen validate {0}", path.display()));
+    output.note(&format!("{}{written} written. Next: hagen check {0}", path.display()));
     Ok(ExitStatus::Ok)
 }
 
