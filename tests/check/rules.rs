@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use hagen::blueprint::explain::explain;
 use hagen::blueprint::load::{Input, Loaded, parse};
-use hagen::diagnostics::{Level, Place};
+use hagen::diagnostics::{Diagnostic, Level, Place};
 use hagen::document::{Document, Node, NodeKind, Span, edit};
 use hagen::loading::load;
 use hagen::render::{ArtifactKind, Engine, Selection, render};
@@ -46,7 +46,9 @@ fn run_rule(path: &Path, id: &str) -> Vec<(String, usize, String)> {
         let loaded = load_fixture(path);
         let blueprint =
             loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{}: {:#?}", path.display(), loaded.problems));
-        (rules::check(blueprint), loaded.document)
+        let findings = rules::check(blueprint);
+        assert_edits_remove_findings(path, &loaded.document, &findings, id);
+        (findings, loaded.document)
     } else {
         let text = |file: PathBuf| (file.display().to_string(), std::fs::read_to_string(&file).unwrap());
         let file_set = FileSet::read(fixture(path).into_iter().map(text));
@@ -60,7 +62,7 @@ fn run_rule(path: &Path, id: &str) -> Vec<(String, usize, String)> {
         let root = Node { span: Span::default(), kind: NodeKind::Map(Vec::new()) };
         (findings, Document { sources: std::sync::Arc::unwrap_or_clone(file_set.sources), root })
     };
-    let place = |finding: hagen::diagnostics::Diagnostic| {
+    let place = |finding: Diagnostic| {
         let span = document.span(&finding.primary.place);
         let source = &document.sources[span.file as usize];
         let file = Path::new(&source.name).file_name().unwrap().to_string_lossy().into_owned();
@@ -116,35 +118,23 @@ fn every_rule_finds_what_its_fixtures_say_and_nothing_else() {
     assert_snapshot(&root().join("messages.txt"), &messages);
 }
 
-#[test]
-fn suggested_edits_remove_their_findings() {
-    for rule in rules::all() {
-        for entry in std::fs::read_dir(root().join(rule.id)).into_iter().flatten() {
-            let path = entry.unwrap().path();
-            if !is_blueprint(&path) {
-                continue;
-            }
-            let before = load_fixture(&path);
-            let Some(blueprint) = &before.blueprint else { continue };
-            let of_rule = |blueprint| rules::check(blueprint).into_iter().filter(|finding| finding.id == rule.id);
-            let offered: Vec<_> = of_rule(blueprint).filter_map(|finding| finding.edit).collect();
-            if offered.is_empty() {
-                continue;
-            }
-            let sets = offered.iter().filter_map(|wanted| edit::set(&before.document, &wanted.path, &wanted.value));
-            let sets: Vec<_> = sets.collect();
-            assert!(!sets.is_empty(), "{}: nothing of it can be written", path.display());
-            let texts = (0..before.document.sources.len()).map(|file| {
-                let name = before.document.sources[file].name.clone();
-                Input { name, text: edit::apply(&before.document, file as u32, &sets).unwrap(), directory: None }
-            });
-            let after = load(&parse(texts.collect()), 0, None);
-            let blueprint =
-                after.blueprint.as_ref().unwrap_or_else(|| panic!("{}: {:#?}", path.display(), after.problems));
-            let left = of_rule(blueprint).filter(|finding| finding.edit.is_some()).count();
-            assert_eq!(left, 0, "{}: still there", path.display());
-        }
+/// Applies the edits that a rule's findings offer, and asserts that the rule then offers no more.
+fn assert_edits_remove_findings(path: &Path, document: &Document, findings: &[Diagnostic], id: &str) {
+    let offers = |finding: &Diagnostic| finding.edit.clone().filter(|_| finding.id == id);
+    let offered: Vec<_> = findings.iter().filter_map(offers).collect();
+    if offered.is_empty() {
+        return;
     }
+    let sets: Vec<_> = offered.iter().filter_map(|wanted| edit::set(document, &wanted.path, &wanted.value)).collect();
+    assert!(!sets.is_empty(), "{}: nothing of it can be written", path.display());
+    let texts = document.sources.iter().enumerate().map(|(file, source)| Input {
+        name: source.name.clone(),
+        text: edit::apply(document, file as u32, &sets).unwrap(),
+        directory: None,
+    });
+    let after = load(&parse(texts.collect()), 0, None);
+    let blueprint = after.blueprint.as_ref().unwrap_or_else(|| panic!("{}: {:#?}", path.display(), after.problems));
+    assert_eq!(rules::check(blueprint).iter().filter_map(offers).count(), 0, "{}: still there", path.display());
 }
 
 #[test]
@@ -206,6 +196,8 @@ fn no_rule_finds_anything_in_what_is_rendered() {
         let set = render(&blueprint, &engine, &Selection::default()).unwrap();
         // Tests of alerts are full of what must fire.
         let read = set.into_values().filter(|artifact| artifact.kind != ArtifactKind::PrometheusTests);
+        // A restore by hand makes a temporary copy, which rightly has neither a standby nor a backup.
+        let read = read.filter(|artifact| artifact.template != "cloudnative-pg/by-hand/restore.yaml.tera");
         let file_set = FileSet::read(read.map(|artifact| (artifact.path, artifact.text)));
         // The rules read no Terraform, which is all that a system on Cloud Run has.
         assert!(
