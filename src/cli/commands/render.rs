@@ -1,6 +1,6 @@
 //! `hagen render`: writes, checks or streams the rendered files.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::rendering::{self, VerifiedRender};
 use super::stale::{self, CHANGES};
@@ -18,6 +18,8 @@ use crate::report::{self, Format, Section};
 use crate::state::merge;
 use crate::write::{self, Before, Request};
 
+const README: &str = "README.md";
+
 /// Renders each tree that was asked for.
 pub(crate) fn run(args: &Render, output: &mut Console) -> Result<ExitStatus, Failure> {
     let own = (args.output.is_some() || args.stdout).then(|| args.clone());
@@ -27,23 +29,57 @@ pub(crate) fn run(args: &Render, output: &mut Console) -> Result<ExitStatus, Fai
         other
     });
     let mut status = ExitStatus::Ok;
+    let mut changed_trees = Vec::new();
     for args in own.into_iter().chain(others) {
         let mut loaded = rendering::load_from_args(&args.blueprint)?;
         // The tree only serves to locate problems, and it is large.
         if loaded.problems.is_empty() {
             loaded.document.root.kind = NodeKind::Map(Vec::new());
         }
-        status = status.max(render_tree(&args, &loaded, output)?);
+        status = status.max(render_tree(&args, &loaded, &mut changed_trees, output)?);
         // The other environments would repeat its faults.
         if loaded.is_invalid() {
             break;
         }
     }
+    if status == ExitStatus::Ok && !changed_trees.is_empty() {
+        output.note(&next_steps(&changed_trees));
+    }
     Ok(status)
 }
 
-/// Renders, verifies, writes.
-fn render_tree(args: &Render, loaded: &Loaded, output: &mut Console) -> Result<ExitStatus, Failure> {
+/// A tree in which this run created, changed or removed files.
+struct ChangedTree {
+    root: PathBuf,
+    /// A run with `--only`, `--skip` or `--region` may not write the README.
+    has_readme: bool,
+    is_new: bool,
+}
+
+/// Says what to read and do after a render. `render` neither runs the rules nor applies anything.
+fn next_steps(trees: &[ChangedTree]) -> String {
+    let readmes: Vec<String> =
+        trees.iter().filter(|tree| tree.has_readme).map(|tree| tree.root.join(README).display().to_string()).collect();
+    let review = if trees.iter().all(|tree| tree.is_new) {
+        "Run `hagen check` and `hagen assess` on the blueprint: `render` does not look for risks."
+    } else {
+        "Run `hagen diff` on the blueprint with `--live` or `--against`: it rates the risk of each change."
+    };
+    let read = if readmes.is_empty() {
+        format!("Render the whole tree to get its {README}, which has the prerequisites and the commands to deploy.")
+    } else {
+        format!("Read {} for the prerequisites and the commands to deploy.", readmes.join(", "))
+    };
+    format!("Nothing is applied yet. Next:\n  1. {review}\n  2. {read}")
+}
+
+/// Renders, verifies and writes one tree, and adds it to `changed_trees` if any of its files changed.
+fn render_tree(
+    args: &Render,
+    loaded: &Loaded,
+    changed_trees: &mut Vec<ChangedTree>,
+    output: &mut Console,
+) -> Result<ExitStatus, Failure> {
     let section = Section {
         environment: loaded.environment.as_deref(),
         document: &loaded.document,
@@ -102,6 +138,12 @@ fn render_tree(args: &Render, loaded: &Loaded, output: &mut Console) -> Result<E
         output.print_result(&report::with(&[section], "files", files));
     }
     report_written(&root, &outcome, &before, output);
+    let is_first = outcome.changed.is_empty() && outcome.removed.is_empty() && outcome.unchanged == 0;
+    let changes = outcome.created.len() + outcome.changed.len() + outcome.removed.len();
+    // After a merge, the next step is to finish it, which `report_written` has said.
+    if changes > 0 && before.conflicted.is_empty() {
+        changed_trees.push(ChangedTree { root, has_readme: set.contains_key(README), is_new: is_first });
+    }
     Ok(ExitStatus::Ok)
 }
 
