@@ -76,16 +76,18 @@ pub fn page() -> String {
          below it. The comment above covers all of `api`; on\n\
          `services:` it would cover all services. A comment on its own line covers the next line that is not a \
          comment. An entry covers\nthe field that `at` names and everything below it. Choose the narrowest field, \
-         because a waiver also hides future findings.\n\n\
-         A table after each family lists the known mistakes that no rule finds, with one of these reasons:\n\n\
-         - `language`: hagen rejects a blueprint with this mistake.\n\
-         - `renderer`: only hagen could make this mistake, and its tests prevent that.\n\
-         - `document`: the rule needs input that hagen does not read yet.\n\
-         - `assessment`: the rule compares a derived time with a target.\n- `open`: the rule is not built yet.\n",
+         because a waiver also hides future findings.\n",
     );
+    let families = Group::ALL.map(|group| format!("[{0}](#{0})", group.name()));
+    let _ = writeln!(out, "\nThe rules are grouped by family: {}.", families.join(", "));
     for group in Group::ALL {
         let rules: Vec<&Rule> = rules::all().filter(|rule| rule.group == group).collect();
-        let _ = write!(out, "\n## {}\n", group.name());
+        let _ = write!(out, "\n## {}\n\n| Rule | Level | Finds |\n|---|---|---|\n", group.name());
+        for rule in &rules {
+            let anchor = format!("{}-{}", rule.id.to_lowercase(), rule.name);
+            let summary = one_line(rule.summary()).replace('|', "\\|");
+            let _ = writeln!(out, "| [{}](#{anchor}) | {} | {summary} |", rule.id, rule.level.name());
+        }
         for rule in rules {
             let _ = write!(out, "\n### {} {}\n\n{}\n\n", rule.id, rule.name, rule.summary());
             let _ = writeln!(out, "Level: {}. Reads: {}.", rule.level.name(), describe_inputs(rule));
@@ -96,12 +98,6 @@ pub fn page() -> String {
             for heading in HEADINGS {
                 let _ = write!(out, "\n#### {heading}\n\n{}\n", rule.section(heading));
             }
-        }
-        if elsewhere::of(group).next().is_some() {
-            out.push_str("\n### What no rule here finds\n\n| id | why | |\n|---|---|---|\n");
-        }
-        for Elsewhere { id, why, note } in elsewhere::of(group) {
-            let _ = writeln!(out, "| {id} | {} | {note} |", why.name());
         }
     }
     out
