@@ -11,7 +11,8 @@ use regex_lite::{Match, Regex};
 
 use crate::blueprint::code;
 use crate::blueprint::credential::{
-    SettingOwner, find_tokens, has_credential_stem, is_reference, may_hold_credential, may_hold_credential_variable,
+    SettingOwner, find_tokens, has_credential_stem, is_credential_name, is_reference, may_hold_credential,
+    may_hold_credential_variable, starts_with_slot,
 };
 
 /// `name: value` or `name = value`.
@@ -106,6 +107,7 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
         // A backslash alone escapes the quote before the value.
         let is_reference = matches!(value, "" | "\\")
             || value.starts_with(['$', '`', '{', '%'])
+            || starts_with_slot(&text[start..])
             || is_wildcard_pattern(value)
             || is_fetched_login(&text[..start], value)
             || code::is_reference(text, found.start);
@@ -129,6 +131,9 @@ fn is_fetched_login(before: &str, value: &str) -> bool {
     let is_fetched = |password: &str| {
         matches!(password, "$(cat" | "`cat")
             || password.starts_with("$(<")
+            || password
+                .strip_prefix('$')
+                .is_some_and(|name| is_credential_name(name) && !name.contains(char::is_numeric))
             || password.starts_with('$')
                 && [password.to_owned(), format!("{password}}}")].iter().any(|it| is_reference(it))
     };

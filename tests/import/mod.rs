@@ -140,6 +140,7 @@ fn code_that_fetches_a_credential_is_kept() {
         "pw = open('/run/secrets/db').read().strip()\nconnect(user='app', password=pw)",
         "api_key = vault.fetch_key()",
         "curl --user probe:$(< $LOGIN_FILE) localhost; curl -u probe:${LOGIN} localhost",
+        "curl -u probe:$password localhost",
     ] {
         has_only_labels(&with_script(script));
     }

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use aho_corasick::{AhoCorasick, MatchKind};
 
 use super::randomness::{has_mixed_run, has_random_run};
-use super::references::is_literal;
+use super::references::{is_literal, starts_with_slot};
 use crate::blueprint::code;
 use crate::document::url::UrlParts;
 
@@ -151,7 +151,10 @@ pub fn in_text(text: &str) -> Option<&'static str> {
         end += word.len() + 1;
         let value = word.strip_prefix("password=").or_else(|| word.strip_prefix("pwd="));
         value.is_some_and(|value| {
-            is_literal(value.trim_matches(['"', '\''])) && !code::is_reference(text, end - 1 - value.len())
+            let start = end - 1 - value.len();
+            is_literal(value.trim_matches(['"', '\'']))
+                && !starts_with_slot(text[start..].trim_start_matches(['"', '\'']))
+                && !code::is_reference(text, start)
         })
     };
     key_material(text)
@@ -167,6 +170,8 @@ fn password_in_url(line: &str) -> bool {
         rest[..end]
             .rsplit_once('@')
             .and_then(|(user, _)| user.split_once(':'))
-            .is_some_and(|(_, password)| !password.is_empty() && !password.contains(['$', '{', '<', '*', '%', '(']))
+            .map(|(_, password)| password)
+            .filter(|password| !starts_with_slot(password))
+            .is_some_and(|password| !password.is_empty() && !password.contains(['$', '{', '<', '*', '%', '(']))
     })
 }

@@ -16,7 +16,7 @@ use names::{NameEvidence, weigh_name};
 pub(crate) use names::{SettingOwner, has_credential_stem, is_secret_name_field, is_stand_in_name};
 use randomness::{has_mixed_classes, has_mixed_run, has_random_run};
 pub use references::{is_literal, is_placeholder};
-pub(crate) use references::{is_plain_word, is_reference};
+pub(crate) use references::{is_plain_word, is_reference, starts_with_slot};
 
 /// Whether the value of a field, setting or option is probably a credential, going by its name.
 pub(crate) fn may_hold_credential(name: &str, value: &str) -> bool {
@@ -115,6 +115,47 @@ mod tests {
         for text in ["postgres://app:$(PASSWORD)@db/app", "disk-usage", "password=$PASSWORD", "https://a.example/b:c@d"]
         {
             assert!(in_text(text).is_none(), "{text}");
+        }
+    }
+
+    #[test]
+    fn references_slots_and_switches_are_no_credentials() {
+        for value in [
+            "arn:aws:secretsmanager:us-east-2:204817395516:secret:shop/db-Qx7TzA",
+            "vault:kv/data/shop#db",
+            "op://Shop/Database/password",
+            "projects/204817395516/secrets/db/versions/3",
+            "https://shop.vault.azure.net/secrets/db",
+            "@Microsoft.KeyVault(VaultName=shop;SecretName=db)",
+            "/run/secrets/db",
+            "secrets/db.key",
+            "prod/shop/db",
+            "/Prod/Db1/password",
+            r"C:\Secrets\db",
+            "env:SHOP_DB",
+            "{password}",
+            "1",
+            "same-origin",
+        ] {
+            assert!(!is_literal(value) && !may_hold_credential_variable("DB_PASSWORD", value), "{value}");
+        }
+        for value in ["admin/hunter", "{Tr0ub4dor}", "{horse}", "[hunter2]", "12", "red/horse/lamp", "env:hunter2"] {
+            assert!(is_literal(value), "{value}");
+        }
+    }
+
+    #[test]
+    fn a_connection_text_with_a_slot_has_no_password() {
+        let is_found =
+            |text: &str| in_text(text).is_some() || !crate::blueprint::secrets::find_in_text(text).is_empty();
+        for form in ["host=db password=# user=a", "pwd='#';uid=a", "password=#,ssl=true", "postgres://a:#@db/shop"] {
+            for slot in ["{password}", "{0}", "${X}", "$(X)", "%s", "%(pw)s", "<password>", "[YOUR-PASSWORD]"] {
+                assert!(!is_found(&form.replace('#', slot)), "{form} with {slot}");
+            }
+            assert!(in_text(&form.replace('#', "hunter2")).is_some(), "{form}");
+        }
+        for text in ["pwd={Tr0ub4dor};uid=a", "password={password}hunter2"] {
+            assert!(in_text(text).is_some(), "{text}");
         }
     }
 
