@@ -20,6 +20,8 @@ const DAY: usize = 2;
 const MONTH: usize = 3;
 /// The field of the days of the week.
 const WEEKDAY: usize = 4;
+/// The length of the names of days and months that cron itself knows.
+const SHORT_NAME: usize = 3;
 
 /// A set of times: every combination of its minutes, hours, days of the month, months and days of the week (0 is
 /// Sunday).
@@ -33,8 +35,10 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// Reads a cron time; the error says which field is wrong and how.
+    /// Reads a cron time, which may have names or be a word such as `@daily`. The error says which field is wrong and
+    /// how.
     pub fn parse(text: &str) -> Result<Self, String> {
+        let text = to_numeric(text)?;
         let words: Vec<&str> = text.split_whitespace().collect();
         if words.len() != FIELDS.len() {
             return Err(format!("a cron schedule needs five fields, but this one has {}", words.len()));
@@ -106,7 +110,7 @@ pub(crate) fn schedule_gap(text: &str) -> Result<Option<Duration>, String> {
         let period = go_duration(period.trim()).ok_or("`@every` takes hours, minutes and seconds, such as `24h`")?;
         return Ok(Some(Duration::from_secs(period.as_secs())));
     }
-    Ok(Schedule::parse(&to_numeric(text)?)?.longest_gap())
+    Ok(Schedule::parse(text)?.longest_gap())
 }
 
 /// A cron time in which Sunday is only 0. Kubernetes, CloudNativePG and GitHub refuse 7.
@@ -120,44 +124,62 @@ pub(crate) fn to_portable(time: &str) -> String {
     fields.join(" ")
 }
 
-/// Expands the symbolic parts of a Kubernetes schedule: `@daily`, `?`, and the names of days and months.
+/// Expands the symbolic parts of a schedule, in any case: `@daily`, `?`, and the names of days and months.
 pub(crate) fn to_numeric(time: &str) -> Result<String, String> {
-    let whole = match time {
+    let whole = match time.trim().to_ascii_lowercase().as_str() {
         "@hourly" => "0 * * * *",
         "@daily" | "@midnight" => "0 0 * * *",
         "@weekly" => "0 0 * * 0",
         "@monthly" => "0 0 1 * *",
         "@yearly" | "@annually" => "0 0 1 1 *",
-        _ if time.starts_with('@') => {
+        word if word.starts_with('@') => {
             return Err("the words are @hourly, @daily, @weekly, @monthly and @yearly".to_owned());
         }
         _ => time,
     };
-    let field = |(at, field): (usize, &str)| {
-        let names = match at {
-            MONTH => "jan feb mar apr may jun jul aug sep oct nov dec",
-            WEEKDAY => "sun mon tue wed thu fri sat",
-            _ => "",
-        };
-        // A name is a whole value, and never a step.
-        let value = |text: &str| match names.split_whitespace().position(|name| name.eq_ignore_ascii_case(text)) {
-            Some(place) => (place + usize::from(at == MONTH)).to_string(),
-            None if text == "?" => "*".to_owned(),
-            None => text.to_owned(),
-        };
-        let part = |part: &str| {
-            let (range, step) = part.split_at(part.find('/').unwrap_or(part.len()));
-            range.split('-').map(value).collect::<Vec<_>>().join("-") + step
-        };
-        field.split(',').map(part).collect::<Vec<_>>().join(",")
-    };
+    let field =
+        |(at, field): (usize, &str)| field.split(',').map(|part| numeric_part(part, at)).collect::<Vec<_>>().join(",");
     Ok(whole.split_whitespace().enumerate().map(field).collect::<Vec<_>>().join(" "))
 }
 
-/// A job's schedule as it is rendered: in its own words, unless Kubernetes would read them in another way.
+/// One item of a field's list with numbers for its names. A step is never a name.
+fn numeric_part(part: &str, at: usize) -> String {
+    let names = match at {
+        MONTH => "january february march april may june july august september october november december",
+        WEEKDAY => "sunday monday tuesday wednesday thursday friday saturday",
+        _ => "",
+    };
+    let value = |text: &str| {
+        let start = text.to_ascii_lowercase();
+        match names.split_whitespace().position(|name| start.len() >= SHORT_NAME && name.starts_with(&start)) {
+            Some(place) => (place + usize::from(at == MONTH)).to_string(),
+            None if text == "?" => "*".to_owned(),
+            None => text.to_owned(),
+        }
+    };
+    let (range, step) = part.split_at(part.find('/').unwrap_or(part.len()));
+    let mut bounds: Vec<String> = range.split('-').map(value).collect();
+    // In `SAT-SUN`, Sunday ends the week.
+    if let [from, to] = &mut bounds[..]
+        && (at, to.as_str()) == (WEEKDAY, "0")
+        && range.ends_with(char::is_alphabetic)
+        && from != "0"
+    {
+        "7".clone_into(to);
+    }
+    bounds.join("-") + step
+}
+
+/// A job's schedule as it is rendered: in its own words, unless Kubernetes would refuse or misread them.
 pub(crate) fn job_schedule(time: &str) -> String {
+    let words = time.split_whitespace().collect::<Vec<_>>().join(" ");
+    if words.starts_with('@') {
+        return words.to_ascii_lowercase();
+    }
     let numbers = to_numeric(time).unwrap_or_default();
-    Some(to_portable(&numbers)).filter(|portable| *portable != numbers).unwrap_or_else(|| time.to_owned())
+    let portable = to_portable(&numbers);
+    let has_long_name = words.split(|c: char| !c.is_ascii_alphabetic()).any(|name| name.len() > SHORT_NAME);
+    if has_long_name || portable != numbers { portable } else { words }
 }
 
 /// Day, month and day of the week of four years, which hold every length of a month.
@@ -221,7 +243,7 @@ fn parse_field(word: &str, low: u8, high: u8) -> Result<BTreeSet<u8>, String> {
             None => (number(range)?, number(range)?),
         };
         if from > to {
-            return Err(format!("the range {from}-{to} runs backwards"));
+            return Err(format!("the range {from}-{to} runs backwards; write it as two ranges, with a comma"));
         }
         set.extend((from..=to).step_by(step.into()));
     }
@@ -248,6 +270,21 @@ mod tests {
     }
 
     #[test]
+    fn names_and_words_become_numbers() {
+        for (written, numeric, of_job) in [
+            ("@Daily", "0 0 * * *", "@daily"),
+            ("0  2 ? * sun\n", "0 2 * * 0", "0 2 ? * sun"),
+            ("0 2 * JAN-Mar,dec MON-FRI/2", "0 2 * 1-3,12 1-5/2", "0 2 * 1-3,12 1,3,5"),
+            ("0 2 * * SAT-SUN", "0 2 * * 6-7", "0 2 * * 0,6"),
+            ("0 2 * * SUN-SUN", "0 2 * * 0-0", "0 2 * * SUN-SUN"),
+            ("0 2 * Sept Monday,thurs", "0 2 * 9 1,4", "0 2 * 9 1,4"),
+        ] {
+            assert_eq!((to_numeric(written).as_deref(), job_schedule(written).as_str()), (Ok(numeric), of_job));
+            assert_eq!(parse(written), parse(numeric));
+        }
+    }
+
+    #[test]
     fn invalid_schedules_are_rejected() {
         for text in [
             "60 * * * *",
@@ -260,6 +297,10 @@ mod tests {
             "* * *",
             "x * * * *",
             "1,, * * * *",
+            "0 2 * MON *",
+            "0 2 * * su",
+            "0 2 * * FRI-MON",
+            "@reboot",
         ] {
             assert!(Schedule::parse(text).is_err(), "{text}");
         }

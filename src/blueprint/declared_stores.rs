@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::pod_place::PodPlace;
-use super::raw::{ENDPOINT, LINE, Name, Tier, Url};
+use super::raw::{ENDPOINT, LINE, Name, Tier, Url, prose};
 use super::units::Duration;
 
 const REGION_NAME: &str = r"^[a-z0-9-]+$";
@@ -100,10 +100,12 @@ pub(crate) struct DeclaredStore {
     /// The assumptions behind these fields, which `hagen assess` prints.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["The operator has its default settings."]]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub assumptions: Vec<String>,
     /// The settings that could not be read. With any, no failover of the store counts as certain.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["its configuration is in a Secret"]]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub unread: Vec<String>,
     /// The address from which rendered callers get their variable and their egress rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -328,7 +330,8 @@ pub(crate) struct DeclaredBackup {
     pub restore_time: Option<Duration>,
     /// The reason why it cannot be restored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = LINE), extend("examples" = ["its schedule is suspended"]))]
+    #[schemars(regex(pattern = prose::PROSE), extend("examples" = ["its schedule is suspended"]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub unusable: Option<String>,
 }
 

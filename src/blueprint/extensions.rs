@@ -53,6 +53,7 @@ pub(crate) struct AssessmentExtensions {
     /// not read. `hagen assess` lists them as not judged, and its headline is then never green.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["Kafka events: hagen does not know this kind"]]))]
+    #[serde(deserialize_with = "raw::prose::joined")]
     pub(crate) unread: Vec<String>,
 }
 

@@ -3,11 +3,16 @@
 //! A unit is part of the value (`15m`, `256Mi`, `99.95%`): a bare number is refused with the units it
 //! could have meant. Everything is kept as an exact integer; no floating point enters a figure.
 
+mod durations;
+
 use std::borrow::Cow;
 use std::fmt;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
+
+use durations::days_of_months;
+pub(super) use durations::{calendar_days, duration_pattern};
 
 /// An error in parsing a quantity, with a suggested fix.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,10 +33,22 @@ fn unit_error<T>(problem: impl Into<String>, fix: impl Into<String>) -> Result<T
     Err(UnitError { problem: problem.into(), fix: fix.into() })
 }
 
-/// Splits `12.5Mi` into the digits and the unit behind them.
+/// Splits `12.5Mi` or `12.5 Mi` into the digits and the unit behind them.
 fn split_unit(text: &str) -> (&str, &str) {
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    text.split_at(end)
+    let text = text.trim_ascii();
+    let (digits, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
+    (digits, unit.trim_ascii_start())
+}
+
+/// Refuses `1,500`, which is 1.5 in some countries and 1500 in others.
+fn reject_comma<T: std::str::FromStr>(text: &str) -> Result<(), UnitError> {
+    if text.matches(',').count() != 1 || !split_unit(text).1.starts_with(',') {
+        return Ok(());
+    }
+    let readings = [".", ""].map(|mark| text.replace(',', mark));
+    let valid: Vec<_> = readings.iter().filter(|it| it.parse::<T>().is_ok()).map(|it| format!("`{it}`")).collect();
+    let fix = if valid.is_empty() { "use a decimal point".to_owned() } else { format!("write {}", valid.join(" or ")) };
+    unit_error(format!("the comma in `{text}` may mark decimals or thousands"), fix)
 }
 
 /// Parses a decimal into `1/scale` parts; `None` if it is invalid, too precise or too large.
@@ -57,7 +74,7 @@ fn parse_decimal(digits: &str, scale: u64) -> Option<u64> {
 }
 
 macro_rules! unit {
-    ($(#[$doc:meta])* $name:ident, $unit:literal, $pattern:literal, $examples:expr) => {
+    ($(#[$doc:meta])* $name:ident, $unit:literal, $type:tt, $pattern:expr, $examples:expr) => {
         $(#[$doc])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub struct $name(u64);
@@ -81,7 +98,7 @@ macro_rules! unit {
             }
             fn json_schema(_: &mut SchemaGenerator) -> Schema {
                 json_schema!({
-                    "type": "string",
+                    "type": $type,
                     "pattern": $pattern,
                     "examples": $examples,
                     "x-hagen-unit": $unit,
@@ -92,28 +109,29 @@ macro_rules! unit {
 }
 
 unit!(
-    /// A span of time, exact to the millisecond: `30s`, `1h30m`, `500ms`, `30d`.
-    Duration, "duration", r"^([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?([0-9]+ms)?$", ["30s", "15m", "1h30m"]
+    /// A span of time, exact to the millisecond: `30s`, `1h30m`, `500ms`, `30d`, `15 min`, `2 hours`.
+    Duration, "duration", "string", duration_pattern(), ["30s", "15m", "1h30m"]
 );
 unit!(
     /// An amount of memory, storage or data, in bytes: `256Mi`, `1MiB`, `500Gi`.
-    Bytes, "bytes", r"^[0-9]+(\.[0-9]+)?([KMGTP]i?)B?$", ["256Mi", "500Gi", "4GB"]
+    Bytes, "bytes", "string", r"^\s*[0-9]+(\.[0-9]+)?\s*([KMGTP]i?)B?\s*$", ["256Mi", "500Gi", "4GB"]
 );
 unit!(
     /// CPU in thousandths of a core: `250m`, `2`.
-    Cpu, "cpu", r"^[0-9]+(\.[0-9]+)?m?$", ["250m", "2"]
+    Cpu, "cpu", ["string", "number"], r"^\s*[0-9]+(\.[0-9]+)?\s*m?\s*$", ["250m", "2"]
 );
 unit!(
     /// A percentage, exact to a millionth of a percent: `99.95%`.
-    Percent, "percent", r"^[0-9]+(\.[0-9]+)?%$", ["99.95%", "60%"]
+    Percent, "percent", "string", r"^\s*[0-9]+(\.[0-9]+)?\s*%\s*$", ["99.95%", "60%"]
 );
 unit!(
     /// Events per second: `100/s`, `60/m`. Kept per minute, so that both are exact.
-    Rate, "rate", r"^[0-9]+/(s|m)$", ["100/s", "60/m"]
+    Rate, "rate", "string", r"^\s*[0-9]+\s*/\s*(s|sec|second|m|min|minute)\s*$", ["100/s", "60/m"]
 );
 unit!(
     /// Bytes per second: `200MiB/s`.
-    Throughput, "throughput", r"^[0-9]+(\.[0-9]+)?([KMGT]i?)B?/(s|h)$", ["200MiB/s", "20GiB/h"]
+    Throughput, "throughput", "string", r"^\s*[0-9]+(\.[0-9]+)?\s*([KMGTP]i?)B?\s*/\s*(s|h)\s*$",
+    ["200MiB/s", "20GiB/h"]
 );
 
 const DURATION_UNITS: [(&str, u64); 5] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1)];
@@ -176,87 +194,6 @@ impl fmt::Display for Duration {
     }
 }
 
-impl std::str::FromStr for Duration {
-    type Err = UnitError;
-    fn from_str(text: &str) -> Result<Self, UnitError> {
-        const FIX: &str = "write a duration as `500ms`, `30s`, `15m`, `1h30m` or `30d`, the largest unit first";
-        if !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit()) {
-            return unit_error(
-                format!("`{text}` has no unit"),
-                format!("write `{text}s` for seconds or `{text}m` for minutes"),
-            );
-        }
-        if let Some(intended) = suggest_duration(text) {
-            return unit_error(format!("`{text}` is not a valid duration"), format!("write `{intended}`"));
-        }
-        if let Some(days) = calendar_days(text) {
-            let fix = match text.strip_suffix('M') {
-                Some(count) => format!("write `{}m` for minutes, or `{days}d` for months", count.trim()),
-                None => format!("write `{days}d`: days are the largest unit"),
-            };
-            return unit_error(format!("`{text}` is not a valid duration"), fix);
-        }
-        let (mut rest, mut total, mut last) = (text, 0u64, u64::MAX);
-        while !rest.is_empty() {
-            let (digits, tail) = split_unit(rest);
-            let end = tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len());
-            let (unit, after) = tail.split_at(end);
-            let Some((_, size)) = DURATION_UNITS.iter().find(|(name, _)| *name == unit) else {
-                return unit_error(format!("`{text}` is not a valid duration"), FIX);
-            };
-            let amount =
-                digits.parse::<u64>().ok().and_then(|n| n.checked_mul(*size)).and_then(|n| n.checked_add(total));
-            match amount {
-                Some(sum) if *size < last && sum <= 36_525 * 86_400_000 => total = sum,
-                Some(_) if *size < last => {
-                    return unit_error(format!("`{text}` is longer than a century"), FIX);
-                }
-                _ => return unit_error(format!("`{text}` is not a valid duration"), FIX),
-            }
-            last = *size;
-            rest = after;
-        }
-        if text.is_empty() { unit_error("the duration is empty", FIX) } else { Ok(Self(total)) }
-    }
-}
-
-const fn days_of_months(months: u64) -> u64 {
-    months / 12 * 365 + months % 12 * 30
-}
-
-/// Converts months or years to days: `6M`, `6 months`, `1y`.
-pub(super) fn calendar_days(text: &str) -> Option<u64> {
-    let (digits, unit) = split_unit(text.trim());
-    let months = match unit.trim().to_ascii_lowercase().as_str() {
-        "m" if unit.trim() == "M" => 1,
-        "mo" | "mos" | "mon" | "month" | "months" => 1,
-        "y" | "yr" | "yrs" | "year" | "years" => 12,
-        _ => return None,
-    };
-    digits.parse::<u64>().ok()?.checked_mul(months).filter(|months| *months <= 1200).map(days_of_months)
-}
-
-/// The duration that a near miss means: `5 minutes`, `5min`, `1.5h`, `2H`.
-fn suggest_duration(text: &str) -> Option<Duration> {
-    let (digits, unit) = split_unit(text.trim());
-    let unit = unit.trim();
-    let folded = unit.to_ascii_lowercase();
-    let size = match folded.as_str() {
-        "ms" | "msec" | "millis" | "millisecond" | "milliseconds" => 1,
-        "s" | "sec" | "secs" | "second" | "seconds" => 1000,
-        // A capital `M` is a month to some.
-        "m" if unit == "m" => 60_000,
-        "min" | "mins" | "minute" | "minutes" => 60_000,
-        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
-        "d" | "day" | "days" => 86_400_000,
-        "w" | "week" | "weeks" => 7 * 86_400_000,
-        _ => return None,
-    };
-    let well = DURATION_UNITS.iter().any(|(name, _)| *name == unit) && !digits.contains('.') && !text.contains(' ');
-    let parts = parse_decimal(digits, 1000).filter(|_| !well)?.checked_mul(size)?;
-    (parts % 1000 == 0 && parts / 1000 <= 36_525 * 86_400_000).then_some(Duration(parts / 1000))
-}
-
 const BYTE_UNITS: [(&str, u64); 10] = [
     ("Ki", 1 << 10),
     ("Mi", 1 << 20),
@@ -272,6 +209,7 @@ const BYTE_UNITS: [(&str, u64); 10] = [
 
 fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     const FIX: &str = "write an amount as `256Mi`, `500Gi` or `4GB`";
+    reject_comma::<Bytes>(text)?;
     let (digits, unit) = split_unit(text);
     if unit.is_empty() && !digits.is_empty() {
         return unit_error(
@@ -281,7 +219,11 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     }
     let bare = unit.strip_suffix('B').unwrap_or(unit);
     if let Some(name) = suggest_byte_unit(unit).filter(|_| parse_decimal(digits, 1000).is_some()) {
-        return unit_error(format!("`{text}` is not a valid size"), format!("write `{digits}{name}`"));
+        if unit.contains(['i', 'I']) {
+            return unit_error(format!("`{text}` is not a valid size"), format!("write `{digits}{name}`"));
+        }
+        let fix = format!("write `{digits}{name}` for powers of 1024, or `{digits}{}B` for powers of 1000", &name[..1]);
+        return unit_error(format!("`{text}` may be a binary or a decimal size"), fix);
     }
     let Some((_, size)) = BYTE_UNITS.iter().find(|(name, _)| *name == bare) else {
         return unit_error(format!("`{text}` is not a valid size"), FIX);
@@ -294,7 +236,7 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     }
 }
 
-/// The unit that a near miss means: `gb`, ` GB`, `gib`, `MiB `. Sizes of memory and disks are binary nearly always.
+/// The unit that a near miss means: `gb`, `Gb`, `gib`. Sizes of memory and disks are binary nearly always.
 fn suggest_byte_unit(unit: &str) -> Option<&'static str> {
     let bare = unit.strip_suffix('B').unwrap_or(unit);
     if BYTE_UNITS.iter().any(|(name, _)| *name == bare) {
@@ -379,13 +321,18 @@ impl fmt::Display for Throughput {
     }
 }
 
+/// Splits `100/s` or `100 / s` into the amount and the unit of time.
+fn split_time_unit(text: &str) -> Option<(&str, &str)> {
+    text.split_once('/').map(|(amount, unit)| (amount.trim_ascii(), unit.trim_ascii()))
+}
+
 impl std::str::FromStr for Throughput {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
         const FIX: &str = "write a throughput as `200MiB/s` or `20GiB/h`";
-        let (amount, factor) = match (text.strip_suffix("/s"), text.strip_suffix("/h")) {
-            (Some(amount), _) => (amount, 3600),
-            (_, Some(amount)) => (amount, 1),
+        let (amount, factor) = match split_time_unit(text) {
+            Some((amount, "s")) => (amount, 3600),
+            Some((amount, "h")) => (amount, 1),
             _ => return unit_error(format!("`{text}` has no time unit"), FIX),
         };
         match parse_bytes(amount)?.checked_mul(factor) {
@@ -415,8 +362,9 @@ impl fmt::Display for Cpu {
 impl std::str::FromStr for Cpu {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
-        let (digits, scale) = text.strip_suffix('m').map_or((text, 1000), |digits| (digits, 1));
-        match parse_decimal(digits, scale) {
+        reject_comma::<Self>(text)?;
+        let (digits, scale) = text.trim_ascii().strip_suffix('m').map_or((text, 1000), |digits| (digits, 1));
+        match parse_decimal(digits.trim_ascii(), scale) {
             Some(n) if n > 0 && n <= 10_000_000 => Ok(Self(n)),
             _ => unit_error(
                 format!("`{text}` is not a valid amount of CPU"),
@@ -472,7 +420,8 @@ impl fmt::Display for Percent {
 impl std::str::FromStr for Percent {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
-        let Some(digits) = text.strip_suffix('%') else {
+        reject_comma::<Self>(text)?;
+        let Some(digits) = text.trim_ascii().strip_suffix('%').map(str::trim_ascii) else {
             let fix = if let Some(parts) = parse_decimal(text, Self::ONE) {
                 // Between 0 and 1 a share is meant more often than less than one percent.
                 match Self(parts.saturating_mul(100)) {
@@ -517,9 +466,9 @@ impl std::str::FromStr for Rate {
     type Err = UnitError;
     fn from_str(text: &str) -> Result<Self, UnitError> {
         const FIX: &str = "write a rate as `100/s` or `60/m`";
-        let (digits, factor) = match (text.strip_suffix("/s"), text.strip_suffix("/m")) {
-            (Some(digits), _) => (digits, 60),
-            (_, Some(digits)) => (digits, 1),
+        let (digits, factor) = match split_time_unit(text) {
+            Some((digits, "s" | "sec" | "second")) => (digits, 60),
+            Some((digits, "m" | "min" | "minute")) => (digits, 1),
             _ if text.bytes().all(|b| b.is_ascii_digit()) && !text.is_empty() => {
                 return unit_error(format!("`{text}` has no time unit"), format!("write `{text}/s`"));
             }
@@ -562,17 +511,20 @@ mod tests {
         assert!("512".parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains("`512Mi`")));
         assert!("99.95".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`99.95%`")));
         assert!("100".parse::<Rate>().map_err(fix).is_err_and(|f| f.contains("`100/s`")));
-        let near =
-            [("5 minutes", "`5m`"), ("5min", "`5m`"), ("1.5h", "`1h30m`"), ("30 s", "`30s`"), ("2 weeks", "`14d`")];
-        for (text, intended) in near {
-            assert!(text.parse::<Duration>().map_err(fix).is_err_and(|f| f.contains(intended)), "{text}");
-        }
-        for (text, intended) in [("20gb", "`20Gi`"), ("4 GB", "`4Gi`"), ("256mib", "`256Mi`"), ("1.5gb", "`1.5Gi`")] {
+        for (text, intended) in [("20gb", "`20Gi`"), ("4 Gb", "`4GB`"), ("256mib", "`256Mi`"), ("1.5gb", "`1.5Gi`")] {
             assert!(text.parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains(intended)), "{text}");
         }
         assert!("0.6".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`60%`")));
-        for text in ["", "s", "1m1h", "1.5h", "-5m", "5M", "99999999999999999999s", "1s1s"] {
-            assert!(text.parse::<Duration>().is_err(), "{text}");
-        }
+        assert!("99,9 %".parse::<Percent>().map_err(fix).is_err_and(|f| f.contains("`99.9 %`")));
+        assert!("1,500Mi".parse::<Bytes>().map_err(fix).is_err_and(|f| f.contains("`1500Mi`")));
+    }
+
+    #[test]
+    fn a_space_may_precede_the_unit() {
+        assert_eq!(["20 Gi", "4 GB"].map(str::parse), [Ok(Bytes(20 << 30)), Ok(Bytes(4_000_000_000))]);
+        assert_eq!("99.9 %".parse(), Ok(Percent(99_900_000)));
+        assert_eq!("250 m".parse(), Ok(Cpu(250)));
+        assert_eq!("100 / min".parse(), Ok(Rate(100)));
+        assert_eq!("2 MiB/s".parse().map(Throughput::per_second), Ok(2 << 20));
     }
 }

@@ -419,14 +419,20 @@ fn parse_url(text: &str) -> Result<String, String> {
 }
 
 fn parse_percent(text: &str) -> Result<u8, String> {
-    let number = text.strip_suffix('%').unwrap_or(text).parse::<u8>().ok().filter(|percent| *percent <= 100);
+    let number = text.strip_suffix('%').unwrap_or(text).trim().parse::<u8>().ok().filter(|percent| *percent <= 100);
     number.ok_or_else(|| "write a percentage from 0% to 100%".to_owned())
 }
 
 fn parse_duration(text: &str) -> Result<std::time::Duration, String> {
-    let duration: Duration = text.parse().map_err(|error: UnitError| error.fix)?;
+    let duration: Duration = text.parse().map_err(|error: UnitError| error.to_string())?;
     let duration = std::time::Duration::from_millis(duration.millis());
     if duration.is_zero() { Err("the duration must be greater than zero".to_owned()) } else { Ok(duration) }
+}
+
+/// A number of seconds, or a duration.
+fn parse_seconds(text: &str) -> Result<u64, String> {
+    let unit = if text.bytes().all(|b| b.is_ascii_digit()) { "s" } else { "" };
+    parse_duration(&format!("{text}{unit}")).map(|time| time.as_secs().max(1))
 }
 
 /// Arguments of `explain`.

@@ -204,12 +204,7 @@ impl ImportedWorkload {
     fn import_cron_job(&mut self, spec: &mut JsonFields, job: &mut JsonFields) -> Result<(), String> {
         let written = spec.get("schedule").map_or("", str_or_empty).to_owned();
         let plain = written.split_whitespace().collect::<Vec<_>>().join(" ");
-        if cron::to_numeric(&plain)
-            .and_then(|item| Schedule::parse(&item))
-            .ok()
-            .and_then(|item| item.longest_gap())
-            .is_none()
-        {
+        if Schedule::parse(&plain).ok().and_then(|item| item.longest_gap()).is_none() {
             return Err(format!("hagen does not understand its schedule `{written}`"));
         }
         if cron::job_schedule(&plain) == written {

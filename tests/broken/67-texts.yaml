@@ -2,7 +2,7 @@ apiVersion: hagen.dev/v1
 kind: Blueprint
 metadata:
   name: broken
-  owner: "two\nlines"  # expect: BP019
+  owner: "a\0b"  # expect: BP019
   description: "\e[31mred"  # expect: BP019
 regions:
   home:

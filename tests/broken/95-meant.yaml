@@ -11,7 +11,7 @@ services:
     probes:
       readiness:
         path: /health  # expect: BP007
-        periodSeconds: 5 seconds  # expect: BP007 BP015
+        periodSeconds: 5 secnds  # expect: BP007 BP015
     exposur: public  # expect: BP007
     route: {path: /, host: api.example.com}
 external:

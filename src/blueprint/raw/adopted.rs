@@ -32,6 +32,7 @@ pub struct Adopted {
     /// workload and its callers as not judged until this list is empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["Secret web-env was not read, and may hold an address"]]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub(crate) unread: Vec<String>,
     /// The order of the environment variables. Kubernetes restarts the pods if it changes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::text;
 use crate::blueprint::units::{Duration, Percent};
 
 const DATE: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}$";
@@ -56,8 +55,9 @@ pub struct Frequency {
     #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// A source that a reader can check.
-    #[schemars(regex(pattern = text::LINE), extend("examples" = ["the incidents of 2026"]))]
+    #[schemars(regex(pattern = super::prose::PROSE), extend("examples" = ["the incidents of 2026"]))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub source: Option<String>,
 }
 
@@ -74,8 +74,9 @@ pub struct OwnShare {
     #[schemars(regex(pattern = DATE), extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// A source that a reader can check.
-    #[schemars(regex(pattern = text::LINE), extend("examples" = ["the incidents of 2026"]))]
+    #[schemars(regex(pattern = super::prose::PROSE), extend("examples" = ["the incidents of 2026"]))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub source: Option<String>,
 }
 
@@ -102,9 +103,10 @@ pub struct OwnTime {
     #[schemars(extend("examples" = ["2026-11-30"]))]
     pub date: String,
     /// A source that a reader can check, such as the report of a drill.
-    #[schemars(regex(pattern = text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["the drill in November"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub source: Option<String>,
 }
 

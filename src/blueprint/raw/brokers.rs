@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Name, SecretRef, Tier, text};
+use super::{Name, SecretRef, Tier};
 use crate::blueprint::units::Duration;
 use crate::document::url::UrlParts;
 
@@ -76,7 +76,8 @@ pub enum BrokerKind {
 #[non_exhaustive]
 pub struct Mirror {
     /// The program that copies them, for the runbook.
-    #[schemars(regex(pattern = text::LINE), extend("examples" = ["MirrorMaker 2"]))]
+    #[schemars(regex(pattern = super::prose::PROSE), extend("examples" = ["MirrorMaker 2"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub by: String,
     /// The longest lag that you allow the copy. The loss of a region loses the messages of this period.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -23,6 +23,7 @@ mod objectives;
 mod operations;
 mod own_steps;
 mod postgres;
+pub(crate) mod prose;
 mod recovery;
 mod redis;
 mod region;
@@ -214,14 +215,16 @@ pub struct Metadata {
     #[schemars(extend("examples" = ["shop"]))]
     pub name: Name,
     /// The team that owns the system; a label on alerts.
-    #[schemars(regex(pattern = text::LINE))]
+    #[schemars(regex(pattern = prose::PROSE))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["shop-team"]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub owner: Option<String>,
     /// A one-sentence description. It becomes an annotation of the namespace.
-    #[schemars(regex(pattern = text::LINE))]
+    #[schemars(regex(pattern = prose::PROSE))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["The shop of example.com."]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub description: Option<String>,
     /// The number of recovery stages that this system has gone through. `hagen recover` raises it; never lower it.
     /// A cluster that has seen one epoch refuses the trees of earlier ones.
@@ -309,12 +312,14 @@ pub struct Waiver {
     #[schemars(extend("examples" = ["postgres.main.pool"]))]
     pub at: String,
     /// The reason why the finding is acceptable.
-    #[schemars(regex(pattern = text::LINE))]
+    #[schemars(regex(pattern = prose::PROSE))]
     #[schemars(extend("examples" = ["the pools are never full at once"]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub reason: String,
     /// The person or team responsible for the waiver.
-    #[schemars(regex(pattern = text::LINE))]
+    #[schemars(regex(pattern = prose::PROSE))]
     #[schemars(extend("examples" = ["shop-team"]))]
+    #[serde(deserialize_with = "prose::joined")]
     pub owner: String,
     /// The last day on which the waiver is valid.
     #[schemars(regex(pattern = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}$"))]

@@ -144,8 +144,9 @@ pub struct External {
     pub status: Option<super::Url>,
     /// The provider's support contact, for the runbooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["support@example.com"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub support: Option<String>,
 }
 

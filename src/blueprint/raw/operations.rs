@@ -96,7 +96,7 @@ pub struct Decision {
     /// With `automatic`, `hagen recover run` gives a silent region up without asking anybody; the time counts as 0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>")]
-    #[schemars(regex(pattern = r"^(automatic|([0-9]+d)?([0-9]+h)?([0-9]+m)?([0-9]+s)?([0-9]+ms)?)$"))]
+    #[schemars(extend("pattern" = format!("^{AUTOMATIC}$|{}", crate::blueprint::units::duration_pattern())))]
     #[schemars(extend("examples" = ["5m"], "x-hagen-unit" = "duration", "x-hagen-word" = AUTOMATIC))]
     pub region_failover: Option<Duration>,
     /// The time to decide on a restore from backup.
@@ -173,8 +173,9 @@ pub struct Contact {
     pub coordinates: Option<bool>,
     /// The contact's role in an incident, for the runbooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["rebuilds the infrastructure"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub role: Option<String>,
     /// The contact's response time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -189,16 +190,18 @@ pub struct Contact {
 #[non_exhaustive]
 pub struct Updates {
     /// The destination of the updates: a channel, an address or a page.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["the status page"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub via: String,
     /// The longest time between two updates.
     #[schemars(extend("examples" = ["30m"]))]
     pub every: Duration,
     /// The information that this audience needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["what does not work"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub about: Option<String>,
 }
 
@@ -275,14 +278,24 @@ fn one_minute() -> Duration {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct DrillInterval(
-    #[schemars(regex(pattern = r"^(weekly|monthly|quarterly|yearly|every [1-9][0-9]? (days|weeks|months))$"))]
-    pub  String,
+    #[schemars(regex(pattern = DRILL_INTERVAL))]
+    #[serde(deserialize_with = "drill_interval")]
+    pub String,
 );
+
+const DRILL_INTERVAL: &str =
+    r"^(@?(daily|weekly|monthly|quarterly|yearly|annually)|every [1-9][0-9]? (day|week|month)s?)$";
+
+/// Runbooks and alerts print the interval, so cron's words become plain ones.
+fn drill_interval<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    Ok(String::deserialize(deserializer)?.trim_start_matches('@').replace("annually", "yearly"))
+}
 
 impl DrillInterval {
     /// The longest that may lie between two drills, in days; a month counts 31.
     pub fn days(&self) -> u64 {
         match self.0.as_str() {
+            "daily" => 1,
             "weekly" => 7,
             "monthly" => 31,
             "quarterly" => 92,
@@ -292,8 +305,8 @@ impl DrillInterval {
                 let count: u64 = words.next().and_then(|n| n.parse().ok()).unwrap_or(1);
                 count
                     * match words.next() {
-                        Some("days") => 1,
-                        Some("weeks") => 7,
+                        Some("day" | "days") => 1,
+                        Some("week" | "weeks") => 7,
                         _ => 31,
                     }
             }

@@ -15,8 +15,9 @@ pub struct Source {
     /// The kind of content.
     pub holds: SourceContent,
     /// The location: a repository, a registry, a secret store, or a destination such as `backup.state`.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["github.com/example/shop"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub at: String,
     /// The provider's region that holds it, or `global` if it depends on none of your regions.
     /// Default: the region of the destination, or the one in the address of a registry. Otherwise it is unknown.
@@ -47,8 +48,9 @@ pub struct Source {
     pub retention: Option<Duration>,
     /// Instructions for restoring it, for the runbooks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["push the mirror to a new repository"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub restore: Option<String>,
 }
 

@@ -24,24 +24,29 @@ use crate::blueprint::units::Duration;
 #[non_exhaustive]
 pub struct Switch {
     /// The effect on users while the switch is on.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["search is hidden"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub does: String,
     /// The trigger: when to turn the switch on.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::PROSE))]
     #[schemars(extend("examples" = ["search fails for 5 minutes"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub when: String,
     /// The shell command that turns it on. Pass secrets as variables.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::COMMAND))]
     #[schemars(extend("examples" = ["flags set search off"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub on: String,
     /// The shell command that turns it off.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::COMMAND))]
     #[schemars(extend("examples" = ["flags set search on"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub off: String,
     /// A shell command that succeeds only while the switch is on.
-    #[schemars(regex(pattern = super::text::LINE))]
+    #[schemars(regex(pattern = super::prose::COMMAND))]
     #[schemars(extend("examples" = ["flags is search off"]))]
+    #[serde(deserialize_with = "super::prose::joined")]
     pub check: String,
     /// The item that holds the switch's state. It must work while the switch is needed.
     /// A service on Vercel means its Edge Config.

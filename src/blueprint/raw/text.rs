@@ -27,13 +27,15 @@ pub const MAIL: &str = concat!(
 );
 /// The form of a key of a Secret.
 pub const SECRET_KEY: &str = r"^[.]?[-_a-zA-Z0-9][-._a-zA-Z0-9]{0,251}$";
+/// The form of a schedule: five fields, of which the last two may have names, or a word such as `@daily`.
+pub(crate) const SCHEDULE: &str = r"^\s*(@[A-Za-z]+|([0-9*,/?-]+\s+){3}[0-9A-Za-z*,/?-]+\s+[0-9A-Za-z*,/?-]+)\s*$";
 
 macro_rules! text {
-    ($(#[$doc:meta])* $name:ident, $schema:tt) => {
+    ($(#[$doc:meta])* $name:ident, $schema:tt $(, $read:literal)?) => {
         $(#[$doc])*
         #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(transparent)]
-        pub struct $name(String);
+        pub struct $name($(#[serde(deserialize_with = $read)])? String);
 
         impl $name {
             /// A value known to have the form.
@@ -93,19 +95,13 @@ text!(
     EnvName, {"type": "string", "pattern": "^[A-Z_][A-Z0-9_]{0,127}$", "examples": ["LOG_LEVEL"]}
 );
 text!(
-    /// A cron time of five fields, in UTC.
-    Cron,
-    {
-        "type": "string",
-        "pattern": "^[0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+ [0-9*,/-]+$",
-        "examples": ["0 2 * * *"],
-        "x-hagen-cron": true
-    }
+    /// A cron schedule in UTC: five fields, which may name days and months, or a word such as `@daily`.
+    Cron, {"type": "string", "pattern": SCHEDULE, "examples": ["0 2 * * *"], "x-hagen-cron": true}, "numeric_schedule"
 );
 text!(
     /// A schedule as Kubernetes takes it, in UTC: five fields, which may name days and months, or a word such as `@daily`.
-    JobSchedule, {"type": "string", "pattern": "^(@[a-z]+|[0-9*,/?-]+ [0-9*,/?-]+ [0-9*,/?-]+ [0-9A-Za-z*,/?-]+ \
-        [0-9A-Za-z*,/?-]+)$", "examples": ["0 2 * * *"], "x-hagen-cron": true}
+    JobSchedule, {"type": "string", "pattern": SCHEDULE, "examples": ["0 2 * * *"], "x-hagen-cron": true},
+    "super::prose::joined"
 );
 text!(
     /// An image with tag and digest: `registry/name:tag@sha256:…`.
@@ -176,6 +172,11 @@ text!(
         stores|operations\\.contacts)\\.[a-z0-9-]+$",
         "examples": ["postgres.main", "external.openai"], "x-hagen-reference": true}
 );
+
+/// Programs differ in the names and words that they know, so every one of them gets numbers.
+fn numeric_schedule<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    crate::blueprint::cron::to_numeric(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+}
 
 impl Reference {
     /// The section and the name: `postgres.main` is `("postgres", "main")`.

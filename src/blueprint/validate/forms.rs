@@ -1,6 +1,7 @@
 //! Describes string formats in words, so that messages need not show a regular expression.
 
-use crate::blueprint::raw::{FOREIGN_NAME, LINE};
+use crate::blueprint::raw::prose::{COMMAND, PROSE};
+use crate::blueprint::raw::{FOREIGN_NAME, LINE, SCHEDULE};
 
 /// Advice for a text in the wrong format.
 #[derive(Clone, Copy)]
@@ -124,7 +125,7 @@ const FORMS: &[(&str, &str, Fix)] = &[
     (
         "weekly|monthly",
         "it must be a frequency",
-        Fix::Fallback("write `weekly`, `monthly`, `quarterly`, `yearly` or `every 2 months`"),
+        Fix::Fallback("write `daily`, `weekly`, `monthly`, `quarterly`, `yearly` or `every 2 months`"),
     ),
     (
         "^[a-z_][-a-z0-9_]{0,31}$",
@@ -195,16 +196,10 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
             ),
         );
     }
-    if pattern.starts_with("^(@[a-z]+|") {
+    if pattern == SCHEDULE {
         return owned(
-            "a schedule has five fields, or is a word such as @daily",
+            "a schedule has five fields, without seconds or a time zone, or is a single word such as @daily",
             Fix::Fallback("write it in quotes: \"0 2 * * MON-FRI\""),
-        );
-    }
-    if pattern.starts_with("^[0-9*,/-]+ ") {
-        return owned(
-            "a cron schedule has five fields of numbers, without names such as MON or @daily",
-            Fix::Fallback("write it in quotes: \"0 2 * * *\""),
         );
     }
     if pattern.starts_with("^[A-Z][A-Za-z0-9]*$") {
@@ -218,9 +213,18 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
     }
     if pattern == LINE {
         return owned(
-            "it must be a single line that is not blank",
+            "it must be a single line that is not blank; `>` and `|` end it with a line break, but `>-` does not",
             Fix::Fallback("remove line breaks and control characters; leave the key out if it has no value"),
         );
+    }
+    if pattern == PROSE {
+        return owned(
+            "it must not be blank or contain control characters",
+            Fix::Fallback("remove the control characters; leave the key out if it has no value"),
+        );
+    }
+    if pattern == COMMAND {
+        return owned("it must be one line of shell", Fix::Rule("join several commands with `&&`, or call a script"));
     }
     if pattern == FOREIGN_NAME {
         return owned("it must be an identifier from another system", Fix::Rule("use letters, digits and -._:/@+=,~"));

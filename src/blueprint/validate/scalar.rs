@@ -7,8 +7,9 @@ use super::forms::describe_pattern;
 use super::suggest::best_candidate;
 use super::{Walker, first_sentence};
 use crate::blueprint::credential;
-use crate::blueprint::cron::{Schedule, to_numeric};
+use crate::blueprint::cron::Schedule;
 use crate::blueprint::raw::endpoint_host;
+use crate::blueprint::raw::prose::{COMMAND, JoinLines, PROSE};
 use crate::blueprint::schema::follow;
 use crate::blueprint::units::{Bytes, Cpu, Duration, Percent, Rate, Throughput, UnitError, calendar_days};
 use crate::diagnostics::{Diagnostic, Place};
@@ -28,7 +29,10 @@ impl Walker {
             self.report_wrong_type(node, wanted, outer, path);
             return;
         };
-        if self.reject_forbidden_value(node, scalar, path)
+        // A placeholder in a block scalar is one without its final line break, too.
+        let is_joined = get("pattern").is_some_and(|pattern| pattern == PROSE || pattern == COMMAND);
+        let joined = is_joined.then(|| Scalar { text: scalar.text.to_string().join_lines().into(), ..*scalar });
+        if self.reject_forbidden_value(node, joined.as_ref().unwrap_or(scalar), path)
             || get("x-hagen-word").is_some_and(|word| word == &*scalar.text)
         {
             return;
@@ -411,7 +415,7 @@ fn host_error(text: &str) -> Option<&'static str> {
 
 /// Checks that a cron schedule parses and recurs.
 fn check_schedule(text: &str) -> Result<(), String> {
-    let gap = Schedule::parse(&to_numeric(text)?)?.longest_gap();
+    let gap = Schedule::parse(text)?.longest_gap();
     gap.map(|_| ()).ok_or_else(|| "it runs at most once in four years".to_owned())
 }
 

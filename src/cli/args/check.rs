@@ -49,9 +49,9 @@ pub struct Check {
     /// judge their output. A build gets no downloads, plugins, credentials or files outside the repository.
     #[arg(long, conflicts_with_all = ["blueprint", "environment"])]
     pub build: bool,
-    /// The time limit of each run of those programs.
+    /// The time limit of each run of those programs: seconds, or a duration such as `2m`.
     #[arg(long, value_name = "SECONDS", default_value_t = 60, requires = "build")]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(value_parser = super::parse_seconds)]
     pub build_timeout: u64,
     /// The charts and values that the configuration names.
     #[arg(skip)]
