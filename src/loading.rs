@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use crate::assess;
 use crate::blueprint::load::shared::{Footprint, find_conflicts};
 use crate::blueprint::load::{self, Files, Loaded};
-use crate::diagnostics::{Diagnostic, Place};
+use crate::diagnostics::{Diagnostic, Place, limit};
 use crate::path;
 use crate::plan;
 use crate::rules;
@@ -51,6 +51,7 @@ fn add_plan_problems(mut loaded: Loaded) -> Loaded {
         loaded.problems.extend(plan::google::problems::check_monitoring(blueprint));
         loaded.problems.extend(assess::check_assessment(blueprint));
         loaded.problems.extend(rules::policy::problems(blueprint));
+        limit::truncate(&mut loaded.problems);
         load::sort(&loaded.document, &mut loaded.problems);
     }
     if loaded.is_invalid() {
@@ -95,7 +96,8 @@ pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Lo
     }
     let mut runs: Vec<Loaded> = Vec::new();
     let names = files.environments(base);
-    if files.is_readable() && !names.is_empty() {
+    let mut errors = limit::count_errors(&first.problems);
+    if files.is_readable() && !names.is_empty() && errors <= limit::MAX_ERRORS {
         let mut footprints = vec![resource_footprint(&first)];
         let mut known: HashMap<_, Vec<&Diagnostic>> = HashMap::new();
         first.problems.iter().for_each(|problem| known.entry(problem.key()).or_default().push(problem));
@@ -108,8 +110,13 @@ pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Lo
             footprints.push(ours);
             run.problems.retain(|problem| !known.get(&problem.key()).is_some_and(|same| same.contains(&problem)));
             run.problems.extend(taken);
+            let is_stopped = limit::truncate_after(errors, &mut run.problems);
+            errors += limit::count_errors(&run.problems);
             load::sort(&run.document, &mut run.problems);
             runs.push(run);
+            if is_stopped {
+                break;
+            }
         }
     }
     runs.insert(0, first);

@@ -9,7 +9,7 @@ mod stopped;
 use std::collections::{BTreeSet, HashSet};
 
 use super::{Blueprint, extensions, resolve, validate};
-use crate::diagnostics::{Diagnostic, Level, Place, SideTable};
+use crate::diagnostics::{Diagnostic, Level, Place, SideTable, limit};
 use crate::document::merge::{Merge, conflicts};
 use crate::document::node::{Node, NodeKind};
 use crate::document::text::{self, Encoding};
@@ -259,7 +259,9 @@ impl Files {
         let document = Document { sources: self.sources.clone(), root: root.unwrap_or(empty) };
         let mut blueprint = None;
         let mut misspellings = SideTable::default();
-        if !self.unreadable && base < self.bases.len() {
+        if let Some(problem) = check_section_sizes(&document.root) {
+            problems.push(problem);
+        } else if !self.unreadable && base < self.bases.len() && !limit::is_exceeded(&problems) {
             let (schema_errors, repaired, misspelled) = validate::validate_with_misspellings(&document.root);
             misspellings = misspelled;
             if problems.is_empty() && schema_errors.is_empty() {
@@ -268,15 +270,20 @@ impl Files {
                     problems.extend(stopped::add_stopped_regions(self, &self.bases[base], blueprint));
                 }
             } else {
-                problems.extend(resolve_repaired(&document, &repaired, &schema_errors));
-                problems.extend(schema_errors);
+                // The errors of form come first, so that the limit keeps them.
+                let later = resolve_repaired(&document, &repaired, &schema_errors);
+                problems.extend(schema_errors.into_iter().chain(later));
             }
-            problems.extend(probable_credentials::find_warnings(&document.root, &problems));
+            if !limit::truncate(&mut problems) {
+                problems.extend(probable_credentials::find_warnings(&document.root, &problems));
+            }
             if let (Some(blueprint), Some(name), Some(base)) = (&blueprint, environment, &target) {
                 problems.extend(environment::shared(blueprint, name, base, &environment::Target::of(&document.root)));
             }
         }
+        limit::truncate(&mut problems);
         for problem in &mut problems {
+            problem.related.truncate(MAX_RELATED);
             merge.explain(problem);
             label_defaults(&document, problem);
             explain_lookalike(&document.sources, &misspellings, problem);
@@ -322,6 +329,21 @@ fn deserialize_and_resolve(document: &Document, environment: Option<&str>) -> (O
             (None, vec![problem])
         }
     }
+}
+
+/// The most other places that one problem shows.
+const MAX_RELATED: usize = 100;
+
+/// An entry takes kilobytes once it is resolved, even if it is empty. So many valid ones do not fit into a file.
+fn check_section_sizes(root: &Node) -> Option<Diagnostic> {
+    const MAX_ENTRIES: usize = 50_000;
+    let mut sizes = root.map()?.iter().filter_map(|section| Some((section, section.value.map()?.len())));
+    let (section, size) = sizes.find(|(_, size)| *size > MAX_ENTRIES)?;
+    let title = format!("`{}` has {size} entries, but the limit is {MAX_ENTRIES}", section.key.escape_debug());
+    let problem = Diagnostic::error("BP307", Place::Span(section.key_span), title)
+        .because("hagen stopped here, and checked none of them")
+        .fix("split the system into several blueprints, or correct the program that wrote this file");
+    Some(problem)
 }
 
 /// A blueprint in which nothing runs is most likely not finished, or its sections were deleted by a patch.

@@ -54,6 +54,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::extensions::Extensions;
 use super::{Blueprint, Derived, Region, Service, raw, version};
+use crate::diagnostics::limit::BoundedProblems;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
 
@@ -64,7 +65,7 @@ pub(super) struct Resolver<'a> {
     pub(super) waits: waits::NeedTimeoutIndex<'a>,
     pub(super) regions: Vec<Region>,
     pub(super) derived: BTreeMap<String, Derived>,
-    pub(super) problems: Vec<Diagnostic>,
+    pub(super) problems: BoundedProblems,
     /// Paths whose values were invalid and dropped; they must not be reported as missing.
     dropped: BTreeSet<&'a Path>,
     /// The number of name comparisons made for suggestions.
@@ -150,7 +151,7 @@ pub(crate) fn resolve_extended(
         waits: waits::index_timeouts(&spec),
         regions: Vec::new(),
         derived,
-        problems: Vec::new(),
+        problems: BoundedProblems::default(),
         dropped: dropped.iter().collect(),
         comparisons: 0,
     };
@@ -162,6 +163,9 @@ pub(crate) fn resolve_extended(
     resolver.check_platform();
     let (jobs, mut services): (Vec<_>, Vec<_>) =
         resolver.resolve_services().into_iter().partition(|service| service.spec.is_job());
+    if resolver.problems.is_full() {
+        return (None, resolver.problems.into_vec());
+    }
     resolver.check_workloads();
     resolver.check_jobs();
     resolver.apply_strategies(&mut services);
@@ -201,7 +205,8 @@ pub(crate) fn resolve_extended(
     resolver.check_virtual_addresses(&postgres);
     resolver.record_defaults();
     resolver.check_unrendered(&postgres);
-    let Resolver { regions, derived, mut problems, .. } = resolver;
+    let Resolver { regions, derived, problems, .. } = resolver;
+    let mut problems = problems.into_vec();
     if problems.iter().any(|p| p.level == crate::diagnostics::Level::Error) {
         return (None, problems);
     }

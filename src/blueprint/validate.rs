@@ -15,7 +15,7 @@ use std::collections::HashMap;
 use serde_json::{Map, Value};
 
 use super::schema::{SCHEMA, follow};
-use crate::diagnostics::{Diagnostic, Place, SideTable};
+use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
 use crate::document::node::{Entry, Node, NodeKind};
 use crate::document::{Path, Span};
 
@@ -46,7 +46,8 @@ pub(crate) fn validate_with_misspellings(root: &Node) -> (Vec<Diagnostic>, Repai
     };
     walker.check_node(root, &SCHEMA, &Path::root(), None);
     let mut repaired = Repaired { root: None, stand_ins: Vec::new(), dropped: Vec::new() };
-    if !walker.problems.is_empty() {
+    // A walk that stopped has left values unchecked.
+    if !walker.problems.is_empty() && !limit::truncate(&mut walker.problems) {
         let bad = repair::problem_spans(&walker.problems);
         let mut repair = repair::Repair { bad, placeholders: Vec::new(), dropped: Vec::new() };
         repaired.root = repair.repair_node(root, &SCHEMA, &Path::root());
@@ -61,6 +62,7 @@ pub(crate) fn validate_against(root: &Node, schema: &Value, file_label: &'static
     let mut walker =
         Walker { problems: Vec::new(), misspellings: SideTable::default(), patterns: HashMap::new(), file_label };
     walker.check_node(root, schema, &Path::root(), None);
+    limit::truncate(&mut walker.problems);
     walker.problems
 }
 
@@ -95,6 +97,9 @@ impl Walker {
     }
 
     fn check_node(&mut self, node: &Node, schema: &Value, path: &Path, key: Option<Span>) {
+        if limit::is_exceeded(&self.problems) {
+            return;
+        }
         let field = Field::new(schema);
         if field.get("x-hagen-patch").is_some() {
             self.check_patch(node, path);
@@ -154,6 +159,9 @@ impl Walker {
         let extra = field.get("additionalProperties").filter(|extra| extra.is_object());
         let names = field.get("propertyNames");
         for entry in entries {
+            if limit::is_exceeded(&self.problems) {
+                return;
+            }
             let here = path.key(&entry.key);
             let schema = properties.get(&*entry.key).or_else(|| {
                 let matching = patterns.iter().find(|(pattern, _)| self.matches_pattern(pattern, &entry.key));
@@ -358,6 +366,7 @@ impl Walker {
     /// Looks for credentials and placeholders in a tree that is not checked otherwise.
     fn check_secrets(&mut self, node: &Node, path: &Path) {
         match &node.kind {
+            _ if limit::is_exceeded(&self.problems) => {}
             NodeKind::Map(entries) => {
                 entries.iter().for_each(|entry| self.check_secrets(&entry.value, &path.key(&entry.key)))
             }

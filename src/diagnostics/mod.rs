@@ -4,6 +4,7 @@
 
 pub mod facts;
 pub(crate) mod gap;
+pub(crate) mod limit;
 pub mod registry;
 mod side_table;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::node::{Entry, Node, NodeKind, by_key};
 use super::{Path, Span};
-use crate::diagnostics::{Diagnostic, Place, nearest};
+use crate::diagnostics::{Diagnostic, Place, limit, nearest};
 
 /// Applies patches and records their effects, so that a missing field can be traced to its patch.
 #[derive(Debug, Default)]
@@ -57,6 +57,9 @@ impl Merge {
     }
 
     fn merge_entry(&mut self, slots: &mut Slots, change: &Entry, parent: Span, path: &Path) {
+        if limit::is_exceeded(&self.problems) {
+            return;
+        }
         let near = |slots: &Slots| nearest(&change.key, slots.keys().take(MAX_CANDIDATES)).map(str::to_owned);
         match slots.get_mut(&change.key) {
             None if change.value.is_null() => {
@@ -176,7 +179,7 @@ pub fn conflicts(a: &Node, b: &Node, path: &Path, problems: &mut Vec<Diagnostic>
                 conflicts(&entry.value, other, &path.key(&entry.key), problems);
             }
         }
-    } else if !a.same(b) {
+    } else if !limit::is_exceeded(problems) && !a.same(b) {
         problems.push(
             Diagnostic::error(
                 "BP005",

@@ -10,7 +10,7 @@ use granit_parser::{Event, Options, Parser, ScalarStyle, StrInput};
 
 use super::node::{Entry, Node, NodeKind, Scalar};
 use super::{Source, Span, alike};
-use crate::diagnostics::{Diagnostic, Place, SideTable};
+use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
 
 /// The size limit of a file that is not a blueprint.
 pub const BYTES: usize = 64 << 20;
@@ -146,6 +146,10 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
         }
     }
     let mut problems = builder.problems;
+    // The error at which the parser gave up must stay, because it tells that the rest was not read.
+    let fatal = if builder.fatal { problems.pop() } else { None };
+    limit::truncate(&mut problems);
+    problems.extend(fatal);
     if let Some(lookalike) = builder.lookalike {
         // The other problems may be consequences of this one.
         problems = vec![lookalike_error(&lookalike, file)];
@@ -283,6 +287,8 @@ impl YamlTreeBuilder {
     }
 
     fn report_error(&mut self, span: Span, title: impl Into<String>, fix: &str) {
+        // Only the latest error beyond the limit is kept: it may be the fatal one.
+        self.problems.truncate(limit::MAX_ERRORS + 1);
         self.problems.push(Diagnostic::error("BP001", Place::Span(span), title).fix(fix));
     }
 
@@ -429,7 +435,7 @@ impl YamlTreeBuilder {
                         self.problems.push(glued_documents_error(&name, key_span, separator));
                         (begun.start, *seen) = (key_span.start, YamlKeySet::default());
                         entries.push(Entry { key: name, key_span, key_plain, value: node });
-                    } else {
+                    } else if !limit::is_exceeded(&self.problems) {
                         // At the top level, a repeated key may be the remains of another object.
                         let is_same = self.mode == YamlMode::Foreign
                             && !whole
@@ -445,10 +451,11 @@ impl YamlTreeBuilder {
 }
 
 fn duplicate_key_error(name: &str, key_span: Span, entries: &[Entry]) -> Diagnostic {
+    const MAX_LOOKBACK: usize = 200;
     let first = entries.iter().find(|entry| &*entry.key == name).map(|entry| entry.key_span);
     // A key without a value between the two may be the parent that the second one has slipped out of.
-    let parent =
-        entries.iter().skip_while(|entry| &*entry.key != name).skip(1).filter(|entry| entry.value.is_null()).last();
+    let mut between = entries.iter().rev().take(MAX_LOOKBACK).take_while(|entry| &*entry.key != name);
+    let parent = between.find(|entry| entry.value.is_null());
     let title = format!("`{}` appears twice", name.escape_debug());
     let problem = Diagnostic::error("BP002", Place::Span(key_span), title)
         .because("YAML readers disagree on which of the two counts")

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::origins::LocatedOrigins;
 use super::writing::CommentedYaml;
-use crate::diagnostics::{Diagnostic, Level, Place};
+use crate::diagnostics::{Diagnostic, Level, Place, limit};
 use crate::document::node::Entry;
 use crate::document::{Document, Node, NodeKind, Path, Span, Step, plain};
 use crate::path;
@@ -21,7 +21,7 @@ const INERT_FIELDS: [&str; 9] =
 pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origins: &LocatedOrigins) -> Option<String> {
     let (root, text) = (&document.root, &document.sources.first()?.text);
     let mut refused: BTreeMap<(String, String), BTreeMap<Path, &str>> = BTreeMap::new();
-    for problem in problems.iter().filter(|problem| problem.level == Level::Error) {
+    for problem in problems.iter().filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED) {
         let at = written_field(root, &problem.primary.place);
         if let [Step::Key(section), Step::Key(name), ..] = at.steps()
             && ["services", "stores", "claims"].contains(&section.as_str())

@@ -247,7 +247,7 @@ pub fn is_rego(entry: &Entry) -> bool {
 
 /// Whether an id reports an unreadable file. Such a finding hides all others in the file, so it is never recorded.
 pub fn is_unreadable(rule: &str) -> bool {
-    matches!(rule, "BP001" | "BP002")
+    matches!(rule, "BP001" | "BP002" | crate::diagnostics::limit::STOPPED)
 }
 
 fn quote_if_needed(text: &str) -> String {

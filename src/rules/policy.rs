@@ -6,7 +6,7 @@ pub use super::rego_ids::{OWN, is_rego};
 use super::{Group, find, waiver};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::{Policy, PolicyLevel};
-use crate::diagnostics::{Diagnostic, Level, Place, nearest, registry};
+use crate::diagnostics::{Diagnostic, Level, Place, limit, nearest, registry};
 use crate::document::{Document, Path};
 use crate::path;
 
@@ -129,7 +129,11 @@ pub fn misnamed(place: Place, name: &str) -> Option<Diagnostic> {
 pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let policy = &blueprint.spec.policy;
     let mut problems = Vec::new();
-    let mut name = |place: Place, name: &str| problems.extend(misnamed(place, name));
+    let mut name = |place: Place, name: &str| {
+        if !limit::is_exceeded(&problems) {
+            problems.extend(misnamed(place, name));
+        }
+    };
     for level in policy.levels.keys() {
         name(Place::Key(path!["policy", "levels", level]), level);
     }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{find, rego_ids};
 pub use crate::blueprint::date::is_date;
 use crate::blueprint::raw;
-use crate::diagnostics::{Diagnostic, Place, Waived, nearest, registry};
+use crate::diagnostics::{Diagnostic, Place, Waived, limit, nearest, registry};
 use crate::document::{Document, Node, NodeKind, Path, Source, Span};
 use crate::path;
 
@@ -71,6 +71,10 @@ fn collect_comment_waivers(
     let mut start = 0;
     let lines: Vec<&str> = source.text.split('\n').collect();
     for (at, line) in lines.iter().enumerate() {
+        if limit::is_exceeded(problems) {
+            limit::truncate(problems);
+            break;
+        }
         let here = start;
         start += line.len() + 1;
         let Some(mark) = line.find(MARK) else { continue };

@@ -2,6 +2,7 @@
 
 mod broken;
 mod environments;
+mod floods;
 mod input;
 mod language;
 mod managers;

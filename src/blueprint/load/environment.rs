@@ -1,7 +1,7 @@
 //! Applies an environment's patch, and checks whether the environment would be deployed over the base.
 
 use crate::blueprint::Blueprint;
-use crate::diagnostics::{Diagnostic, Place, nearest};
+use crate::diagnostics::{Diagnostic, Place, limit, nearest};
 use crate::document::merge::Merge;
 use crate::document::node::{Node, NodeKind};
 use crate::document::{Path, Span, Step};
@@ -38,6 +38,9 @@ fn unset_paths(root: &mut Node, paths: &Node, merge: &mut Merge) {
         _ => std::slice::from_ref(paths),
     };
     for item in items {
+        if limit::is_exceeded(&merge.problems) {
+            return;
+        }
         let path = item.scalar().and_then(|scalar| scalar.text.parse::<Path>().ok());
         if path.and_then(|path| remove_path(root, path.steps())).is_none() {
             merge.problems.push(

@@ -16,7 +16,10 @@ const MAX_LISTED: usize = 8;
 impl Resolver<'_> {
     pub(super) fn resolve_services(&mut self) -> Vec<Service> {
         let spec = self.spec;
-        spec.services.iter().map(|(name, service)| self.resolve_service(name.as_str(), service)).collect()
+        let resolved = spec.services.iter().map_while(|(name, service)| {
+            (!self.problems.is_full()).then(|| self.resolve_service(name.as_str(), service))
+        });
+        resolved.collect()
     }
 
     fn resolve_service(&mut self, name: &str, spec: &raw::Service) -> Service {

@@ -121,7 +121,8 @@ fn load_imported(imported: &Imported, overlays: &[Decoded], environment: Option<
 
 /// Repeats the repair, because a removed value may leave others without their basis.
 pub(super) fn remove_refused_values(imported: &mut Imported) -> Result<(), Failure> {
-    const MAX_ROUNDS: usize = 8;
+    // A round also ends at the limit on errors.
+    const MAX_ROUNDS: usize = 32;
     for _ in 0..MAX_ROUNDS {
         let loaded = load_imported(imported, &[], None)?;
         let Some(text) = repair::remove_refused(&loaded.document, &loaded.problems, &imported.origins) else { break };
