@@ -24,6 +24,13 @@ pub struct Source {
     /// The offsets of UTF-8 continuation bytes. They give a column without scanning the line, which may be the whole
     /// file.
     continuation_bytes: Vec<u32>,
+    /// The offset of the first carriage return that was read as a line feed.
+    first_converted_return: Option<u32>,
+}
+
+/// The offsets of the carriage returns that no line feed follows, not even behind further ones.
+fn bare_returns(text: &str) -> impl Iterator<Item = usize> {
+    text.match_indices('\r').map(|(at, _)| at).filter(|at| !text[at + 1..].starts_with(['\r', '\n']))
 }
 
 /// A place as people read it, counted from 1; columns count characters.
@@ -36,12 +43,27 @@ pub struct LineColumn {
 }
 
 impl Source {
-    /// A file with its text.
+    /// A file with its text. If most lines end in a carriage return alone, they get line feeds; no offset changes.
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Self {
-        let text = text.into();
+        let mut text: String = text.into();
+        let first = bare_returns(&text).next().filter(|_| bare_returns(&text).count() > text.matches('\n').count());
+        if first.is_some() {
+            text = text.split("\r\n").map(|part| part.replace('\r', "\n")).collect::<Vec<_>>().join("\r\n");
+        }
         let searched = if text.is_ascii() { 0 } else { text.len() as u32 };
         let continuation_bytes = (0..searched).filter(|at| !text.is_char_boundary(*at as usize)).collect();
-        Self { name: name.into(), text, lines: OnceLock::new(), continuation_bytes }
+        let first_converted_return = first.map(|at| at as u32);
+        Self { name: name.into(), text, lines: OnceLock::new(), continuation_bytes, first_converted_return }
+    }
+
+    /// The offset of the first line end, if the file ended its lines with carriage returns alone.
+    pub(crate) const fn first_converted_return(&self) -> Option<u32> {
+        self.first_converted_return
+    }
+
+    /// The offsets of single carriage returns inside the lines of any other file.
+    pub(crate) fn stray_returns(&self) -> impl Iterator<Item = usize> {
+        bare_returns(&self.text)
     }
 
     /// Computed lazily, since most files have no finding.

@@ -1,25 +1,39 @@
 //! Parses line-based files into an ordered map of directives, keeping duplicates. Each value is the rest of its line,
 //! which rules split as the program would.
 
-use super::Kind;
+use std::borrow::Cow;
+
+use super::{Kind, quoting};
+use crate::diagnostics::{Diagnostic, Place, limit};
 use crate::document::node::{Entry, Scalar};
 use crate::document::{Node, NodeKind, Source, Span};
 
-/// Reads a file of lines. Sections, where the kind has them, are maps of their own below the name in the header.
-pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> Node {
+/// Reads a file of lines. Sections, where the kind has them, are maps of their own below the name in the header. The
+/// tree holds what the author meant; the problems say where the program reads something else.
+pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagnostic>) {
     let whole = Span { file, start: 0, end: source.text.len() as u32 };
+    let mut problems = Vec::from_iter(check_line_ends(source, file, kind));
     if matches!(kind, Kind::Shell | Kind::Crontab) {
         // `shell` parses commands on demand.
-        return Node { span: whole, kind: NodeKind::Map(Vec::new()) };
+        return (Node { span: whole, kind: NodeKind::Map(Vec::new()) }, problems);
     }
+    // TOML has the same sections, and needs its quotes.
+    let is_toml = source.name.contains(".toml");
     let mut top: Vec<Entry> = Vec::new();
     let mut section: Option<Entry> = None;
     let mut start = 0;
     for line in source.text.split('\n') {
         let at = start;
         start += line.len() + 1;
+        if line.trim_start().starts_with(['#', ';']) {
+            continue;
+        }
+        let line = match kind {
+            Kind::Redis | Kind::Sentinel | Kind::Haproxy => Cow::Owned(quoting::unquote_words(kind, line)),
+            _ => Cow::Borrowed(line),
+        };
         let content = line.trim();
-        if content.is_empty() || content.starts_with('#') || content.starts_with(';') {
+        if content.is_empty() {
             continue;
         }
         let from = at + (line.len() - line.trim_start().len());
@@ -30,7 +44,12 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> Node {
             section = Some(Entry { key: header.into(), key_span: place(from, content.len()), key_plain: true, value });
             continue;
         }
-        let (key, value) = split_directive(kind, content);
+        let (key, written) = split_directive(kind, content);
+        let misquoted = quoting::misquoted_value(kind, key, written);
+        if let Some(inside) = misquoted.filter(|_| !is_toml && !limit::is_exceeded(&problems)) {
+            problems.push(quoting::misquoted_problem(kind, (key, inside), place(from, key.len())));
+        }
+        let value = misquoted.unwrap_or_else(|| strip_comment(kind, written));
         let offset = value.as_ptr() as usize - content.as_ptr() as usize;
         let scalar = Scalar { text: value.into(), plain: true };
         let entry = Entry {
@@ -48,7 +67,25 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> Node {
         }
     }
     top.extend(section);
-    Node { span: whole, kind: NodeKind::Map(top) }
+    limit::truncate(&mut problems);
+    (Node { span: whole, kind: NodeKind::Map(top) }, problems)
+}
+
+/// None of these programs ends a line at a carriage return. A script may use a single one as data.
+fn check_line_ends(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic> {
+    let hides_directive = |at: &usize| {
+        let next = source.text[at + 1..].trim_start_matches([' ', '\t']).chars().next();
+        !matches!(kind, Kind::Shell | Kind::Crontab) && next.is_some_and(|c| !c.is_whitespace() && !"#;".contains(c))
+    };
+    let (at, title) = match source.first_converted_return() {
+        Some(at) if source.text[at as usize..].trim().is_empty() => return None,
+        Some(at) => (at, "the lines of this file end in a carriage return (CR) alone"),
+        None => (source.stray_returns().find(hides_directive)? as u32, "this line has a carriage return (CR) inside"),
+    };
+    let problem = Diagnostic::error("BP304", Place::Span(Span { file, start: at, end: at }), title)
+        .because("the program ends a line only at a line feed, so it refuses or ignores the text behind the CR")
+        .fix("save the file with line feeds (LF)");
+    Some(problem)
 }
 
 /// The words that open a section of HAProxy.
@@ -87,39 +124,20 @@ fn section_header(kind: Kind, content: &str) -> Option<&str> {
     }
 }
 
-/// Splits a line into key and value. Strips an inline comment only if the program does; Redis reads it as arguments
-/// (R-RD-02).
+/// Splits a line into its key and the rest.
 fn split_directive(kind: Kind, content: &str) -> (&str, &str) {
-    let first = content
-        .split_once(char::is_whitespace)
-        .map_or((content, &content[content.len()..]), |(key, rest)| (key, rest.trim_start()));
-    match kind {
-        Kind::Postgres => {
-            let (key, value) =
-                content.split_once('=').map_or(first, |(key, value)| (key.trim_end(), value.trim_start()));
-            (key, strip_comment(value))
-        }
-        Kind::Pgbouncer | Kind::Pgbackrest => content
-            .split_once('=')
-            .map_or((content, &content[content.len()..]), |(key, value)| (key.trim_end(), value.trim_start())),
+    let none = (content, &content[content.len()..]);
+    let (key, rest) = match (kind, content.split_once('=')) {
+        (Kind::Pgbouncer | Kind::Pgbackrest, assignment) => assignment.unwrap_or(none),
+        // PostgreSQL needs no `=`, so the first one may be inside the value.
+        (Kind::Postgres, Some((key, value))) if !key.contains('\'') => (key, value),
         // The whole line of pg_hba.conf is one rule; its type is the key.
-        Kind::PgHba => (first.0, strip_comment(first.1)),
-        Kind::Haproxy => (first.0, strip_comment(first.1)),
-        _ => first,
-    }
+        _ => content.split_once(char::is_whitespace).unwrap_or(none),
+    };
+    (key.trim_end(), rest.trim_start())
 }
 
-/// A value without the comment behind it and without the quotes around it: `'replica' # why` is `replica`.
-fn strip_comment(value: &str) -> &str {
-    if let Some(quoted) = value.strip_prefix('\'') {
-        // Two quotes in a row stand for one.
-        let mut quotes = quoted.match_indices('\'').map(|(at, _)| at).peekable();
-        while let Some(at) = quotes.next() {
-            if quotes.next_if_eq(&(at + 1)).is_none() {
-                return &quoted[..at];
-            }
-        }
-        return value;
-    }
-    value.split('#').next().unwrap_or(value).trim_end()
+/// Strips an inline comment only if the program does. That of HAProxy is already gone.
+fn strip_comment(kind: Kind, value: &str) -> &str {
+    if matches!(kind, Kind::Postgres | Kind::PgHba) { quoting::unquote_postgres(value) } else { value }
 }

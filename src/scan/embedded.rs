@@ -1,11 +1,30 @@
 //! Reads the files embedded in ConfigMaps and Secrets.
 
 use super::{File, Kind, directives, recognise};
+use crate::diagnostics::{Diagnostic, Place};
 use crate::document::node::Entry;
 use crate::document::{Node, NodeKind, Source, Span, yaml};
 
+/// The file in an entry, with its line ends and quotes that the program misreads.
+pub(super) struct EmbeddedFile {
+    pub file: File,
+    pub misread: Vec<Diagnostic>,
+}
+
+impl EmbeddedFile {
+    fn relocate(mut self, to: &impl Fn(&mut Span)) -> Self {
+        self.file.documents.iter_mut().for_each(|document| map_spans(document, to));
+        for problem in &mut self.misread {
+            if let Place::Span(span) = &mut problem.primary.place {
+                to(span);
+            }
+        }
+        self
+    }
+}
+
 /// Ignores YAML errors in the entries, because their consumer is unknown.
-pub(super) fn embedded_files(source: &Source, index: u32, object: &Node) -> Vec<File> {
+pub(super) fn embedded_files(source: &Source, index: u32, object: &Node) -> Vec<EmbeddedFile> {
     let entries = |key: &str| object.get(key).and_then(Node::map).unwrap_or_default().iter();
     match object.get("kind").and_then(Node::scalar).map(|kind| &*kind.text) {
         Some("ConfigMap") => entries("data").filter_map(|entry| parse_plain_entry(source, index, entry)).collect(),
@@ -18,7 +37,7 @@ pub(super) fn embedded_files(source: &Source, index: u32, object: &Node) -> Vec<
 }
 
 /// Parses a plain entry. Values in a literal block keep their own spans.
-fn parse_plain_entry(source: &Source, index: u32, entry: &Entry) -> Option<File> {
+fn parse_plain_entry(source: &Source, index: u32, entry: &Entry) -> Option<EmbeddedFile> {
     let value = &*entry.value.scalar()?.text;
     // One line is a variable, unless its name is that of a file.
     if value.lines().nth(1).is_none() && !entry.key.ends_with(".conf") {
@@ -27,42 +46,41 @@ fn parse_plain_entry(source: &Source, index: u32, entry: &Entry) -> Option<File>
     let Some((start, text)) = literal_block(source, entry.value.span, value) else {
         // Scripts are read from their place in the file.
         return parse_at_entry(index, entry, value.to_owned())
-            .filter(|file| !matches!(file.kind, Kind::Shell | Kind::Crontab));
+            .filter(|embedded| !matches!(embedded.file.kind, Kind::Shell | Kind::Crontab));
     };
-    let mut file = parse_embedded(&entry.key, text.to_owned(), index)?;
+    let embedded = parse_embedded(&entry.key, text.to_owned(), index)?;
     let moved = |span: &mut Span| {
         span.start += start;
         span.end += start;
     };
-    file.documents.iter_mut().for_each(|document| map_spans(document, &moved));
-    Some(file)
+    Some(embedded.relocate(&moved))
 }
 
-fn parse_base64_entry(index: u32, entry: &Entry) -> Option<File> {
+fn parse_base64_entry(index: u32, entry: &Entry) -> Option<EmbeddedFile> {
     parse_at_entry(index, entry, decode_base64(&entry.value.scalar()?.text)?)
 }
 
 /// A file that is encoded or quoted: the place of everything in it is that of the entry.
-fn parse_at_entry(index: u32, entry: &Entry, text: String) -> Option<File> {
-    let mut file = parse_embedded(&entry.key, text, index)?;
-    let whole = entry.value.span;
-    file.documents.iter_mut().for_each(|document| map_spans(document, &|span| *span = whole));
-    Some(file)
+fn parse_at_entry(index: u32, entry: &Entry, text: String) -> Option<EmbeddedFile> {
+    Some(parse_embedded(&entry.key, text, index)?.relocate(&|span| *span = entry.value.span))
 }
 
 /// Reads a text for the program that it is for.
-fn parse_embedded(name: &str, text: String, index: u32) -> Option<File> {
+fn parse_embedded(name: &str, text: String, index: u32) -> Option<EmbeddedFile> {
     let inside = Source::new(name.to_owned(), text);
-    let (kind, documents) = match recognise::detect_syntax(&inside) {
-        recognise::FileSyntax::Lines(kind) => (kind, vec![directives::parse(&inside, index, kind)]),
+    let (kind, documents, misread) = match recognise::detect_syntax(&inside) {
+        recognise::FileSyntax::Lines(kind) => {
+            let (tree, misread) = directives::parse(&inside, index, kind);
+            (kind, vec![tree], misread)
+        }
         recognise::FileSyntax::Yaml => {
             let (documents, _) = yaml::parse_foreign(&inside, index);
-            (documents.first().and_then(recognise::kind_from_tree)?, documents)
+            (documents.first().and_then(recognise::kind_from_tree)?, documents, Vec::new())
         }
         recognise::FileSyntax::Unknown => return None,
     };
     // Objects inside a ConfigMap are data for a controller and are not applied directly.
-    (kind != Kind::Kubernetes).then_some(File { index, kind, documents })
+    (kind != Kind::Kubernetes).then_some(EmbeddedFile { file: File { index, kind, documents }, misread })
 }
 
 /// Returns `None` for invalid Base64 or UTF-8.

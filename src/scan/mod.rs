@@ -30,6 +30,7 @@ pub(crate) mod places;
 pub(crate) mod prometheus;
 #[cfg_attr(not(feature = "promql"), allow(dead_code, reason = "without the parser no expression is read"))]
 pub(crate) mod promql;
+mod quoting;
 mod recognise;
 pub(crate) mod replica_ranges;
 pub(crate) mod route53;
@@ -84,6 +85,8 @@ pub struct FileSet {
     pub problems: Vec<Diagnostic>,
     /// The source indices of unrecognized files.
     pub unknown: Vec<u32>,
+    /// The line ends and quotes that a program reads otherwise than meant. Such a file is still checked in full.
+    pub(crate) misread: Vec<Diagnostic>,
     syntax_kinds: SideTable<SyntaxKind>,
     /// The file and document indices of Kubernetes objects, by kind.
     objects: BTreeMap<String, Vec<(usize, usize)>>,
@@ -112,13 +115,14 @@ impl FileSet {
         let outputs = terraform::TerraformOutputs::take(&mut sources, &mut picked);
         let read: Vec<ParsedSource> = picked.into_par_iter().map(|at| parse_source(&sources[at], at as u32)).collect();
         let (mut files, mut problems, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
-        let mut syntax_kinds = SideTable::default();
+        let (mut syntax_kinds, mut misread) = (SideTable::default(), Vec::new());
         for of_source in read {
             if of_source.files.is_empty() {
                 unknown.push(of_source.index);
             }
             files.extend(of_source.files.into_iter().map(Arc::new));
             problems.extend(of_source.problems);
+            misread.extend(of_source.misread);
             syntax_kinds.merge(of_source.kinds);
         }
         problems.extend_from_slice(&outputs.problems);
@@ -126,7 +130,7 @@ impl FileSet {
         let place = |problem: &Diagnostic| if let Place::Span(at) = problem.primary.place { Some(at) } else { None };
         let places: BTreeSet<_> = problems.iter().filter_map(place).collect();
         shared.problems.get_or_init(|| places.into_iter().collect());
-        Self { problems, unknown, syntax_kinds, shared, ..Self::from_parsed(sources, files) }
+        Self { problems, unknown, misread, syntax_kinds, shared, ..Self::from_parsed(sources, files) }
     }
 
     /// Returns the set without some sources and with others appended. The remaining ones keep their indices.
@@ -226,10 +230,12 @@ impl FileSet {
     }
 }
 
+#[derive(Default)]
 struct ParsedSource {
     index: u32,
     files: Vec<File>,
     problems: Vec<Diagnostic>,
+    misread: Vec<Diagnostic>,
     kinds: SideTable<SyntaxKind>,
 }
 
@@ -242,14 +248,17 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                     || yaml::parse_foreign_with_kinds(source, index),
                     |tree| ParsedYaml { documents: vec![tree], ..ParsedYaml::default() },
                 );
-            let mut inside = Vec::new();
+            let (mut inside, mut misread) = (Vec::new(), Vec::new());
             for document in documents
                 .into_iter()
                 .map(|document| recognise::with_implied_kind(source, document))
                 .flat_map(unpack_list)
             {
                 let Some(kind) = recognise::kind_from_tree(&document) else { continue };
-                inside.extend(embedded::embedded_files(source, index, &document));
+                for embedded in embedded::embedded_files(source, index, &document) {
+                    inside.push(embedded.file);
+                    misread.extend(embedded.misread);
+                }
                 match files.last_mut().filter(|file| file.kind == kind) {
                     Some(file) => file.documents.push(document),
                     None => files.push(File { index, kind, documents: vec![document] }),
@@ -264,15 +273,14 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
             {
                 problems = vec![cause];
             }
-            ParsedSource { index, files, problems: diagnose_missing_separator(source, problems), kinds }
+            ParsedSource { index, files, problems: diagnose_missing_separator(source, problems), misread, kinds }
         }
         recognise::FileSyntax::Lines(kind) => {
-            files.push(File { index, kind, documents: vec![directives::parse(source, index, kind)] });
-            ParsedSource { index, files, problems: Vec::new(), kinds: SideTable::default() }
+            let (tree, misread) = directives::parse(source, index, kind);
+            files.push(File { index, kind, documents: vec![tree] });
+            ParsedSource { index, files, misread, ..ParsedSource::default() }
         }
-        recognise::FileSyntax::Unknown => {
-            ParsedSource { index, files, problems: Vec::new(), kinds: SideTable::default() }
-        }
+        recognise::FileSyntax::Unknown => ParsedSource { index, ..ParsedSource::default() },
     }
 }
 

@@ -6,4 +6,5 @@ mod floods;
 mod input;
 mod language;
 mod managers;
+mod spellings;
 mod suggestions;

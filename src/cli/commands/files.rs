@@ -145,6 +145,7 @@ fn run_rules(
     let mut unreadable = found.iter().filter(|problem| baseline::is_unreadable(&problem.id));
     let is_readable = unreadable.all(|problem| problem_span(problem).is_some_and(|span| idle.contains(&span.file)));
     found.extend(marked);
+    found.append(&mut file_set.misread);
     let reported =
         read_summary(file_set.sources.len() - templates.len(), file_set.unknown.len()) + &builds.summarize(output);
     // The documents above the syntax error of a template are only a part of it.

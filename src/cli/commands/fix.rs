@@ -106,12 +106,15 @@ fn create_sibling(path: &Path) -> std::io::Result<(PathBuf, File)> {
     Err(ErrorKind::AlreadyExists.into())
 }
 
-/// Replaces a file atomically, keeping its mode and encoding and following symlinks.
+/// Replaces a file atomically, keeping its mode, encoding and line ends, and following symlinks.
 fn replace_file(path: &Path, text: &str) -> Result<(), Failure> {
     let failed = |error: std::io::Error| Failure::new(format!("{}: {error}", path.display()));
     let path = Os.canonical(path).map_err(failed)?;
     let mode = std::fs::metadata(&path).map_err(failed)?.permissions();
-    let encoding = Encoding::of(&std::fs::read(&path).map_err(failed)?);
+    let bytes = std::fs::read(&path).map_err(failed)?;
+    let encoding = Encoding::of(&bytes);
+    let has_returns = crate::document::text::decode(bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
+    let text = &if has_returns { text.replace('\n', "\r") } else { text.to_owned() };
     let (sibling, mut file) = create_sibling(&path).map_err(failed)?;
     let written = file
         .set_permissions(mode)

@@ -12,7 +12,7 @@ pub(crate) fn find_directive<'a>(file: &'a Node, name: &str) -> Option<(&'a Entr
 /// The value without surrounding quotes.
 pub(crate) fn directive_value(entry: &Entry) -> &str {
     let text = entry.value.scalar().map_or("", |scalar| scalar.text.trim());
-    let quoted = text.strip_prefix('"').and_then(|text| text.strip_suffix('"'));
+    let quoted = ['"', '\''].into_iter().find_map(|quote| text.strip_prefix(quote)?.strip_suffix(quote));
     quoted.unwrap_or(text)
 }
 

@@ -61,7 +61,7 @@ pub(super) fn local_bind(file: &Node) -> Option<&Entry> {
 pub(super) fn followed_primary(file: &Node) -> Option<(&str, &str)> {
     let (_, words) = find_directive(file, "replicaof").or_else(|| find_directive(file, "slaveof"))?;
     let (host, port) = words.rsplit_once(char::is_whitespace)?;
-    (!words.eq_ignore_ascii_case("no one")).then_some((host.trim(), port))
+    (!(host.trim().eq_ignore_ascii_case("no") && port.eq_ignore_ascii_case("one"))).then_some((host.trim(), port))
 }
 
 /// A `sentinel OPTION PRIMARY VALUE` line.
