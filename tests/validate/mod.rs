@@ -6,5 +6,6 @@ mod floods;
 mod input;
 mod language;
 mod managers;
+mod proposals;
 mod spellings;
 mod suggestions;

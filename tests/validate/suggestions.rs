@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use serde_json::{Map, Value};
 
 /// Placeholders in suggestions, each with a value that a user might write.
-const STANDS_FOR: [(&str, &str); 14] = [
+const STANDS_FOR: [(&str, &str); 16] = [
     ("ACCOUNT", "204817395516"),
     ("PROJECT", "another-project"),
     ("REGISTRY/NAME:TAG", "registry.example.com/team/app:7.2.5"),
@@ -26,6 +26,8 @@ const STANDS_FOR: [(&str, &str); 14] = [
     ("ZONE", "za"),
     ("TEAM", "platform"),
     ("PORT", "17000"),
+    (": FILE", ": /etc/another"),
+    (": PATH", ": /another"),
 ];
 
 /// Problems that a correct fix may uncover: the id and the end of the title.
@@ -39,7 +41,7 @@ const LEADS_ON: [(&str, &str); 4] = [
 /// The number of occurrences of each problem.
 type ProblemCounts = BTreeMap<(String, Level, String), usize>;
 
-fn load(document: &Value) -> Loaded {
+pub(super) fn load(document: &Value) -> Loaded {
     hagen::loading::load(&files(document.to_string()), 0, None)
 }
 
@@ -58,7 +60,7 @@ fn count_problems(loaded: &Loaded) -> ProblemCounts {
 }
 
 /// The paths of all maps.
-fn maps_of(value: &Value, at: &[Step], all: &mut Vec<Vec<Step>>) {
+pub(super) fn maps_of(value: &Value, at: &[Step], all: &mut Vec<Vec<Step>>) {
     let here = |step: Step| [at, &[step]].concat();
     match value {
         Value::Object(fields) => {
@@ -73,7 +75,7 @@ fn maps_of(value: &Value, at: &[Step], all: &mut Vec<Vec<Step>>) {
 }
 
 /// `edge.ingress: alb` as a map in a map.
-fn nested(map: &Map<String, Value>) -> Map<String, Value> {
+pub(super) fn nested(map: &Map<String, Value>) -> Map<String, Value> {
     let mut all = Map::new();
     for (path, value) in map {
         let (first, rest) = path.split_once('.').unwrap_or((path, ""));
@@ -114,13 +116,19 @@ fn value_at<'a>(document: &'a mut Value, steps: &[Step]) -> Option<&'a mut Value
 }
 
 /// Writes a patch over a map; a list, a text or a number takes the place of what was there.
-fn patch(target: &mut Map<String, Value>, written: &Map<String, Value>) {
+pub(super) fn patch(target: &mut Map<String, Value>, written: &Map<String, Value>) {
     for (key, value) in written {
         match (target.get_mut(key), value) {
             (Some(Value::Object(inner)), Value::Object(value)) => patch(inner, value),
             _ => drop(target.insert(key.clone(), value.clone())),
         }
     }
+}
+
+/// The parts of a message in backticks, with values for their placeholders.
+pub(super) fn code_spans(message: &str) -> Vec<String> {
+    let fill = |code: &str| STANDS_FOR.iter().fold(code.to_owned(), |code, (name, value)| code.replace(name, value));
+    message.split('`').skip(1).step_by(2).map(fill).collect()
 }
 
 /// The documents that somebody might write who follows a message.
@@ -133,10 +141,7 @@ fn apply_suggestion(document: &Value, problem: &Diagnostic, steps: &[Step]) -> V
             tried.push(other);
         }
     };
-    let codes = fix.split('`').skip(1).step_by(2).map(|code| {
-        STANDS_FOR.iter().fold(code.to_owned(), |code, (placeholder, value)| code.replace(placeholder, value))
-    });
-    let codes: Vec<String> = codes.collect();
+    let codes = code_spans(&fix);
     let mut maps: Vec<Map<String, Value>> = Vec::new();
     for code in &codes {
         let read = |text: &str| serde_yaml::from_str::<Value>(text).ok();

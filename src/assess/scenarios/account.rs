@@ -246,6 +246,10 @@ impl<'a> AccountRecovery<'a> {
         let rank =
             |needs: &Vec<Requirement>| (needs.iter().map(|it| it.status).max(), needs.first().map(|it| it.status));
         let mut best = copies.to.iter().map(needs).min_by_key(rank).unwrap_or_default();
+        // Memorystore exports only to a bucket of its own project, without a lock (BP474).
+        if part.blueprint.managed_store(&part.item).is_some_and(|store| store.vendor == Vendor::Memorystore) {
+            best.iter_mut().filter_map(|need| need.fix.as_mut()).for_each(|fix| *fix = outside_copy_fix(&part.item));
+        }
         best.extend(copies.loss.requirements().filter(|need| need.is_unmet()).cloned());
         best.extend(self.retentions.get(&part.at).or_else(|| self.retentions.get(&part.at.key("backup"))).cloned());
         let own = self.restored(best, copies.restore, copies.loss);

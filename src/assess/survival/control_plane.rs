@@ -21,13 +21,18 @@ pub(crate) fn record_edit_requirement(lost: LostRegions<'_>, record: &Record<'_>
     }
     let (at, fix) = match lost.survivors().max_by_key(|region| region.traffic_percent()) {
         None => (at, "run another region behind a record with `routing: failover`, or run outside that region"),
-        Some(_) if record.spec.routing == Routing::Simple => {
-            (at.key("routing"), "write `routing: failover`; `failover: gated` leaves the decision to people")
-        }
+        Some(_) if record.spec.routing == Routing::Simple => (
+            at.key("routing"),
+            "write `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
+             leaves the decision to people",
+        ),
         Some(region) if region.traffic_percent() == 0 => {
             (path!["regions", region.name, "traffic"], "remove `traffic: 0%`, so that the record can fail over")
         }
-        Some(_) => (at.key("failover"), "write `failover: gated` or `failover: automatic`"),
+        Some(_) => (
+            at.key("failover"),
+            "write `failover: gated` with `gate: {host: gate.example.org, path: /open}`, or `failover: automatic`",
+        ),
     };
     ControlPlane.lost(&at, reason, fix)
 }

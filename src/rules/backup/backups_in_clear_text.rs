@@ -53,11 +53,17 @@ fn find_unencrypted_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             _ => continue,
         };
         let at = path!["backup", name];
+        // CloudNativePG and Memorystore take no passphrase, but every object store has its provider's encryption.
+        let fix = if destination.kind == DestinationKind::Directory {
+            "write `encryption: aes-256-cbc` and `passphrase: {secret: NAME, key: KEY}`"
+        } else {
+            "write `encryption: kms`"
+        };
         findings.push(
             RULE.finding(Place::Value(at.key("encryption")), format!("backups in `{name}` are not encrypted"))
                 .also(Place::Value(at.key("kind")), "they are stored here")
                 .because(format!("{why} (R-BK-17)"))
-                .fix("write `encryption: aes-256-cbc` and `passphrase: {secret: …, key: …}`"),
+                .fix(fix),
         );
     }
 }

@@ -80,7 +80,8 @@ fn idle_region_finding(record: &Record<'_>, region: &Region, first: bool) -> Dia
             "takes over automatically",
             "an idle region counts as unhealthy; if both regions are unhealthy, Route 53 keeps returning the \
              failed one (F-DN-07, F-DN-04)",
-            "keep part of the region warm, such as `warm: 30%`; or fail over manually with `failover: gated`",
+            "keep part of the region warm, such as `warm: 30%`; or fail over manually with `failover: gated` and \
+             `gate: {host: gate.example.org, path: /open}` in the record",
         )
     };
     RULE.finding(

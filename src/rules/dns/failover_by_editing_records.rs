@@ -55,7 +55,10 @@ fn find_records_without_failover(blueprint: &Blueprint, findings: &mut Vec<Diagn
                 "an edit needs an operator, Route 53's control plane in us-east-1, up to 60s of propagation and 60s \
                      of TTL (F-DN-13, X-DN-3)",
             )
-            .fix("write `routing: failover`; `failover: gated` leaves the decision to operators"),
+            .fix(
+                "write `routing: failover`; `failover: gated` with `gate: {host: gate.example.org, path: /open}` \
+                 leaves the decision to operators",
+            ),
         );
     }
 }

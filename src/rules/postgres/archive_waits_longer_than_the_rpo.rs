@@ -62,13 +62,16 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let region = (is_judged && cluster.spec.cross_region.is_none()).then_some(Scenario::RegionLoss);
         let scenarios: Vec<Scenario> = [Some(Scenario::DataCorruption), region].into_iter().flatten().collect();
         let rpo = strictest_target(blueprint, &*cluster, ObjectiveKind::Rpo, &scenarios);
+        // The parameter wins over the field, so a change of the field would have no effect.
+        let is_parameter = at.starts_with(&cluster.field_path("parameters"));
+        let key = if is_parameter { "archive_timeout" } else { "archiveTimeout" };
         if timeout == Duration::from_secs(0) {
             let mut finding = RULE
                 .finding(Place::Value(at), format!("WAL of `{}` may stay unarchived indefinitely", cluster.name))
                 .because(
                     "with 0, a segment is archived only when it is full, which takes days on a quiet database (X-PG-1)",
                 )
-                .fix("write `archiveTimeout: 60s`");
+                .fix(format!("write `{key}: 60s`"));
             if let Some(rpo) = rpo {
                 let what = format!("{} for {}", rpo.time, scenario_name(rpo.scenario));
                 finding = finding.also(Place::Value(rpo.at), what);
@@ -90,7 +93,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             )
         } else {
             let more = format!("a restore of `{}` may lose more than {}", cluster.name, rpo.time);
-            let fix = suggest_fix(timeout, rpo.time, scenario_name(rpo.scenario));
+            let fix = suggest_fix(key, timeout, rpo.time, scenario_name(rpo.scenario));
             (more, fix)
         };
         findings.push(
@@ -137,10 +140,11 @@ fn find_slow_archiving_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
 }
 
 /// Suggests a shorter timeout, or a longer RPO if the timeout cannot be lowered.
-fn suggest_fix(timeout: Duration, rpo: Duration, scenario: &str) -> String {
+fn suggest_fix(key: &str, timeout: Duration, rpo: Duration, scenario: &str) -> String {
     let half = Duration::from_secs((rpo.secs() / 2).clamp(1, 60));
     if half < timeout {
-        format!("write `archiveTimeout: {half}`, or an achievable objective")
+        // PostgreSQL knows `s`, but not `m`.
+        format!("write `{key}: {}s`, or an achievable objective", half.secs())
     } else {
         format!("archiving cannot be faster: write an objective above {timeout} for {scenario}")
     }
@@ -175,13 +179,13 @@ mod tests {
     fn current_timeout_is_not_suggested() {
         let second = Duration::from_secs(1);
         assert_eq!(
-            suggest_fix(second, second, "data-corruption"),
+            suggest_fix("archiveTimeout", second, second, "data-corruption"),
             "archiving cannot be faster: write an objective above 1s for data-corruption"
         );
         let five = Duration::from_secs(300);
         assert_eq!(
-            suggest_fix(five, five, "data-corruption"),
-            "write `archiveTimeout: 1m`, or an achievable objective"
+            suggest_fix("archiveTimeout", five, five, "data-corruption"),
+            "write `archiveTimeout: 60s`, or an achievable objective"
         );
     }
 }
