@@ -11,8 +11,8 @@ use regex_lite::{Match, Regex};
 
 use crate::blueprint::code;
 use crate::blueprint::credential::{
-    SettingOwner, find_tokens, has_credential_stem, is_credential_name, is_reference, may_hold_credential,
-    may_hold_credential_variable, starts_with_slot,
+    SettingOwner, find_tokens, has_credential_stem, is_credential_name, is_escaped_password, is_reference,
+    may_hold_credential, may_hold_credential_variable, starts_with_slot,
 };
 
 /// `name: value` or `name = value`.
@@ -23,9 +23,9 @@ static PAIR: LazyLock<Option<Regex>> = LazyLock::new(|| {
 /// The same inside of other text: of a connection string, a command, a query.
 static INNER: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"([A-Za-z_][A-Za-z0-9_-]*)=([^\s"'&,}\]]+)"#).ok());
-/// A later pair of a connection string: `Server=db;Password=…`.
+/// A later pair of a connection string: `Server=db;Password=…`. ODBC's braces may enclose a `;`.
 static LATER: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"[;?]([A-Za-z_][A-Za-z0-9_-]*)=([^\s"'&;]+)"#).ok());
+    LazyLock::new(|| Regex::new(r#"[;?]([A-Za-z_][A-Za-z0-9_-]*)=(\{[^\s{}]*\}|[^\s"'&;]+)"#).ok());
 /// MySQL's forms: the address of its Go driver, and the switch of its programs.
 static MYSQL: LazyLock<[Option<Regex>; 2]> = LazyLock::new(|| {
     [r"\w:([^@\s]+)@(?:tcp|unix)\(", r#"\b(?:mysql|mariadb)[a-z-]*[ \t](?:[^|;&]*?[ \t])?-p["']?([^\s"']+)"#]
@@ -106,7 +106,8 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
         let value = text[start..found.end].trim_end_matches(['"', '\'']);
         // A backslash alone escapes the quote before the value.
         let is_reference = matches!(value, "" | "\\")
-            || value.starts_with(['$', '`', '{', '%'])
+            || value.starts_with(['$', '`'])
+            || value.starts_with(['{', '%']) && !is_escaped_password(value)
             || starts_with_slot(&text[start..])
             || is_wildcard_pattern(value)
             || is_fetched_login(&text[..start], value)

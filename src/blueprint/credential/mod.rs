@@ -18,6 +18,12 @@ use randomness::{has_mixed_classes, has_mixed_run, has_random_run};
 pub use references::{is_literal, is_placeholder};
 pub(crate) use references::{is_plain_word, is_reference, starts_with_slot};
 
+/// Whether a value that starts like a format slot is a password: one in ODBC's braces, or a URL-encoded one.
+pub(crate) fn is_escaped_password(value: &str) -> bool {
+    let is_encoded = matches!(value.as_bytes(), [b'%', b'2'..=b'7', low, ..] if low.is_ascii_hexdigit());
+    is_encoded || !value.starts_with("{{") && !has_credential_stem(value) && has_mixed_run(value, 6)
+}
+
 /// Whether the value of a field, setting or option is probably a credential, going by its name.
 pub(crate) fn may_hold_credential(name: &str, value: &str) -> bool {
     if !has_credential_stem(name) {
@@ -134,10 +140,16 @@ mod tests {
             r"C:\Secrets\db",
             "env:SHOP_DB",
             "{password}",
+            "{Password}",
+            "{DB_PASSWORD_2}",
+            "ENC(c2hvcA==)",
             "1",
             "same-origin",
         ] {
             assert!(!is_literal(value) && !may_hold_credential_variable("DB_PASSWORD", value), "{value}");
+        }
+        for value in ["@MySecretPass@", "[SuperSecret]", "__TopSecret__", "{secret123}"] {
+            assert!(is_literal(value), "{value}");
         }
         for value in ["admin/hunter", "{Tr0ub4dor}", "{horse}", "[hunter2]", "12", "red/horse/lamp", "env:hunter2"] {
             assert!(is_literal(value), "{value}");
@@ -153,6 +165,11 @@ mod tests {
                 assert!(!is_found(&form.replace('#', slot)), "{form} with {slot}");
             }
             assert!(in_text(&form.replace('#', "hunter2")).is_some(), "{form}");
+        }
+        for text in ["postgres://a:%23horse@db/shop", "Uid=a;Pwd={Xk9;mQ2vLp};", "Uid=a;Password=%Xk9mQ2vLp;"] {
+            let found = crate::blueprint::secrets::find_in_text(text);
+            let rest = found.last().map(|range| &text[range.end..]);
+            assert!(matches!(rest, Some("@db/shop" | ";")), "{text}: {found:?}");
         }
         for text in ["pwd={Tr0ub4dor};uid=a", "password={password}hunter2"] {
             assert!(in_text(text).is_some(), "{text}");

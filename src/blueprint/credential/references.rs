@@ -4,8 +4,9 @@ use super::names::has_credential_stem;
 use super::randomness::{has_mixed_run, has_random_run};
 
 /// How the address in a secret store begins, or an encrypted value.
-const STORE_PREFIXES: &str = "ENC[ arn: aws:secretsmanager: awskms:// awssm:// azurekeyvault:// bao: berglas:// \
-    gcp:secretmanager: gcpkms:// keyvault: keyvaultref: op:// ref+ secretmanager: secretsmanager: sm:// ssm: vault:";
+const STORE_PREFIXES: &str = "ENC[ ENC( {cipher} arn: aws:secretsmanager: awskms:// awssm:// azurekeyvault:// \
+    bao: berglas:// gcp:secretmanager: gcpkms:// keyvault: keyvaultref: op:// ref+ secretmanager: secretsmanager: \
+    sm:// ssm: vault:";
 const FILE_EXTENSIONS: [&str; 10] = ["conf", "crt", "env", "jks", "json", "p12", "pem", "txt", "yaml", "yml"];
 /// Directories and mounts of Vault with which a relative path to a secret begins.
 const SECRET_DIRECTORIES: [&str; 9] = [".secrets", "certs", "config", "keys", "kv", "secret", "secrets", "ssl", "tls"];
@@ -37,9 +38,13 @@ fn strip_slot(text: &str) -> Option<&str> {
     ];
     // ODBC puts real passwords into braces, so the inside must read as the name of one.
     let is_name = |name: &str| {
-        name.chars().all(|c| c.is_ascii_alphabetic() || "_.- ".contains(c))
+        // People choose passwords such as `TopSecret`. Of names in that case, only `Password` and `DbPassword` pass.
+        let is_capitalized = name.starts_with(char::is_uppercase) && name.contains(char::is_lowercase);
+        let plain = name.to_ascii_lowercase();
+        name.chars().all(|c| c.is_ascii_alphanumeric() || "_.- ".contains(c))
+            && (!is_capitalized || ["password", "pwd"].contains(&plain.trim_start_matches("db")))
             && has_credential_stem(name)
-            && !has_random_run(name)
+            && !has_mixed_run(name, 4)
     };
     let named = MARKS.iter().find_map(|(open, close)| {
         let inside = text.strip_prefix(open)?;
