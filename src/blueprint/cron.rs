@@ -113,6 +113,21 @@ pub(crate) fn schedule_gap(text: &str) -> Result<Option<Duration>, String> {
     Ok(Schedule::parse(text)?.longest_gap())
 }
 
+/// Why the cron library of Kubernetes, CloudNativePG and Velero refuses a schedule that hagen can read.
+pub(crate) fn refusal_by_kubernetes(text: &str) -> Option<&'static str> {
+    let fields: Vec<&str> = text.split_whitespace().filter(|field| !field.contains("TZ=")).collect();
+    let first = fields.first()?;
+    if first.starts_with('@') {
+        return first.contains(char::is_uppercase).then_some("words such as `@daily` must be in lower case");
+    }
+    let mut names = fields.iter().flat_map(|field| field.split(|c: char| !c.is_ascii_alphabetic()));
+    if names.any(|name| name.len() > SHORT_NAME) {
+        return Some("days and months must have three letters, such as `MON`");
+    }
+    let ends_on_seven = |part: &str| numeric_part(part, WEEKDAY).split('/').next().is_some_and(|it| it.ends_with('7'));
+    fields.last()?.split(',').any(ends_on_seven).then_some("Sunday is day 0, so it cannot be 7 or end a range")
+}
+
 /// A cron time in which Sunday is only 0. Kubernetes, CloudNativePG and GitHub refuse 7.
 pub(crate) fn to_portable(time: &str) -> String {
     let mut fields: Vec<String> = time.split_whitespace().map(str::to_owned).collect();

@@ -2,7 +2,8 @@
 //!
 //! # What it finds
 //! A ScheduledBackup of CloudNativePG has five fields, where the operator reads seconds first. A schedule of any
-//! operator or of Velero is no valid cron expression, or names a date that never comes.
+//! operator or of Velero is no valid cron expression, or names a date that never comes. CloudNativePG and Velero also
+//! refuse 7 for Sunday, and names such as `Monday`.
 //!
 //! # Why it matters
 //! CloudNativePG runs `0 3 * * *` every hour, at minute 3. An invalid schedule takes no backup at all.
@@ -19,7 +20,7 @@
 //! # Source
 //! F-CN-121; Velero, the Schedule API type.
 
-use crate::blueprint::cron::schedule_gap;
+use crate::blueprint::cron::{refusal_by_kubernetes, schedule_gap};
 use crate::rules::prelude::*;
 use crate::rules::stores::check_stores;
 use crate::scan::placeholders::has_template_marker;
@@ -43,7 +44,7 @@ fn find_misread_schedules(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let backups = store.backups.iter().filter(move |_| store.runner != StoreRunner::CloudNativePg);
         backups.filter_map(|backup| check_schedule(backup.schedule?, "0 3 * * *"))
     });
-    findings.extend(velero_schedules(view).iter().filter_map(|it| check_schedule(it.schedule?, "0 3 * * *")));
+    findings.extend(velero_schedules(view).iter().filter_map(|it| check_strictly(it.schedule?, "0 3 * * *")));
 }
 
 fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
@@ -51,16 +52,21 @@ fn check_with_seconds(schedule: Stated<&str>) -> Option<Diagnostic> {
     let fields: Vec<&str> = schedule.value.split_whitespace().collect();
     match fields.len() {
         _ if has_template_marker(schedule.value) => None,
-        _ if schedule.value.starts_with('@') => check_schedule(schedule, DAILY),
+        _ if schedule.value.starts_with('@') => check_strictly(schedule, DAILY),
         5 => Some(
             RULE.finding(schedule.place(), "the backup schedule has five fields, but CloudNativePG reads six")
                 .label("the first field is the second")
                 .because("the hour is read as the minute, so a daily backup runs every hour (F-CN-121)")
                 .fix(format!("write `0 {}`", schedule.value.escape_debug())),
         ),
-        6 => check_schedule(schedule.with(&*fields[1..].join(" ")), DAILY),
+        6 => check_strictly(schedule.with(&*fields[1..].join(" ")), DAILY),
         count => Some(invalid_finding(schedule, &format!("it needs six fields, but has {count}"), DAILY)),
     }
+}
+
+fn check_strictly(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {
+    let refusal = refusal_by_kubernetes(schedule.value).filter(|_| !has_template_marker(schedule.value));
+    check_schedule(schedule, daily).or_else(|| Some(invalid_finding(schedule, refusal?, daily)))
 }
 
 fn check_schedule(schedule: Stated<&str>, daily: &str) -> Option<Diagnostic> {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::cron::schedule_gap;
+use crate::blueprint::cron::{refusal_by_kubernetes, schedule_gap};
 use crate::blueprint::declared_stores::DeclaredBackup;
 use crate::import::origins::Origin;
 
@@ -37,6 +37,9 @@ impl FoundBackup {
         own.advise("maxAge", "spec.schedule", "run it more often");
         match schedule_gap(schedule) {
             Ok(None) => own.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
+            Ok(_) if refusal_by_kubernetes(schedule).is_some() => {
+                own.reject("Kubernetes refuses its schedule", "spec.schedule", "use numbers, with 0 for Sunday");
+            }
             gap => own.spec.max_age = gap.ok().flatten(),
         }
         own
