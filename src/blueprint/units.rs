@@ -335,7 +335,13 @@ impl std::str::FromStr for Throughput {
             Some((amount, "h")) => (amount, 1),
             _ => return unit_error(format!("`{text}` has no time unit"), FIX),
         };
-        match parse_bytes(amount)?.checked_mul(factor) {
+        if ["Kb", "kb", "Mb", "Gb", "bit"].iter().any(|unit| amount.ends_with(unit)) {
+            let fix = "write bytes, which are an eighth of the bits: 100 megabits a second are `12.5MB/s`";
+            return unit_error(format!("`{text}` may be in bits"), fix);
+        }
+        // The fixes for a size lack the unit of time.
+        let bytes = parse_bytes(amount).map_err(|error| UnitError { fix: FIX.to_owned(), ..error })?;
+        match bytes.checked_mul(factor) {
             Some(n) => Ok(Self(n)),
             None => unit_error(format!("`{text}` is too large"), FIX),
         }

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use super::{Kind, quoting};
-use crate::diagnostics::{Diagnostic, Place, limit};
+use crate::diagnostics::{Diagnostic, Level, Place, limit};
 use crate::document::node::{Entry, Scalar};
 use crate::document::{Node, NodeKind, Source, Span};
 
@@ -14,6 +14,7 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagno
     let whole = Span { file, start: 0, end: source.text.len() as u32 };
     let mut problems = Vec::from_iter(check_line_ends(source, file, kind));
     if matches!(kind, Kind::Shell | Kind::Crontab) {
+        problems.extend(check_interpreter_line(source, file));
         // `shell` parses commands on demand.
         return (Node { span: whole, kind: NodeKind::Map(Vec::new()) }, problems);
     }
@@ -85,6 +86,16 @@ fn check_line_ends(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic>
     let problem = Diagnostic::error("BP304", Place::Span(Span { file, start: at, end: at }), title)
         .because("the program ends a line only at a line feed, so it refuses or ignores the text behind the CR")
         .fix("save the file with line feeds (LF)");
+    Some(problem)
+}
+
+/// A script with CRLF line ends does not start. It is a warning, because git may convert them on the way to the host.
+fn check_interpreter_line(source: &Source, file: u32) -> Option<Diagnostic> {
+    let end = source.text.split('\n').next()?.strip_suffix('\r').filter(|line| line.starts_with("#!"))?.len() as u32;
+    let place = Place::Span(Span { file, start: 0, end });
+    let problem = Diagnostic::new("BP304", Level::Warning, place, "the lines of this script end in CRLF")
+        .because("Linux takes the carriage return (CR) as part of the interpreter's name, so the script does not start")
+        .fix("save the file with line feeds (LF), and put `*.sh text eol=lf` into `.gitattributes`");
     Some(problem)
 }
 

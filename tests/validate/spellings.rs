@@ -114,6 +114,7 @@ fn carriage_returns_alone_are_named_and_hide_no_finding() {
     assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r")), ["1:BP304", "4:BK018"]);
     assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r\n")), ["4:BK018"]);
     assert_eq!(findings_in("postgresql.conf", "port = 5432\n# why\rwork_mem = 8MB\n"), ["2:BP304"]);
+    assert_eq!(findings_in("backup.sh", "#!/bin/sh\r\npgbackrest --stanza=main backup\r\n"), ["1:BP304"]);
     // YAML takes them as line breaks.
     let shell = Shell::with_blueprint(&MINIMAL.replace("rto: 30m", "rto: 30").replace('\n', "\r"));
     shell.run("validate b.yaml").exits(1).prints("b.yaml:8:40");
@@ -134,4 +135,10 @@ fn quotes_are_read_as_each_program_reads_them() {
         let quoted = text.lines().take(1).map(|line| format!("{line}\n")).chain(text.lines().skip(1).map(quote));
         assert!(!wanted.is_empty() && findings_in(name, &quoted.collect::<String>()) == wanted, "{name}: {wanted:?}");
     }
+}
+
+#[test]
+fn a_throughput_in_bits_is_not_turned_into_bytes() {
+    let overlay = "postgres: {main: {data: {restoreThroughput: 100 Mb/s}}}";
+    Shell::with_overlay(MINIMAL, overlay).run("validate b.yaml o.yaml").exits(1).prints("in bits").prints("12.5MB/s");
 }
