@@ -160,6 +160,7 @@ fn the_catalogue_is_whole() {
         for heading in HEADINGS {
             assert!(!rule.section(heading).is_empty(), "{id}: `# {heading}` is missing in {file}");
         }
+        assert_eq!(rule.section("Example").matches("```").count() % 2, 0, "{id}: the example is cut off");
         for field in rule.fields {
             assert!(explain(field).is_ok(), "{id}: there is no field `{field}`");
         }
