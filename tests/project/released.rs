@@ -84,7 +84,8 @@ fn a_tree_of_an_earlier_version_is_named_as_that_and_upgraded_without_force() {
             .prints(&wrote)
             .lacks("does not match the blueprint")
             .lacks("edited");
-        shell.run("diff b.yaml --against out --exit-zero").exits(0).prints(&wrote);
+        let rendered = format!("hagen {} rendered out, and this is hagen {VERSION}", lock.hagen);
+        shell.run("diff b.yaml --against out --exit-zero").exits(0).prints(&rendered);
         shell.run("render b.yaml -o out --only docs").exits(0);
         shell.run("render b.yaml -o out --check").exits(1).prints(&wrote);
         let page = shell.read("out/README.md");

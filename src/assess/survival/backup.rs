@@ -57,7 +57,11 @@ pub(crate) fn restarts_empty(store: &Redis) -> bool {
 }
 
 fn missing_backup(at: &Path) -> Requirement {
-    Backup.lost(at, format!("`{at}` is not set, so nothing can be restored"), format!("write `{at}`"))
+    Backup.lost(
+        at,
+        format!("`{at}` is not set, so nothing can be restored"),
+        format!("set a schedule and a destination in `{at}`"),
+    )
 }
 
 /// For how long a provider keeps its own backups, if the blueprint shows that.

@@ -181,7 +181,7 @@ impl PlacedCluster {
             PodLimit { pods: 0, need: Capacity.unknown(&requests, reason, "run a pod in each of two zones") }
         }));
         if self.cluster.room_assumed || nodes.iter().any(|node| node.free.is_none()) {
-            let assumption = "the pods that were not read leave room on the nodes";
+            let assumption = "pods of other namespaces, which hagen did not read, leave room on the nodes";
             limits.push(PodLimit { pods: 0, need: Capacity.assumed(&path!["cluster", "roomAssumed"], assumption) });
         }
         Ok(limits)

@@ -62,7 +62,7 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
     }
     let nodes = if has_pods { nodes } else { Vec::new() };
     if let Some(node) = nodes.first() {
-        let advice = "add nodes like it, so that each of several zones has two";
+        let advice = "run two nodes that fit its pod in each of several zones";
         draft.origins.add(path!["cluster", "nodes"], Origin::new("Node", &node.name, "").advice(advice));
     }
     for (at, node) in nodes.iter().enumerate() {

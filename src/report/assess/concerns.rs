@@ -160,7 +160,13 @@ impl Concern<'_> {
         let items = if items.len() <= 2 { items.join(" and ") } else { words::summarize_items(&items, all) };
         let target = figure.target.as_ref().map(|it| format!("; the target is {}", it.seconds)).unwrap_or_default();
         match loses_data {
-            true => format!("The data of {items} can be lost for good{target}."),
+            true if figure.target.is_some() => {
+                format!("The data of {items} can be lost for good{target} of lost writes.")
+            }
+            true => format!("The data of {items} can be lost for good."),
+            false if figure.condition.is_some() => {
+                format!("The {} for {items} depends on the replication lag{target}.", figure_noun(name))
+            }
             false => format!("The {} for {items} is {}{target}.", figure_noun(name), words::worst_case(figure)),
         }
     }

@@ -69,7 +69,7 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
     }
     let mut parts = Vec::from_iter((!named.is_empty()).then(|| words::list_items(&named)));
     parts.extend((!keys.is_empty()).then(|| format!("a time for {}", words::list_items(&keys))));
-    (!parts.is_empty()).then(|| format!("hagen needs {}.", parts.join(", and ")))
+    (!parts.is_empty()).then(|| format!("hagen needs {} to judge this.", parts.join(", and ")))
 }
 
 fn describe_remediations(figure: &Figure) -> String {

@@ -56,7 +56,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
             None => Some((
                 path!["postgres", cluster.name, "crossRegion", "to"].index(0),
                 "there is no `monitoring`, and so no alert".to_owned(),
-                "write `monitoring`".to_owned(),
+                "write `monitoring: {runbooks: \"https://runbooks.example.com\"}`".to_owned(),
             )),
             Some(monitoring) => check_alert_timing(blueprint, monitoring, rpo.time),
         };
