@@ -3,7 +3,7 @@
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /src
 COPY . .
-RUN cargo build --locked --profile dist --features live
+RUN cargo build --locked --profile dist
 
 FROM debian:bookworm-slim
 # `diff --live` knows AWS by these certificates; `--since` and `--against git:REVISION` run git.

@@ -67,7 +67,7 @@ jobs:
               # Windows gives the main thread 1 MiB of stack; the tests run with the 8 MiB of Linux.
               export RUSTFLAGS='-C target-feature=+crt-static -C link-arg=-STACK:8388608' ;;
           esac
-          cargo build --locked --profile dist --features live --target "$TARGET"
+          cargo build --locked --profile dist --target "$TARGET"
           case $TARGET in *-musl) file "$BINARY" | grep -E 'static(ally|-pie) linked' ;; esac
       - name: The binary renders the examples byte for byte
         run: |
