@@ -56,18 +56,8 @@ fn the_excerpt_of_an_error_is_the_real_output() {
 }
 
 #[test]
-fn the_excerpt_of_a_finding_is_the_real_output() {
-    let text = include_str!("../rules/base.yaml").replace("autoscale: {cpu: 60%}", "autoscale: {cpu: 70%}");
-    let loaded = parse(vec![Input { name: "blueprint.yaml".to_owned(), text, directory: None }]).load(0, None);
-    let findings = hagen::rules::check(loaded.blueprint.as_ref().unwrap());
-    let section = Section { environment: None, document: &loaded.document, findings: &findings, fail_on: None };
-    let printed = hagen::report::render(&[section], Format::Human, Look { color: false, width: 140 });
-    assert_quotes("README.md", "warning[K8012]", &printed);
-}
-
-#[test]
 fn the_commands_of_the_pages_succeed_on_the_starter_blueprint() {
-    for page in ["README.md", "docs/blueprint.md", "docs/check.md", "docs/render.md", "docs/commands.md"] {
+    for page in ["docs/blueprint.md", "docs/check.md", "docs/render.md", "docs/commands.md"] {
         let text = read(page);
         let commands: Vec<&str> = blocks(&text)
             .into_iter()

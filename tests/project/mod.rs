@@ -2,5 +2,8 @@
 
 mod architecture;
 mod docs;
+mod links;
 mod lints;
+mod reference;
 mod released;
+mod tutorials;
