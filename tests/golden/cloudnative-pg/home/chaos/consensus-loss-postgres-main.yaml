@@ -22,4 +22,4 @@ spec:
       app.kubernetes.io/part-of: minimal
   externalTargets:
     - kubernetes.default.svc
-  duration: '2160s'
+  duration: '2760s'

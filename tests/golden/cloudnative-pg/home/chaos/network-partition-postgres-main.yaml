@@ -39,4 +39,4 @@ spec:
             - database
         - key: hagen.dev/chaos-target
           operator: DoesNotExist
-  duration: '2160s'
+  duration: '2760s'

@@ -21,4 +21,4 @@ spec:
       app.kubernetes.io/component: database
       hagen.dev/chaos-target: chosen
       app.kubernetes.io/part-of: minimal
-  duration: '2160s'
+  duration: '2760s'

@@ -87,16 +87,16 @@ done
 # Each experiment: drill, limit, address. For a store also its pods, their container, and a command that succeeds in the leader.
 case $name in
     pod-loss) set -- pod-loss '' '' ;;
-    zone-loss-zone-a) set -- zone-loss 1800 '' ;;
-    zone-loss-zone-b) set -- zone-loss 1800 '' ;;
-    zone-loss-zone-c) set -- zone-loss 1800 '' ;;
-    primary-loss-postgres-main) set -- primary-loss 1800 '' \
+    zone-loss-zone-a) set -- zone-loss 2400 http://api.minimal.svc.cluster.local:8080/health/ready ;;
+    zone-loss-zone-b) set -- zone-loss 2400 http://api.minimal.svc.cluster.local:8080/health/ready ;;
+    zone-loss-zone-c) set -- zone-loss 2400 http://api.minimal.svc.cluster.local:8080/health/ready ;;
+    primary-loss-postgres-main) set -- primary-loss 2400 http://api.minimal.svc.cluster.local:8080/health/ready \
         app.kubernetes.io/instance=postgres-main,app.kubernetes.io/component=database postgres \
         'PGCONNECT_TIMEOUT=3 psql -XAt -U postgres -c "SELECT NOT pg_is_in_recovery()" | grep -qx t' ;;
-    network-partition-postgres-main) set -- network-partition 1800 '' \
+    network-partition-postgres-main) set -- network-partition 2400 http://api.minimal.svc.cluster.local:8080/health/ready \
         app.kubernetes.io/instance=postgres-main,app.kubernetes.io/component=database postgres \
         'PGCONNECT_TIMEOUT=3 psql -XAt -U postgres -c "SELECT NOT pg_is_in_recovery()" | grep -qx t' ;;
-    consensus-loss-postgres-main) set -- consensus-loss 1800 '' \
+    consensus-loss-postgres-main) set -- consensus-loss 2400 http://api.minimal.svc.cluster.local:8080/health/ready \
         app.kubernetes.io/instance=postgres-main,app.kubernetes.io/component=database postgres \
         'PGCONNECT_TIMEOUT=3 psql -XAt -U postgres -c "SELECT NOT pg_is_in_recovery()" | grep -qx t' ;;
     *) [ "$stop:$name" = yes: ] || misused "there is no experiment '$name'" ;;
@@ -112,7 +112,7 @@ drill=$1 limit=$2 url=$3 pods=${4:-} container=${5:-} question=${6:-}
 if [ "$name" = pod-loss ]; then
     # Each service: limit, port and path.
     case /$service in
-        /api) set -- 1800 '' ;;
+        /api) set -- 2400 8080/health/ready ;;
         *) misused "pod-loss needs a service that runs in $region" ;;
     esac
     limit=$1 pods=app.kubernetes.io/component=service,app.kubernetes.io/name=$service

@@ -18,4 +18,4 @@ spec:
       - Running
     nodeSelectors:
       topology.kubernetes.io/zone: zone-b
-  duration: '2160s'
+  duration: '2760s'

@@ -18,4 +18,4 @@ spec:
       - Running
     nodeSelectors:
       topology.kubernetes.io/zone: zone-c
-  duration: '2160s'
+  duration: '2760s'

@@ -132,20 +132,23 @@ spec:
                   name: postgres-main-app
                   key: password
           startupProbe:
-            tcpSocket:
+            httpGet:
+              path: /health/live
               port: http
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 60
           # Slower than readiness; checks only the process.
           livenessProbe:
-            tcpSocket:
+            httpGet:
+              path: /health/live
               port: http
             periodSeconds: 10
             timeoutSeconds: 2
             failureThreshold: 6
           readinessProbe:
-            tcpSocket:
+            httpGet:
+              path: /health/ready
               port: http
             periodSeconds: 10
             timeoutSeconds: 2

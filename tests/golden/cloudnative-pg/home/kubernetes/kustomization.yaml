@@ -4,4 +4,5 @@ kind: Kustomization
 resources:
   - '00-namespace.yaml'
   - api.yaml
+  - postgres-main.verify.yaml
   - postgres-main.yaml

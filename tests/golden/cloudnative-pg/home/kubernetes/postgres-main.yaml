@@ -19,6 +19,7 @@ spec:
     labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
   postgresql:
     parameters:
+      archive_timeout: '60s'
       max_slot_wal_keep_size: '4GB'
     synchronous:
       method: any
@@ -34,6 +35,12 @@ spec:
   smartShutdownTimeout: 15
   stopDelay: 120
   primaryUpdateMethod: switchover
+  plugins:
+    - name: barman-cloud.cloudnative-pg.io
+      isWALArchiver: true
+      parameters:
+        barmanObjectName: postgres-main
+        serverName: home
   # Only a Cluster without volumes reads this.
   bootstrap:
     initdb:
@@ -41,6 +48,52 @@ spec:
       owner: minimal
       secret:
         name: postgres-main-app
+---
+apiVersion: barmancloud.cnpg.io/v1
+kind: ObjectStore
+metadata:
+  name: postgres-main
+  namespace: minimal
+  labels: {app.kubernetes.io/component: database, app.kubernetes.io/instance: postgres-main, app.kubernetes.io/managed-by: hagen, app.kubernetes.io/name: postgres, app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
+  annotations:
+    argocd.argoproj.io/sync-options: 'Prune=false,Delete=false'
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  retentionPolicy: '30d'
+  configuration:
+    destinationPath: s3://my-backups/minimal/cloudnative-pg/postgres-main
+    s3Credentials:
+      accessKeyId:
+        name: backup-store
+        key: access-key
+      secretAccessKey:
+        name: backup-store
+        key: secret-key
+    data: {compression: snappy}
+    wal: {compression: zstd}
+  instanceSidecarConfiguration:
+    resources: {requests: {cpu: 100m, memory: 128Mi}}
+    env:
+      - name: AWS_DEFAULT_REGION
+        value: eu-central-1
+---
+apiVersion: postgresql.cnpg.io/v1
+kind: ScheduledBackup
+metadata:
+  name: postgres-main
+  namespace: minimal
+  labels: {app.kubernetes.io/component: job, app.kubernetes.io/instance: postgres-main, app.kubernetes.io/managed-by: hagen, app.kubernetes.io/name: barman, app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
+spec:
+  cluster:
+    name: postgres-main
+  # Six fields: seconds come first.
+  schedule: '0 0 2 * * *'
+  immediate: true
+  target: prefer-standby
+  backupOwnerReference: cluster
+  # The default method is the deprecated built-in one.
+  method: plugin
+  pluginConfiguration: {name: barman-cloud.cloudnative-pg.io}
 ---
 apiVersion: postgresql.cnpg.io/v1
 kind: Pooler
@@ -120,8 +173,20 @@ spec:
     - ports: [{protocol: TCP, port: 5432}]
       from:
         - {podSelector: {matchLabels: {cnpg.io/poolerName: postgres-main-pool}}}
+    - ports: [{protocol: TCP, port: 5432}]
+      from:
+        - {podSelector: {matchLabels: {app.kubernetes.io/component: job, app.kubernetes.io/instance: postgres-main, app.kubernetes.io/name: test-restore, app.kubernetes.io/part-of: minimal}}}
   egress:
     - ports: [{protocol: TCP, port: 443}, {protocol: TCP, port: 6443}]
+    - ports: [{protocol: TCP, port: 443}]
+      to:
+        - {ipBlock: {cidr: '0.0.0.0/0'}}
+        - {ipBlock: {cidr: '::/0'}}
+        - {ipBlock: {cidr: '10.0.0.0/8'}}
+        - {ipBlock: {cidr: '172.16.0.0/12'}}
+        - {ipBlock: {cidr: '192.168.0.0/16'}}
+        - {ipBlock: {cidr: '100.64.0.0/10'}}
+        - {ipBlock: {cidr: 'fc00::/7'}}
     - ports: [{protocol: TCP, port: 5432}, {protocol: TCP, port: 8000}]
       to:
         - {podSelector: {matchLabels: {cnpg.io/cluster: postgres-main}, matchExpressions: [{key: cnpg.io/poolerName, operator: DoesNotExist}]}}
