@@ -150,7 +150,8 @@ impl Masks {
         if position.scope == MaskScope::Opaque {
             return true;
         }
-        if text.is_empty() || text == NOT_SHOWN || credential::is_reference(text) {
+        if text.is_empty() || text == NOT_SHOWN || credential::is_reference(text) && !credential::needs_mask(name, text)
+        {
             return false;
         }
         if position.is_variable(text) {
@@ -296,6 +297,7 @@ mod tests {
         for (subject, at, value) in [
             ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("/c4nary")),
             ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("/c4nary/+x==")),
+            ("Deployment a/b", "spec.containers[c].env[DB_PASSWORD].value", json!("c4nary.txt")),
             ("Deployment a/b", "spec.containers[c].args", json!(["--password", "c4nary"])),
             ("ConfigMap a/b", "data[\"password.txt\"]", json!("c4nary")),
             ("ConfigMap a/b", "data[\".pgpass\"]", json!("db:5432:*:app:c4nary")),
@@ -312,6 +314,8 @@ mod tests {
         assert!(!masked_value("Deployment a/b", "spec.env[PIN_PASSWORD].value", json!(1_234_567)).contains("1234567"));
         for (at, value) in [
             ("spec.env[DB_PASSWORD].value", json!("$(OTHER)")),
+            ("spec.env[DB_PASSWORD].value", json!("/run/secrets/db")),
+            ("spec.env[DB_PASSWORD_FILE].value", json!("password.txt")),
             ("spec.replicas", json!(3)),
             ("data.path", json!("/etc/app/config")),
         ] {

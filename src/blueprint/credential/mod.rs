@@ -48,9 +48,9 @@ pub(crate) fn is_probable_name(name: &str) -> bool {
     matches!(weigh_name(name), NameEvidence::Certain | NameEvidence::Strong)
 }
 
-/// Whether to mask a value. That costs little, so under a credential's name only references and switches show.
+/// Whether to mask a value. That costs little, so under a credential's name only what is clearly no secret shows.
 pub(crate) fn needs_mask(name: &str, value: &str) -> bool {
-    let is_value = || !value.is_empty() && !is_reference(value) && !references::is_switch(value);
+    let is_value = || !value.is_empty() && !references::is_certain_reference(value) && !references::is_switch(value);
     // The key of a ConfigMap may be a file: `credentials.ini`.
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
     let is_named = || is_probable_name(name) || is_credential_name(stem);

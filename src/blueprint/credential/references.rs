@@ -16,6 +16,11 @@ pub(crate) fn is_reference(text: &str) -> bool {
     is_expansion(text) || is_store_address(text) || is_file_path(text) || strip_slot(text) == Some("")
 }
 
+/// Whether a reference cannot be a password too, as `Summer2024.txt` or `<secret>` can.
+pub(super) fn is_certain_reference(text: &str) -> bool {
+    is_expansion(text) || is_store_address(text) || text.contains(['/', '\\']) && is_file_path(text)
+}
+
 /// Whether a text begins with a slot that a program fills in, and the value ends there: `{password}&ssl=true`.
 pub(crate) fn starts_with_slot(text: &str) -> bool {
     let ends_value = |c: char| c.is_whitespace() || "&,;@)]}\"'\\".contains(c);
