@@ -90,6 +90,30 @@ fn an_address_in_a_variable_is_not_judged() {
 }
 
 #[test]
+fn a_store_address_that_a_service_sets_does_not_follow_the_primary() {
+    let verdict = |setting: &str, steps: &str| {
+        let overlay = format!(
+            "regions: {{away: {{role: secondary, zones: [d, e, f]}}}}\nservices: {{api: {{{setting}}}}}\n\
+             objectives: {{rto: 2h}}\n\
+             operations: {{decision: {{regionFailover: 5m}}, recovery: {{steps: [{steps}]}}}}"
+        );
+        let rows = rows(&Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), &overlay), "home");
+        rows.iter().find(|row| list(&row["items"]).contains(&"services.api".into())).unwrap()["outage"]["verdict"]
+            .clone()
+    };
+    for host in ["db1.example.com", "pg.home.example.com", "10.0.0.7"] {
+        assert_eq!(verdict(&format!("env: {{MAIN_HOST: {host}}}"), ""), "unknown", "{host}");
+    }
+    for setting in
+        ["env: {MAIN_HOST: pool}", "env: {MAIN_HOST: pool.data.svc}", "secrets: {MAIN_HOST: {secret: a, key: b}}"]
+    {
+        assert_eq!(verdict(setting, ""), "holds", "{setting}");
+    }
+    let step = "{name: dns, phase: promote, run: [./dns, set], check: [./dns, is-set], timeout: 30s}";
+    assert_eq!(verdict("env: {MAIN_HOST: db1.example.com}", step), "holds");
+}
+
+#[test]
 fn a_broker_needs_an_address_outside_the_lost_region() {
     let overlay = "services: {ledger: {needs: {brokers.bus: {timeout: 1s}}}}
 brokers: {bus: {kind: kafka, endpoints: {us-east-1: 'a.us-east-1.x.org:9092', eu-west-1: 'b.us-east-1.x.org:9092'}}}";

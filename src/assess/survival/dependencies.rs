@@ -5,10 +5,11 @@ use serde_json::{Map, Value};
 use super::LostRegions;
 use crate::assess::requirement::RecoveryResource::Dependency;
 use crate::assess::requirement::Requirement;
+use crate::blueprint::names::env_prefix;
 use crate::blueprint::raw::{External, OwnPhase, Verbatim};
 use crate::blueprint::region_names::{is_fixed_host, mentions_cloud_name, mentions_region};
 use crate::blueprint::storage::{GLOBAL, is_cloud_region};
-use crate::blueprint::{ItemRef, Region, Service};
+use crate::blueprint::{Blueprint, ItemRef, Need, NeedTarget, Region, Service};
 use crate::document::Path;
 use crate::document::url::UrlParts;
 use crate::path;
@@ -30,12 +31,16 @@ fn url_host(url: &str) -> &str {
     UrlParts::split(url).host_and_port().0
 }
 
+fn has_own_promotion(blueprint: &Blueprint) -> bool {
+    blueprint.spec.operations.recovery.steps.iter().any(|step| step.phase == OwnPhase::Promote)
+}
+
 /// Whether an external service may wait for the team's own promotion. Such a step does not say what it promotes.
 pub(crate) fn awaits_own_promotion(lost: LostRegions<'_>, name: &str) -> bool {
     let blueprint = lost.blueprint;
     lost.includes(blueprint.primary())
         && blueprint.spec.external.get(name).is_some_and(|external| external.critical)
-        && blueprint.spec.operations.recovery.steps.iter().any(|step| step.phase == OwnPhase::Promote)
+        && has_own_promotion(blueprint)
         && blueprint.extensions.external_region(name).is_none_or(|place| lost.contains(place))
 }
 
@@ -106,11 +111,49 @@ fn container_settings(service: &Service) -> Vec<ContainerSetting<'_>> {
     all
 }
 
-/// The variables, arguments and files that name a lost region. They have the same value in every region.
+/// The store addresses that a service sets itself. Unlike hagen's, they do not follow the primary to another region.
+fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Requirement> {
+    let (blueprint, spec, at) = (lost.blueprint, &service.spec, path!["services", service.name]);
+    let moves = |need: &&Need| {
+        matches!(need.target, NeedTarget::Postgres | NeedTarget::Redis)
+            && lost.includes(blueprint.primary())
+            && !blueprint.is_optional(need)
+    };
+    let requirement = |need: &Need| {
+        let (name, store) = (format!("{}_HOST", env_prefix(&need.name)), &need.reference);
+        if spec.secrets.keys().any(|key| key.as_str() == name) {
+            let assumption = format!("in each region, the Secret behind {name} has the address of {store} there");
+            return Some(Dependency.assumed(&at.key("secrets").key(&name), assumption));
+        }
+        let (_, Verbatim(host)) = spec.env.iter().find(|(key, _)| key.as_str() == name)?;
+        let at = at.key("env").key(&name);
+        (!is_cluster_local(host, &blueprint.namespace)).then(|| match has_own_promotion(blueprint) {
+            true => Dependency.assumed(&at, format!("your own steps in the `promote` phase repoint {name}")),
+            false => Dependency.unknown(
+                &at,
+                format!("the variable {name} fixes the address of {store}, and no step points it to the new primary"),
+                "remove it, so that hagen sets the address in each region; or repoint that name in a step of \
+                 `operations.recovery.steps` with `phase: promote`",
+            ),
+        })
+    };
+    service.needs.iter().filter(moves).filter_map(requirement).collect()
+}
+
+/// Whether each region resolves a host by itself: it is a Service, the pod itself, or built on hagen's address.
+fn is_cluster_local(host: &str, namespace: &str) -> bool {
+    let domain = host.split_once('.').map(|(_, domain)| domain);
+    domain.is_none_or(|domain| domain == namespace || domain.split('.').nth(1) == Some("svc"))
+        || host == "127.0.0.1"
+        || host.starts_with("$(")
+}
+
+/// The variables, arguments and files that lead to a lost region. They have the same value in every region.
 pub(crate) fn setting_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Requirement> {
     let externals = || service.needs.iter().filter_map(|need| lost.blueprint.spec.external.get(need.name.as_str()));
-    let mut needs = Vec::new();
-    for (text, at, name) in container_settings(service) {
+    let mut needs = own_address_requirements(lost, service);
+    let judged = Vec::from_iter(needs.iter().map(|need| need.at.clone()));
+    for (text, at, name) in container_settings(service).into_iter().filter(|(_, at, _)| !judged.contains(at)) {
         // A declared service has a requirement of its own.
         let value = externals().fold(text.to_owned(), |rest, it| rest.replace(url_host(it.url.as_str()), ""));
         let Some(region) = named_region(lost, &value) else { continue };
