@@ -38,14 +38,15 @@ impl Schedule {
     /// Reads a cron time, which may have names or be a word such as `@daily`. The error says which field is wrong and
     /// how.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let text = to_numeric(text)?;
-        let words: Vec<&str> = text.split_whitespace().collect();
+        let numeric = to_numeric(text)?;
+        let words: Vec<&str> = numeric.split_whitespace().collect();
         if words.len() != FIELDS.len() {
             return Err(format!("a cron schedule needs five fields, but this one has {}", words.len()));
         }
         let mut sets: TimeBox = Default::default();
         for (at, (word, (name, low, high))) in words.iter().zip(FIELDS).enumerate() {
-            sets[at] = parse_field(word, low, high).map_err(|problem| format!("{name} `{word}`: {problem}"))?;
+            let written = text.split_whitespace().nth(at).unwrap_or(word);
+            sets[at] = parse_field(word, low, high).map_err(|problem| format!("{name} `{written}`: {problem}"))?;
         }
         if sets[WEEKDAY].remove(&7) {
             sets[WEEKDAY].insert(0);
@@ -258,7 +259,7 @@ fn parse_field(word: &str, low: u8, high: u8) -> Result<BTreeSet<u8>, String> {
             None => (number(range)?, number(range)?),
         };
         if from > to {
-            return Err(format!("the range {from}-{to} runs backwards; write it as two ranges, with a comma"));
+            return Err("the range runs backwards; write it as two ranges, with a comma".to_owned());
         }
         set.extend((from..=to).step_by(step.into()));
     }
@@ -319,6 +320,7 @@ mod tests {
         ] {
             assert!(Schedule::parse(text).is_err(), "{text}");
         }
+        assert!(Schedule::parse("0 2 * * FRI-MON").is_err_and(|why| why.contains("`FRI-MON`")));
     }
 
     #[test]

@@ -230,6 +230,8 @@ fn syntax_error(info: &str, span: Span) -> (Diagnostic, SyntaxKind) {
         || info.contains("simple key")
     {
         "check the indentation, and quote any text that contains `: ` or `#`"
+    } else if info.contains("character: `@") {
+        "put a value that starts with `@` in quotes: `\"@daily\"`"
     } else if is_too_deep {
         "a blueprint is at most 64 levels deep"
     } else {

@@ -14,7 +14,7 @@ pub(super) fn parse(source: &Source, file: u32, kind: Kind) -> (Node, Vec<Diagno
     let whole = Span { file, start: 0, end: source.text.len() as u32 };
     let mut problems = Vec::from_iter(check_line_ends(source, file, kind));
     if matches!(kind, Kind::Shell | Kind::Crontab) {
-        problems.extend(check_interpreter_line(source, file));
+        problems.extend(check_crlf(source, file, kind));
         // `shell` parses commands on demand.
         return (Node { span: whole, kind: NodeKind::Map(Vec::new()) }, problems);
     }
@@ -89,13 +89,21 @@ fn check_line_ends(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic>
     Some(problem)
 }
 
-/// A script with CRLF line ends does not start. It is a warning, because git may convert them on the way to the host.
-fn check_interpreter_line(source: &Source, file: u32) -> Option<Diagnostic> {
-    let end = source.text.split('\n').next()?.strip_suffix('\r').filter(|line| line.starts_with("#!"))?.len() as u32;
+/// CRLF line ends break a script or a crontab. It is a warning, because git may convert them on the way to the host.
+fn check_crlf(source: &Source, file: u32, kind: Kind) -> Option<Diagnostic> {
+    let end = source.text.split('\n').next()?.strip_suffix('\r')?.len() as u32;
+    let (what, why) = match kind {
+        Kind::Crontab => ("crontab", "cron passes the carriage return (CR) on as part of each command's last word"),
+        _ if source.text.starts_with("#!") => (
+            "script",
+            "Linux takes the carriage return (CR) as part of the interpreter's name, so the script does not start",
+        ),
+        _ => return None,
+    };
     let place = Place::Span(Span { file, start: 0, end });
-    let problem = Diagnostic::new("BP304", Level::Warning, place, "the lines of this script end in CRLF")
-        .because("Linux takes the carriage return (CR) as part of the interpreter's name, so the script does not start")
-        .fix("save the file with line feeds (LF), and put `*.sh text eol=lf` into `.gitattributes`");
+    let problem = Diagnostic::new("BP304", Level::Warning, place, format!("the lines of this {what} end in CRLF"))
+        .because(why)
+        .fix("save the file with line feeds (LF), and give it `text eol=lf` in `.gitattributes`");
     Some(problem)
 }
 

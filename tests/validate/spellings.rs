@@ -115,6 +115,7 @@ fn carriage_returns_alone_are_named_and_hide_no_finding() {
     assert_eq!(findings_in("pgbackrest.conf", &BACKREST.replace('\n', "\r\n")), ["4:BK018"]);
     assert_eq!(findings_in("postgresql.conf", "port = 5432\n# why\rwork_mem = 8MB\n"), ["2:BP304"]);
     assert_eq!(findings_in("backup.sh", "#!/bin/sh\r\npgbackrest --stanza=main backup\r\n"), ["1:BP304"]);
+    assert_eq!(findings_in("crontab", "0 2 * * * postgres pgbackrest --stanza=main backup\r\n"), ["1:BP304"]);
     // YAML takes them as line breaks.
     let shell = Shell::with_blueprint(&MINIMAL.replace("rto: 30m", "rto: 30").replace('\n', "\r"));
     shell.run("validate b.yaml").exits(1).prints("b.yaml:8:40");
@@ -134,6 +135,14 @@ fn quotes_are_read_as_each_program_reads_them() {
         let wanted = findings_in(name, text);
         let quoted = text.lines().take(1).map(|line| format!("{line}\n")).chain(text.lines().skip(1).map(quote));
         assert!(!wanted.is_empty() && findings_in(name, &quoted.collect::<String>()) == wanted, "{name}: {wanted:?}");
+    }
+}
+
+#[test]
+fn a_refused_spelling_gets_the_right_one() {
+    for (fields, fix) in [("backup: {full: @daily}", r#"`"@daily"`"#), ("data: {size: 19.9Gi}", "`20378Mi`")] {
+        let shell = Shell::with_overlay(MINIMAL, &format!("postgres: {{main: {{{fields}}}}}"));
+        shell.run("validate b.yaml o.yaml").exits(1).prints(fix);
     }
 }
 

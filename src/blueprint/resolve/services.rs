@@ -175,10 +175,12 @@ impl Resolver<'_> {
                 return None;
             }
             (None, raw::Exposure::Public) => {
+                let has_default_host = self.spec.any_dns().is_some_and(|dns| dns.records.len() == 1);
+                let host = if has_default_host { "" } else { "host: api.example.com, " };
                 self.problems.push(
                     Diagnostic::error("BP037", Place::Key(at.key("route")), "a public service needs a route")
                         .rests_on(at.key("exposure"))
-                        .fix("write `route: {path: /}`"),
+                        .fix(format!("write `route: {{{host}path: /}}`")),
                 );
                 return None;
             }
