@@ -4,7 +4,7 @@ kind: List
 items:
   - apiVersion: apps/v1
     kind: Deployment
-    metadata: {name: web, namespace: shop}
+    metadata: {name: web, namespace: shop, uid: u1}
     spec:
       replicas: 2
       selector: {matchLabels: {app: web}}
@@ -24,7 +24,7 @@ items:
     spec: {selector: {app: web}, ports: [{name: http, port: 80, targetPort: http}]}
   - apiVersion: apps/v1
     kind: StatefulSet
-    metadata: {name: db, namespace: shop}
+    metadata: {name: db, namespace: shop, uid: u3}
     spec:
       replicas: 1
       serviceName: db
@@ -67,14 +67,15 @@ items:
     metadata:
       name: web-6d4f
       namespace: shop
-      ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, controller: true}]
+      uid: u2
+      ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: u1, controller: true}]
   - apiVersion: v1
     kind: Pod
     metadata:
       name: web-6d4f-k2x9p
       namespace: shop
       labels: {app: web}
-      ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-6d4f, controller: true}]
+      ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-6d4f, uid: u2, controller: true}]
     spec: {nodeName: node-a}
     status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
   - apiVersion: v1
@@ -83,7 +84,7 @@ items:
       name: web-6d4f-t7m4q
       namespace: shop
       labels: {app: web}
-      ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-6d4f, controller: true}]
+      ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-6d4f, uid: u2, controller: true}]
     spec: {nodeName: node-b}
     status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
   - apiVersion: v1
@@ -92,7 +93,7 @@ items:
       name: db-0
       namespace: shop
       labels: {app: db}
-      ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, controller: true}]
+      ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: u3, controller: true}]
     spec: {nodeName: node-a, volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-0}}]}
     status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
   - apiVersion: v1

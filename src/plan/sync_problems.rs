@@ -27,7 +27,7 @@ fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str
                 let place = Place::Key(path!["services", &caller.name, "needs", &need.reference]);
                 let title = format!("the job `{}` depends on `{}`, which starts after the jobs", job.name, need.name);
                 let problem = Diagnostic::warning("BP513", place, title)
-                    .because("it gets the former release, and a first installation has none")
+                    .because("it gets the previous release, and a first installation has none")
                     .fix(format!("remove this need, or take `{}` out of `job.before`", need.reference));
                 return Some(problem);
             }

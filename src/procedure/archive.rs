@@ -51,7 +51,7 @@ pub(super) fn add_resume_steps(script: &mut ProcedureBuilder<'_>) {
             let replay = site.step_id(here.step_id(StepKind::PgReplay));
             let has_left = script.steps.iter().any(|step| step.id == replay);
             let Some(archives) = SiteArchives::new(here).filter(|_| has_left) else { continue };
-            let title = format!("Make {} read the WAL archives that answer again", here.title());
+            let title = format!("Let {} read the reachable WAL archives again", here.title());
             let step = RecoveryStep::new(site.step_id(here.step_id(StepKind::PgFetch)), title).at_site(&site);
             script.add_step(step.with_action(StepAction::Warn(archives.resume_command())).non_blocking());
         }

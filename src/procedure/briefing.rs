@@ -7,9 +7,10 @@ use super::step_id::StepKind;
 pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
     let (blueprint, intent) = (script.blueprint, script.intent);
     let Some(lost) = &intent.lost else { return };
-    let mut step = script
-        .manual_step(StepKind::Tell, "Announce the incident")
-        .note("Send the first messages of runbooks/incident.md now. The recovery continues in the meantime.");
+    let mut step = script.manual_step(StepKind::Tell, "Announce the incident").note(
+        "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \
+             continues in the meantime.",
+    );
     step.notes.extend(blueprint.spec.operations.channels.status.iter().map(|status| format!("Update {status}.")));
     if intent.to.is_some() && !blueprint.is_run_by_providers() {
         step = step.note(

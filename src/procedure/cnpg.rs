@@ -47,8 +47,11 @@ pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
          the length of one switchover.",
     )
     .after(
-        [mode.into_check(Expect::PrintsNot("always".into()), "no member prints always"), phase]
-            .map(|check| check.check_once().overrulable()),
+        [
+            mode.into_check(Expect::PrintsNot("always".into()), "`archive_mode` is no longer `always` on any member"),
+            phase,
+        ]
+        .map(|check| check.check_once().overrulable()),
     )
     .with_estimate(times::pod_start_time(database.member_count() as u64).then(times::promotion_time(database.cluster)))
     .cause_with_command("See what the operator is waiting for.", here.phase_command())

@@ -216,7 +216,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
         StepAction::Warn(call) => Some(format!("{} || true", line(call))),
         other => other.call().map(line),
     };
-    let mut blocks: Vec<CommandBlock> = step.before.iter().map(|before| check("Stop unless", before)).collect();
+    let mut blocks: Vec<CommandBlock> = step.before.iter().map(|before| check("Continue only if", before)).collect();
     blocks.push(CommandBlock {
         description: "Run:".to_owned(),
         commands: step.actions.iter().filter_map(action).collect(),

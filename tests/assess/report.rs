@@ -36,8 +36,8 @@ fn the_page_names_its_blueprint_and_version() {
 #[test]
 fn a_row_that_holds_is_folded_unless_it_has_a_caveat() {
     let large = Shell::with_blueprint(LARGE);
-    large.run("assess b.yaml").lacks("\nprocess crash").prints("Rows not shown:");
-    large.run("assess b.yaml --verbose").prints("\nprocess crash").lacks("Rows not shown:");
+    large.run("assess b.yaml").lacks("\nprocess crash").prints("The other rows hold");
+    large.run("assess b.yaml --verbose").prints("\nprocess crash").lacks("The other rows hold");
     let tickets = Shell::with_overlay(TICKETS, &measured("rds-failover", "100s"));
     tickets.run("assess b.yaml").prints("\nPostgreSQL host").prints("holds (typical)");
     tickets.run("assess b.yaml o.yaml").lacks("\nPostgreSQL host").lacks("typical");

@@ -80,7 +80,7 @@ fn objects_that_are_missing_and_those_left_over_are_named() {
     });
     let printed = shell.run("diff blueprint.yaml --against dump.yaml").exits(1);
     assert!(printed.out.contains("+ NetworkPolicy"), "{}", printed.out);
-    assert!(printed.err.contains("no source has any NetworkPolicy: did the query include them?"), "{}", printed.err);
+    assert!(printed.err.contains("the input has no NetworkPolicy, so each counts as new"), "{}", printed.err);
     write_dump(&shell, "dump.yaml", |text| text.clone() + "---\n" + &text.replace("name: ", "name: old-"));
     let printed = shell.run("diff blueprint.yaml --against dump.yaml").exits(1).out;
     assert!(!printed.contains("~ "), "{printed}");

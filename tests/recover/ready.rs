@@ -73,7 +73,7 @@ fn a_standby_must_stream_and_replay_within_its_rpo() {
         day.set_standby(&changes);
         day.expect("standby", state, words);
     }
-    day.run("run dr --dry-run").exits(1).prints("PROBLEM  postgres.main in west follows its primary");
+    day.run("run dr --dry-run").exits(1).prints("PROBLEM  wanted: postgres.main in west follows its primary");
 }
 
 #[test]

@@ -169,7 +169,7 @@ impl LostAccount<'_> {
             return Backup.met(&at, format!("{lock} outlasts the time to notice the attack"));
         }
         let left = Duration::from_millis(period.millis() - gap.millis());
-        let assumption = format!("people notice the attack within {left}, before {lock} expires");
+        let assumption = format!("people notice an attack on the account within {left}, before {lock} expires");
         Backup.assumed(&path!["operations", "noticeCorruption"], assumption)
     }
 

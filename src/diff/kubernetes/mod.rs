@@ -150,7 +150,10 @@ pub(crate) fn compare_region(
     all.adopted.extend(adoption.describe_takeover(region, manager));
     if !unseen.is_empty() {
         let kinds: Vec<&str> = unseen.into_iter().collect();
-        all.unknown.push(format!("in {region}, no source has any {}: did the query include them?", kinds.join(", ")));
+        all.unknown.push(format!(
+            "in {region}, the input has no {}, so each counts as new; if the cluster has some, dump them too",
+            kinds.join(" and no ")
+        ));
     }
     // With a part of the output only, what is not rendered may be of the other parts.
     all.differences.extend(sides.compare_unrendered(selection.only.is_empty() && selection.skip.is_empty()));

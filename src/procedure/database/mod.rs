@@ -134,7 +134,7 @@ impl<'a> SiteDatabase<'a> {
     pub(crate) fn is_cut_off(self, from: Self) -> StepCheck {
         self.check_members(
             Members::CutOff(from.endpoint()),
-            &format!("has no member with the source {}", from.endpoint()),
+            &format!("has no member that streams from {}", from.endpoint()),
         )
     }
 

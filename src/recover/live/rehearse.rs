@@ -163,8 +163,8 @@ impl Rehearsal<'_> {
         let has_failed_over = self.store.read_journal().completion_entry(&StepId::from(StepKind::PgClients)).is_some();
         if matches!(action, StepAction::Apply { stage: RecoveryStage::Joining, .. }) && !has_failed_over {
             return vec![topic.note(
-                "the objects for the new region (the stage \"joining\") were not tried",
-                Some("they need the failover first".to_owned()),
+                "the API server would accept the objects for the new region",
+                Some("not tried, because they need the failover first".to_owned()),
             )];
         }
         let (what, warnings) = match (action.call().and_then(apply::dry_run_of), dry_run_command(action)) {

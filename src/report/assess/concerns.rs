@@ -118,9 +118,9 @@ fn scenario_concerns(scenario: &Scenario) -> Vec<Concern<'_>> {
     }
     let mut concerns = Vec::new();
     for (kind, mut figures) in kinds {
-        // The mildest kinds add little to a scenario that is already listed.
-        if kind >= ConcernKind::Open && !concerns.is_empty() {
-            break;
+        // A figure without a target adds little to a scenario that is already listed.
+        if kind == ConcernKind::Open && !concerns.is_empty() {
+            continue;
         }
         figures.sort_by_key(RowFigure::rank);
         let targeted = figures.iter().filter(|it| it.figure.target.is_some());

@@ -75,7 +75,11 @@ pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Opt
 fn describe_remediations(figure: &Figure) -> String {
     let Some(remediations) = &figure.remediations else { return "`--solve` searches for a fix.".to_owned() };
     let describe = |change: &Change, effect: &str| {
-        format!("Setting `{}: {}` {effect} (result: {}).", change.field, change.value, change.time)
+        let result = match change.time.bound {
+            Bound::Unknown => ", but another step still has no known duration".to_owned(),
+            Bound::Known | Bound::Unbounded => format!(" (result: {})", change.time),
+        };
+        format!("Setting `{}: {}` {effect}{result}.", change.field, change.value)
     };
     let smallest = remediations.smallest.as_ref().map_or_else(
         || "hagen found no single change that is enough.".to_owned(),

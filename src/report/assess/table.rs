@@ -74,9 +74,12 @@ pub(super) fn scenario_table(assessment: &Assessment, detail: TableDetail) -> [R
             }
         }
     }
-    let note = match folded.is_empty() {
+    // A scenario may have several rows, so a count here would seem to contradict the count of scenarios.
+    let verdicts = [(Verdict::Holds, "hold"), (Verdict::NoTarget, "have no target")];
+    let verbs = Vec::from_iter(verdicts.into_iter().filter(|(it, _)| folded.contains(it)).map(|(_, verb)| verb));
+    let note = match verbs.is_empty() {
         true => String::new(),
-        false => format!("Rows not shown: {}. `--verbose` shows them.", words::count_verdicts(&folded)),
+        false => format!("The other rows {}. `--verbose` shows them.", verbs.join(" or ")),
     };
     [
         ReportBlock::table(&["scenario", "outage", "target", "data loss", "target", "verdict"], lines),

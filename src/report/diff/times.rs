@@ -14,7 +14,7 @@ fn format_worst(worst: Worst) -> String {
     match (worst.bound, worst.seconds) {
         (Bound::Unbounded, _) => "unbounded".to_owned(),
         (Bound::Unknown, 0) => "unknown".to_owned(),
-        (Bound::Unknown, seconds) => format!("{} + unknown", to_millis(seconds)),
+        (Bound::Unknown, seconds) => format!("unknown (its known steps take {})", to_millis(seconds)),
         (Bound::Known, seconds) => to_millis(seconds).to_string(),
     }
 }

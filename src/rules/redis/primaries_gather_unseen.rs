@@ -70,9 +70,10 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
                     .also(Place::Value(alert), "the alert for this state is disabled")
                     .fix(format!("leave `{ALERT}` on, and run `failback.sh` when it fires"))
             } else {
-                finding
-                    .rests_on(path!["monitoring"])
-                    .fix(format!("write `monitoring`: its alert `{ALERT}` says when to run `failback.sh`"))
+                finding.rests_on(path!["monitoring"]).fix(format!(
+                    "set up `monitoring` with its `runbooks` and a contact: its alert `{ALERT}` says when to run \
+                     `failback.sh`"
+                ))
             };
             findings.push(
                 finding

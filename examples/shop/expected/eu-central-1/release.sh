@@ -1,6 +1,6 @@
 #!/bin/sh
 # Releases shop in eu-central-1: it applies what the jobs need, then the jobs that services wait for, and then
-# everything else. If such a job fails, the services keep their former release. Run it again to repeat the job.
+# everything else. If such a job fails, the services keep their previous release. Run it again to repeat the job.
 #
 #   release.sh [--dry-run] [KUSTOMIZATION]
 #
@@ -67,7 +67,7 @@ await() {
     esac
     sleep 2
   done
-  echo "job/$1 has not succeeded, so the services keep their former release. The end of its log:" >&2
+  echo "job/$1 has not succeeded, so the services keep their previous release. The end of its log:" >&2
   k logs "job/$1" --tail=30 >&2 || true
   exit 1
 }

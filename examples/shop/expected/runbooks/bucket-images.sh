@@ -88,7 +88,7 @@ require_version 1.5 jq --version || exit 2
 age=$(jq -en --arg moment "$moment" '$moment | fromdate | select(todate == $moment) | (now | floor) - .' 2>/dev/null) ||
   die 2 "--to: '$moment' is not a time such as 2026-01-31T14:05:00Z"
 [ "$age" -ge 0 ] || die 2 "--to: $moment lies in the future; the time is in UTC"
-# An object whose former version has expired would look new, and would be hidden.
+# An object whose previous version has expired would look new, and would be hidden.
 [ "$age" -lt $((days * 86400)) ] || die 3 "$bucket keeps versions for $days days, so some of those from $moment may be gone"
 
 work=$(mktemp -d)
@@ -106,7 +106,7 @@ s3 list-object-versions "$(jq -cn --arg bucket "$bucket" --arg prefix "$prefix" 
   >"$work/versions" || die 1 "the versions cannot be listed"
 
 # One line for each object that differs: the call, its request, and the key for people. If only the metadata can differ,
-# the line ends with the former version.
+# the line ends with the previous version.
 # S3 gives times in seconds. Within one second the latest entry wins, then a version, then the order of the list (newest first).
 jq -r --arg bucket "$bucket" --arg moment "${moment%Z}" --argjson keep "$keep_new" '
   [((.Versions // [])[] | .live = true), ((.DeleteMarkers // [])[] | .live = false)]
@@ -137,7 +137,7 @@ change() {
 : >"$work/failed"
 count=0
 while IFS=$'\t' read -r call request key version; do
-  if [ -n "$version" ] && former=$(metadata "$request" "$version") && [ "$former" = "$(metadata "$request")" ]; then continue; fi
+  if [ -n "$version" ] && previous=$(metadata "$request" "$version") && [ "$previous" = "$(metadata "$request")" ]; then continue; fi
   if [ "$call" = copy-object ]; then line="restore $key"; else line="hide $key"; fi
   count=$((count + 1))
   if [ "$mode" = dry-run ]; then

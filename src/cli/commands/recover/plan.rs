@@ -257,6 +257,7 @@ fn describe_figure(figure: &ForecastFigure) -> String {
         (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
         (Some(reason), false) => format!("{value}, because {reason}"),
         (None, true) => format!("{value}, which MISSES the target of {target}"),
+        (None, false) if figure.target.is_none() => format!("{value} (no target)"),
         (None, false) => format!("{value} (target: {target})"),
     }
 }

@@ -39,12 +39,9 @@ impl Readiness<'_> {
         let mut text = String::new();
         for result in &results {
             let word = result.state.name();
-            let (word, line) = match result.detail.as_ref().filter(|_| result.state > ReadyState::Ok) {
-                Some(seen) => (word.to_uppercase(), format!("wanted: {}; seen: {seen}", result.subject)),
-                None => (word.to_owned(), result.text()),
-            };
+            let word = if result.state > ReadyState::Ok { word.to_uppercase() } else { word.to_owned() };
             let step = result.step.as_ref().map(|id| format!("{id}: ")).unwrap_or_default();
-            let _ = writeln!(text, "{word:8} {:8} {step}{line}", result.topic.name());
+            let _ = writeln!(text, "{word:8} {:8} {step}{}", result.topic.name(), result.text());
         }
         let [problems, unknown, ok] = [ReadyState::Problem, ReadyState::Unknown, ReadyState::Ok]
             .map(|state| results.iter().filter(|result| result.state == state).count());

@@ -81,7 +81,13 @@ pub(crate) struct ReadyResult {
 }
 
 impl ReadyResult {
+    /// The subject of a check that does not hold would read as a fact, so it is marked as wanted.
     pub(crate) fn text(&self) -> String {
-        self.detail.as_ref().map_or_else(|| self.subject.clone(), |detail| format!("{}: {detail}", self.subject))
+        let is_check = self.state > ReadyState::Ok || self.topic == ReadyTopic::Step;
+        match &self.detail {
+            Some(seen) if is_check => format!("wanted: {}; seen: {seen}", self.subject),
+            Some(detail) => format!("{}: {detail}", self.subject),
+            None => self.subject.clone(),
+        }
     }
 }

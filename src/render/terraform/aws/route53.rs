@@ -17,7 +17,7 @@ pub(super) fn add_records(plan: &Plan<'_>, roots: &mut Roots) {
          `../dns/README.md` says which client gets which answer.",
     );
     root.add_note(
-        "After a failover, apply only the tree of the current stage. A pipeline that applies the former tree sends \
+        "After a failover, apply only the tree of the current stage. A pipeline that applies the previous tree sends \
          clients back to the lost region.",
     );
     if plan.records.iter().any(|record| record.spec.gate.is_some()) {

@@ -73,7 +73,7 @@ impl MemorystoreInstance<'_> {
             .resource("google_secret_manager_secret_version", &label)
             .set("secret", scope.attribute(&secret, "id"))
             .set("secret_data", value)
-            .comment_next("A former revision that you roll back to still names its version.")
+            .comment_next("A previous revision that you roll back to still names its version.")
             .set("deletion_policy", "ABANDON");
         let known = SecretManagerRef {
             id: scope.attribute(&secret, "secret_id"),
@@ -125,7 +125,7 @@ pub(crate) fn add_instance<'a>(
     }
     let instance = MemorystoreInstance { scope, store, region: region.clone(), block };
     if let Some(export) = buckets::memorystore_export(scope.blueprint, store) {
-        let title = "Cloud Scheduler exports each instance to one file. The bucket keeps the former versions.";
+        let title = "Cloud Scheduler exports each instance to one file. The bucket keeps the previous versions.";
         root.add_blocks("exports", title, &at.key("backup"), export_resources(&instance, &export));
     }
     instance

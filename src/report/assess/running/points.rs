@@ -181,7 +181,7 @@ pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Rep
         let figures = Vec::from_iter(scenario.figures());
         let timed = format!("{title} ({})", entry.describe_figures());
         let (label, text) = match scenario.verdict() {
-            Verdict::Unknown => ("UNKNOWN only because a time is missing".to_owned(), title.to_owned()),
+            Verdict::Unknown => ("UNKNOWN, because a step has no known duration".to_owned(), title.to_owned()),
             Verdict::Holds | Verdict::Fails => (words::capitalize(&words::qualified_verdict(&figures)), timed),
             Verdict::NoTarget if entry.is_covered => ("No target".to_owned(), timed),
             Verdict::NoTarget => {

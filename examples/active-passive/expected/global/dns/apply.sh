@@ -341,7 +341,7 @@ healthy() {
   $found || say "$region has no health check, because no record fails over"
 }
 
-# Finds what belongs to a former region: its own names, the pairs and shares that lead to them, and its health checks.
+# Finds what belongs to a removed region: its own names, the pairs and shares that lead to them, and its health checks.
 # `gone` gets these, each before what it refers to. `way` gets the other records that still lead there.
 remains() {
   awk -F'\t' -v OFS='\t' -v hosts="$hosts" -v region="$region" -v way="$work/way" '

@@ -53,7 +53,7 @@ data:
   PAYMENTS_TIMEOUT_MS: '10000'
   PAYMENTS_URL: https://api.payments.example.com
 ---
-# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a former address.
+# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a previous address.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata:

@@ -39,7 +39,7 @@ data:
   MAIN_TIMEOUT_MS: '300000'
   MAIN_USER: shop
 ---
-# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a former address.
+# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a previous address.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata:

@@ -48,7 +48,7 @@ data:
   MAIN_TIMEOUT_MS: '5000'
   MAIN_USER: shop
 ---
-# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a former address.
+# The variables that hold a password in a longer text. A key changes with its text, so no pod starts with a previous address.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata:

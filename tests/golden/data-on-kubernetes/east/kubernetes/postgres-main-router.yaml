@@ -1,4 +1,4 @@
-# HAProxy checks each member's Patroni to find the primary, and closes sessions to a former primary (R-PG-20, R-PG-40). Pod labels
+# HAProxy checks each member's Patroni to find the primary, and closes sessions to a previous primary (R-PG-20, R-PG-40). Pod labels
 # cannot do this: with etcd nothing sets role labels, and a dead member cannot remove its own. A REST check detects a change
 # within seconds.
 apiVersion: v1

@@ -411,7 +411,7 @@ data:
           refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
         fi
       done <"$work/members"
-      # Also forget failed nodes without slots: these are the former replicas.
+      # Also forget failed nodes without slots: these are the old replicas.
       awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
         FNR == NR { declared[$2] = 1; next }
         !($2 in declared) {
@@ -476,7 +476,7 @@ data:
     fi
 
     # --- 3. Assign unowned slots to their declared primaries
-    # First forget the former owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
+    # First forget the previous owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
     sort -u "$work/lost" >"$work/forget"
     while read -r lost; do
       awk -v id="$lost" '$2 == id { print $1 }' "$work/views" >"$work/reminded"
@@ -3720,7 +3720,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: redis-sessions-bootstrap-1aab4cee86
+  name: redis-sessions-bootstrap-74b19979e5
   namespace: store
   labels:
     app.kubernetes.io/component: job

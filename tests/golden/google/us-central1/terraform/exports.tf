@@ -1,4 +1,4 @@
-# Cloud Scheduler exports each instance to one file. The bucket keeps the former versions.
+# Cloud Scheduler exports each instance to one file. The bucket keeps the previous versions.
 # hagen rendered this file. To change a value, change the blueprint or add a file named *_override.tf.
 
 resource "google_service_account" "bus_export" {

@@ -35,6 +35,6 @@ resource "google_secret_manager_secret_version" "bus_password" {
   secret      = google_secret_manager_secret.bus_password.id
   secret_data = google_redis_instance.bus.auth_string
 
-  # A former revision that you roll back to still names its version.
+  # A previous revision that you roll back to still names its version.
   deletion_policy = "ABANDON"
 }

@@ -217,11 +217,11 @@ dump() {
     [ -n "$url" ] || fail "$variable is not set"
     tables=$(own_tables "$url")
     # Dumps of an emptied database would, in time, push out every good one.
-    [ "$tables" -gt 0 ] || fail "the database has no table; the former dumps stay"
+    [ "$tables" -gt 0 ] || fail "the database has no table; the previous dumps stay"
     would "dump $tables tables to each of these places: ${destinations[*]}" "delete the dumps there from before $expired"
     mkdir "$work/new"
     pg_dump --dbname="$url" --format=custom --no-subscriptions --lock-wait-timeout=10min ${omitted:+"--exclude-schema=$omitted"} \
-        --file="$work/new/database.dump" || fail "pg_dump failed; the former dumps stay"
+        --file="$work/new/database.dump" || fail "pg_dump failed; the previous dumps stay"
     # Grants and policies name roles, which no dump contains.
     sql "$url" > "$work/new/roles.sql" <<'SQL'
 SELECT format('SELECT %L WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = %L) \gexec', format('CREATE ROLE %I NOLOGIN', rolname), rolname)

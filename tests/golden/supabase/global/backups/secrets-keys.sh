@@ -199,7 +199,7 @@ copy() {
     local name
     mkdir "$work/new"
     for name in "${names[@]}"; do
-        [ -n "${!name:-}" ] || fail "$name is not set; the former copies stay"
+        [ -n "${!name:-}" ] || fail "$name is not set; the previous copies stay"
         [ "$dry_run" = yes ] || printf %s "${!name}" > "$work/new/$name"
     done
     to_each upload

@@ -196,7 +196,7 @@ for shard in $replace; do
       refuse "shard $shard is not lost: $name $(if [ "$slots" != - ]; then echo "holds the slots $slots"; else echo "follows $primary"; fi)"
     fi
   done <"$work/members"
-  # Also forget failed nodes without slots: these are the former replicas.
+  # Also forget failed nodes without slots: these are the old replicas.
   awk -v slots="$(awk 'NR == 1 { print $NF }' "$work/members")" '
     FNR == NR { declared[$2] = 1; next }
     !($2 in declared) {
@@ -261,7 +261,7 @@ if [ "$refused" = yes ]; then
 fi
 
 # --- 3. Assign unowned slots to their declared primaries
-# First forget the former owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
+# First forget the previous owners. All nodes must do so within a minute, or gossip brings them back (CLUSTER FORGET).
 sort -u "$work/lost" >"$work/forget"
 while read -r lost; do
   awk -v id="$lost" '$2 == id { print $1 }' "$work/views" >"$work/reminded"

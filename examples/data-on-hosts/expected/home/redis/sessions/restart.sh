@@ -230,12 +230,12 @@ if [ -n "$target" ]; then
 fi
 
 # --- Restart, and wait until the store could lose the next node
-former=$(about run_id)
+previous=$(about run_id)
 say "systemctl restart $unit"
 systemctl restart -- "$unit" || fail "$unit did not start: see journalctl -u $unit"
 back() {
   now=$(about run_id)
-  if [ -z "$now" ] || [ "$now" = "$former" ]; then not "$self has not started anew" || return 1; fi
+  if [ -z "$now" ] || [ "$now" = "$previous" ]; then not "$self has not started anew" || return 1; fi
   healthy || return 1
   # After a full copy, the data is on disk only when the append-only file has been written again.
   [ "$kind" != node ] || [ "$(info "$self" persistence aof_rewrite_in_progress)$(info "$self" persistence aof_rewrite_scheduled)" = 00 ] ||

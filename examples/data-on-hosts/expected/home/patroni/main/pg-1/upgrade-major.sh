@@ -227,7 +227,7 @@ finish() {
     # No standby exists yet that could confirm a commit.
     export PGOPTIONS='-c synchronous_commit=local'
     if "$dry"; then say 'would upgrade the stanza, update the extensions and analyze all databases'; return 0; fi
-    # Patroni calls a former standby the primary before its promotion has ended.
+    # Patroni calls a standby the primary before its promotion has ended.
     until [ "$(rest "$own_rest/primary")" = 200 ] &&
         [ "$("$bin/psql" -XAt --dbname=postgres --command='SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; do
         [ "$SECONDS" -lt "$deadline" ] || refuse 'this member is not the running leader: see the journal of Patroni'

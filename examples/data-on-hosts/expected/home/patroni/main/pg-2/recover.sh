@@ -312,7 +312,7 @@ ask() { "$bin/psql" --no-psqlrc --host="$1" --port="$port" --username="$user" --
 # archive_now WHERE: commits an empty transaction on the primary, closes its WAL file, and waits until the archive has that file.
 archive_now() {
     local segment deadline=$((SECONDS + 120))
-    would 'commit an empty transaction on the primary, switch to a new WAL file, and wait until the former one is archived'
+    would 'commit an empty transaction on the primary, switch to a new WAL file, and wait until the previous one is archived'
     ask "$1" 'SELECT txid_current()' >/dev/null
     segment=$(ask "$1" 'SELECT pg_walfile_name(pg_switch_wal())')
     until [ "$(ask "$1" "SELECT last_archived_wal COLLATE \"C\" >= '$segment' FROM pg_stat_archiver")" = t ]; do
