@@ -23,9 +23,13 @@ fn base_interval(backup: &PostgresBackup) -> Duration {
 /// The replay of the WAL of a period.
 fn replay_time(cluster: &Postgres, backup: &PostgresBackup, period: Duration) -> Term {
     let at = path!["postgres", cluster.name, "backup"];
-    wal_replay_time(cluster, period, "walPerHour × the time since the last backup / replayThroughput (X-PG-3)")
-        .with_input(&at.key("full"), &backup.full)
-        .with_input(&at.key("incremental"), backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()))
+    let source = "walPerHour × the time since the last backup / replayThroughput (X-PG-3)";
+    let replay = wal_replay_time(cluster, period, source).with_input(&at.key("full"), &backup.full);
+    // CloudNativePG makes only full backups.
+    if !cluster.uses_patroni() {
+        return replay;
+    }
+    replay.with_input(&at.key("incremental"), backup.incremental.as_ref().map_or(UNSET, |cron| cron.as_str()))
 }
 
 /// A restore, if hagen renders the cluster and its backups. If the newest full backup is bad, people find that out by

@@ -10,6 +10,7 @@ use crate::document::{Path, Step};
 use crate::plan::alerts::time::longest_gap;
 
 const MEBIBYTE: u64 = 1 << 20;
+const MINUTES_PER_DAY: u64 = 24 * 60;
 
 /// Schedules with their gaps in minutes.
 const SCHEDULES: [(&str, u64); 15] = [
@@ -27,7 +28,7 @@ const SCHEDULES: [(&str, u64); 15] = [
     ("0 */6 * * *", 360),
     ("0 */8 * * *", 480),
     ("0 */12 * * *", 720),
-    ("0 0 * * *", 1440),
+    ("0 0 * * *", MINUTES_PER_DAY),
 ];
 
 /// The difficulty of a change. Settings are proposed first.
@@ -145,6 +146,11 @@ impl Tunable {
                     now,
                     SCHEDULES.len() as u64 - 1,
                 )
+            }
+            // Only a rarer one is raised, and only to daily, because a full backup copies all data.
+            "full" if longest_gap(&Cron::new(text)).minutes() > MINUTES_PER_DAY => {
+                let daily = SCHEDULES.len() as u64 - 1;
+                rising(TunableUnit::Schedule, Effort::Setting, daily, daily + 1, daily)
             }
             "replication" => switch(TunableUnit::Word("synchronous")),
             "synchronous_commit" => switch(TunableUnit::Word("on")),

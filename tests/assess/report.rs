@@ -34,6 +34,18 @@ fn the_page_names_its_blueprint_and_version() {
 }
 
 #[test]
+fn the_fix_changes_the_cause() {
+    for (overlay, fix) in [
+        ("regions: {home: {zones: [zone-a]}}", "run in three zones"),
+        ("postgres: {main: {backup: {full: '@weekly'}}}", "postgres.main.backup.full:"),
+    ] {
+        let shell = Shell::with_overlay(include_str!("../../blueprints/minimal.yaml"), overlay);
+        shell.run("check b.yaml o.yaml").prints(fix);
+        shell.run("assess b.yaml o.yaml").exits(1).prints(fix).lacks("no single change");
+    }
+}
+
+#[test]
 fn a_row_that_holds_is_folded_unless_it_has_a_caveat() {
     let large = Shell::with_blueprint(LARGE);
     large.run("assess b.yaml").lacks("\nprocess crash").prints("The other rows hold");

@@ -7,10 +7,12 @@ use super::system::{StorePart, System, SystemPart, map_effects};
 use super::{declared, postgres, redis, region, service};
 use crate::assess::constants as constant;
 use crate::assess::derivation::Term;
-use crate::assess::time::Time;
+use crate::assess::requirement::RecoveryResource;
+use crate::assess::time::{Bound, Time};
 use crate::blueprint::Region;
 use crate::blueprint::raw::{ConsensusKind, Strategy};
 use crate::blueprint::{Service, strategy};
+use crate::path;
 use crate::plan::pod_profile::PodProfile;
 
 /// A second failure is tried with the pairs of at most so many zones.
@@ -111,7 +113,11 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             .chain(map_effects(system.brokers().filter(move |_| count == 1), super::managed::broker_zone))
     };
     let second = (zones.len() > 1).then(|| FaultCase::second_failure("a second zone is lost", effects(2)));
-    let first = FaultCase::new(format!("one zone of {} is lost", home.name), effects(1));
+    let mut first = FaultCase::new(format!("one zone of {} is lost", home.name), effects(1));
+    // The report on a running cluster has its own advice, which names the objects.
+    if zones.len() == 1 && system.blueprint.extensions.cluster.is_none() {
+        require_second_zone(&mut first, home);
+    }
     let is_worse = |case: &FaultCase| {
         case.effects
             .iter()
@@ -123,6 +129,15 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
         .filter(is_worse)
         .collect();
     [first].into_iter().chain(others).chain(second).collect()
+}
+
+/// Names the real cause where an outage has no end: no count of pods or members helps in a single zone.
+fn require_second_zone(case: &mut FaultCase, region: &Region) {
+    let (at, reason) = (path!["regions", region.name, "zones"], format!("{} has only one zone", region.name));
+    let steps = case.effects.values_mut().flat_map(|effect| &mut effect.outage.steps);
+    for step in steps.filter(|step| step.time.bound == Bound::Unbounded && !step.has_lost_need()) {
+        step.needs.push(RecoveryResource::Placement.lost(&at, &reason, "run in three zones, and list them"));
+    }
 }
 
 /// Whether a secondary region has clients before any failover.
