@@ -101,12 +101,17 @@ fn a_store_address_that_a_service_sets_does_not_follow_the_primary() {
         rows.iter().find(|row| list(&row["items"]).contains(&"services.api".into())).unwrap()["outage"]["verdict"]
             .clone()
     };
-    for host in ["db1.example.com", "pg.home.example.com", "10.0.0.7"] {
+    for host in
+        ["db1.example.com", "pg.home.example.com", "10.0.0.7", "'fd00::7'", "$(DB).example.com", "a.b.svc.example.com"]
+    {
         assert_eq!(verdict(&format!("env: {{MAIN_HOST: {host}}}"), ""), "unknown", "{host}");
     }
-    for setting in
-        ["env: {MAIN_HOST: pool}", "env: {MAIN_HOST: pool.data.svc}", "secrets: {MAIN_HOST: {secret: a, key: b}}"]
-    {
+    for setting in [
+        "env: {MAIN_HOST: pool}",
+        "env: {MAIN_HOST: $(MAIN_HOST).data.svc.cluster.local}",
+        "env: {MAIN_HOST: pool.data.svc}",
+        "secrets: {MAIN_HOST: {secret: a, key: b}}",
+    ] {
         assert_eq!(verdict(setting, ""), "holds", "{setting}");
     }
     let step = "{name: dns, phase: promote, run: [./dns, set], check: [./dns, is-set], timeout: 30s}";

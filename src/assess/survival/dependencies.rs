@@ -127,7 +127,9 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
         }
         let (_, Verbatim(host)) = spec.env.iter().find(|(key, _)| key.as_str() == name)?;
         let at = at.key("env").key(&name);
-        (!is_cluster_local(host, &blueprint.namespace)).then(|| match has_own_promotion(blueprint) {
+        // The variable may extend the name that hagen derives for it.
+        let host = host.replace(&format!("$({name})"), &need.name);
+        (!is_cluster_local(&host, &blueprint.namespace)).then(|| match has_own_promotion(blueprint) {
             true => Dependency.assumed(&at, format!("your own steps in the `promote` phase repoint {name}")),
             false => Dependency.unknown(
                 &at,
@@ -140,12 +142,16 @@ fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Req
     service.needs.iter().filter(moves).filter_map(requirement).collect()
 }
 
-/// Whether each region resolves a host by itself: it is a Service, the pod itself, or built on hagen's address.
+/// Whether each region resolves a host by itself: it is a Service, or the pod.
 fn is_cluster_local(host: &str, namespace: &str) -> bool {
-    let domain = host.split_once('.').map(|(_, domain)| domain);
-    domain.is_none_or(|domain| domain == namespace || domain.split('.').nth(1) == Some("svc"))
-        || host == "127.0.0.1"
-        || host.starts_with("$(")
+    let labels: Vec<&str> = host.trim_end_matches('.').split('.').collect();
+    let is_service = match labels[..] {
+        [_] | [.., "svc"] | [.., "svc", "cluster", "local"] => true,
+        [_, domain] => domain == namespace,
+        _ => false,
+    };
+    // An IPv6 address and an unexpanded variable have no dots either.
+    is_service && !host.contains([':', '$']) || matches!(host, "127.0.0.1" | "::1")
 }
 
 /// The variables, arguments and files that lead to a lost region. They have the same value in every region.
