@@ -32,7 +32,11 @@ pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failu
             ));
             String::new()
         }
-        Err(error) => return Err(Failure::from_io("write", &schema, &error)),
+        Err(error) => {
+            // A second attempt would refuse to replace it.
+            let _ = std::fs::remove_file(&path);
+            return Err(Failure::from_io("write", &schema, &error));
+        }
     };
     output.note(&format!("{}{written} written. Next: hagen check {0}", path.display()));
     Ok(ExitStatus::Ok)
@@ -40,7 +44,9 @@ pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failu
 
 /// Writes a file that is not there yet.
 pub(super) fn create_new(path: &Path, text: &str) -> std::io::Result<()> {
-    std::fs::File::options().write(true).create_new(true).open(path)?.write_all(text.as_bytes())
+    let written = std::fs::File::create_new(path)?.write_all(text.as_bytes());
+    // A later run would take half a file for the user's own.
+    written.inspect_err(|_| drop(std::fs::remove_file(path)))
 }
 
 /// A blueprint whose first line tells editors where the schema is: beside it.
