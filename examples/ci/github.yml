@@ -25,7 +25,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: OWNER/hagen/examples/ci@v0.3.0
+      - uses: OWNER/hagen/examples/ci@v0.4.0
         with:
           # The action renders again on the branches of these bots. Leave both inputs out if it must never push.
           bots: |
