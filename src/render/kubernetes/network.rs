@@ -6,7 +6,8 @@ use super::common::{self, ObjectIdentity};
 use super::flows::{egress_peers, policy_peers};
 use super::traffic::{HBONE, NetworkRule, wire_ports};
 use super::{dns, edge, mesh};
-use crate::blueprint::{Blueprint, NeedTarget, Region};
+use crate::blueprint::{Blueprint, ItemRef, NeedTarget, Region};
+use crate::document::url::UrlParts;
 use crate::plan::connections::ServiceClient;
 use crate::plan::egress::CredentialSource;
 use crate::plan::{Flow, Peer};
@@ -54,6 +55,12 @@ fn ingress_rule(blueprint: &Blueprint, flow: &Flow) -> Option<NetworkRule> {
     NetworkRule::new(why, flow.peers.iter().flat_map(|peer| policy_peers(blueprint, peer)).collect(), ports)
 }
 
+fn is_udp(blueprint: &Blueprint, reference: &str) -> bool {
+    let external = ItemRef::external_name(reference).and_then(|name| blueprint.spec.external.get(name));
+    let scheme = external.and_then(|external| UrlParts::split(external.url.as_str()).scheme);
+    scheme.is_some_and(|scheme| scheme.split('+').any(|part| matches!(part, "udp" | "udp4" | "udp6")))
+}
+
 fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<NetworkRule> {
     let mut rules = Vec::new();
     let mut meshed = false;
@@ -71,7 +78,8 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
         } else {
             reference.clone()
         };
-        rules.push(NetworkRule::new(why, peers, ports));
+        let rule = NetworkRule::new(why, peers, ports);
+        rules.push(if is_udp(blueprint, reference) { rule.map(NetworkRule::over_udp) } else { rule });
     }
     for source in CredentialSource::for_service(blueprint, client.service) {
         let why = match source {

@@ -25,6 +25,13 @@ impl NetworkRule {
         let ports = common::tcp_ports(ports);
         (!peers.is_empty() && !ports.is_empty()).then(|| Self { why: why.into(), peers, ports })
     }
+
+    pub(super) fn over_udp(mut self) -> Self {
+        for port in &mut self.ports {
+            port["protocol"] = "UDP".into();
+        }
+        self
+    }
 }
 
 /// The rules from a proxy to its services, one for each set of ports. A single rule would give every service the ports
