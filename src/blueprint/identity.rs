@@ -20,10 +20,23 @@ impl<'a> IamRoleArn<'a> {
     }
 }
 
+/// Whether this is the client id of an Azure identity, which is a UUID.
+pub(crate) fn is_azure_client_id(identity: &str) -> bool {
+    identity.split('-').map(str::len).eq([8, 4, 4, 4, 12])
+        && identity.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit())
+}
+
+impl super::Service {
+    pub(crate) fn azure_client_id(&self) -> Option<&str> {
+        self.spec.workload_identity.as_deref().filter(|identity| is_azure_client_id(identity))
+    }
+}
+
 /// The annotation that gives a ServiceAccount this identity.
 pub(crate) fn annotation_key(identity: &str) -> Option<&'static str> {
     let is_google = identity.contains('@') && identity.ends_with(".gserviceaccount.com");
     IamRoleArn::parse(identity)
         .map(|_| "eks.amazonaws.com/role-arn")
         .or(is_google.then_some("iam.gke.io/gcp-service-account"))
+        .or(is_azure_client_id(identity).then_some("azure.workload.identity/client-id"))
 }

@@ -74,6 +74,7 @@ impl CredentialSource {
         });
         match service.spec.workload_identity.as_deref().map(IamRoleArn::parse) {
             Some(Some(_)) => &[Self::TokenService, Self::PodIdentity],
+            Some(None) if service.azure_client_id().is_some() => &[Self::TokenService],
             Some(None) => &[Self::Metadata],
             None if calls_aws => &[Self::PodIdentity],
             None => &[],

@@ -35,6 +35,7 @@ pub(crate) mod workloads;
 mod buckets;
 mod builder;
 mod component;
+mod existing;
 mod hosts;
 mod network_plugin;
 mod prerequisites;

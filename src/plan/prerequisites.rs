@@ -62,6 +62,7 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
         (Layer::Cluster, vec![(path!["platform", "kubernetes"], kubernetes_regions(blueprint), plugin.to_owned())]),
         (Layer::Cluster, mesh_entries(blueprint)),
         (Layer::Cluster, edge_entries(blueprint)),
+        (Layer::Cluster, existing_entries(blueprint)),
         (Layer::Cluster, operator_entries(blueprint)),
         (Layer::Cluster, super::cloudnative::operator_prerequisites(blueprint)),
         (Layer::Authority, super::cloudnative::certificate_prerequisites(blueprint)),
@@ -86,6 +87,11 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
             entries.into_iter().map(move |(origin, regions, text)| Prerequisite { layer, text, origin, regions })
         })
         .collect()
+}
+
+fn existing_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
+    let all = super::existing::platform_prerequisites(blueprint).into_iter();
+    all.map(|(origin, text)| (origin, kubernetes_regions(blueprint), text)).collect()
 }
 
 /// Gateway API and Istio.

@@ -141,7 +141,8 @@ pub struct Service {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"API_TOKEN": {"secret": "api", "key": "token"}}]))]
     pub secrets: BTreeMap<EnvName, SecretRef>,
-    /// The cloud identity of its pods: an AWS role ARN or a Google service account. It becomes an annotation of their ServiceAccount.
+    /// The cloud identity of its pods: an AWS role ARN, a Google service account or an Azure client id.
+    /// It becomes an annotation of their ServiceAccount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::FOREIGN_NAME))]
     #[schemars(extend("examples" = ["arn:aws:iam::123456789012:role/shop-api"]))]

@@ -240,9 +240,12 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP447",
                     Place::Value(at.key("workloadIdentity")),
-                    "this is no identity of AWS or Google",
+                    "this is no identity of AWS, Google or Azure",
                 )
-                .fix("write `arn:aws:iam::ACCOUNT:role/NAME` or `NAME@PROJECT.iam.gserviceaccount.com`"),
+                .fix(
+                    "write `arn:aws:iam::ACCOUNT:role/NAME`, `NAME@PROJECT.iam.gserviceaccount.com`, or the \
+                     client id of an Azure identity",
+                ),
             );
         }
     }

@@ -83,6 +83,9 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
     }
     for source in CredentialSource::for_service(blueprint, client.service) {
         let why = match source {
+            CredentialSource::TokenService if client.service.azure_client_id().is_some() => {
+                "Microsoft Entra ID, which gives the token"
+            }
             CredentialSource::TokenService => "STS, which gives the role, at a public or private endpoint",
             CredentialSource::PodIdentity => "the agent of EKS Pod Identity",
             CredentialSource::NodeRole | CredentialSource::Metadata => "the metadata server, which gives the identity",

@@ -155,6 +155,9 @@ impl DeploymentContext {
 /// namespace: the data stores stay outside, so that their failover is the one that was measured.
 fn pod_labels(blueprint: &Blueprint, region: &Region, service: &Service) -> ObjectLabels {
     let mut labels = common::object_labels(blueprint, region, ObjectIdentity::service(&service.name));
+    if service.azure_client_id().is_some() {
+        labels.insert("azure.workload.identity/use".to_owned(), "true".to_owned());
+    }
     match blueprint.spec.edge.mesh.as_ref().map(|mesh| mesh.data_plane) {
         Some(raw::DataPlane::Ambient) => {
             labels.insert("istio.io/dataplane-mode".to_owned(), "ambient".to_owned());
