@@ -3,6 +3,7 @@
 use super::constants::{GOOGLE_METRICS, NOTICE, PAGE_DELIVERY};
 use super::derivation::{Derivation, Term};
 use super::requirement::RecoveryResource::OnCall;
+use super::requirement::Requirement;
 use super::time::Time;
 use crate::blueprint::raw::{Basis, Ingress, Severity};
 use crate::blueprint::units::Duration;
@@ -101,7 +102,7 @@ impl Alarm {
             own.is_some_and(|own| own.enabled == Some(false) || own.severity.is_some_and(|s| s != Severity::Critical));
         let has_recipient = blueprint.spec.monitoring_backend().is_some_and(|backend| match backend {
             MonitoringBackend::CloudMonitoring => recipients(&blueprint.spec.operations).iter().any(Option::is_some),
-            MonitoringBackend::Prometheus => !paging::reaches_nobody(&blueprint.spec.operations),
+            MonitoringBackend::Prometheus => !paging::reaches_nobody(blueprint),
         });
         self.has_signal && !is_quiet && has_recipient
     }
@@ -128,13 +129,21 @@ impl Alarm {
         let fires = Term::new("alert", format!("{} fires", self.name), time, source)
             .with_input(&path!["monitoring", "interval"], interval)
             .with_input(&path!["monitoring", "alerts", self.name, "for"], hold);
-        seen.then(fires).then(PAGE_DELIVERY.to_term(blueprint, item))
+        seen.then(fires).then(PAGE_DELIVERY.to_term(blueprint, item).requiring(assumed_delivery(blueprint)))
     }
 
     /// From the fault until it is delivered, if it is.
     pub(crate) fn time_to_page(self, blueprint: &Blueprint) -> Option<Derivation> {
         self.is_sent(blueprint).then(|| self.delivery_time(blueprint, ""))
     }
+}
+
+/// hagen does not see the routes of an Alertmanager that others configure.
+fn assumed_delivery(blueprint: &Blueprint) -> Option<Requirement> {
+    blueprint.has_existing_alertmanager().then(|| {
+        let assumption = "the existing Alertmanager pages the person on call for every critical alert, at any hour";
+        OnCall.assumed(&path!["monitoring", "alertmanager", "existing"], assumption)
+    })
 }
 
 /// The program that evaluates the alerts, or that would if the blueprint had `monitoring`.
@@ -169,11 +178,10 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
     let pager = paging::pager_contact(operations).map(|(name, _)| name);
     let contact = pager.or_else(|| Some(paging::email_contact(operations)?.0)).or(operations.escalation.first());
     // Mail and chat wake nobody, so only a pager covers all hours.
-    let (noticed, need) = match alarm {
-        Some(alarm) if pager.is_some() && alarm.is_sent(blueprint) => {
-            (alarm.delivery_time(blueprint, item), OnCall.met(&escalation, "an alert pages the person on call"))
-        }
-        _ => {
+    let page = pager.map(|_| OnCall.met(&escalation, "an alert pages the person on call"));
+    let (noticed, need) = match (alarm, assumed_delivery(blueprint).or(page)) {
+        (Some(alarm), Some(page)) if alarm.is_sent(blueprint) => (alarm.delivery_time(blueprint, item), page),
+        (alarm, _) => {
             let assumption = "if a fault triggers no page, whoever notices it can reach the person on call at any hour";
             (notice_step(blueprint, item, alarm).into(), OnCall.assumed(&escalation, assumption))
         }
@@ -185,7 +193,11 @@ pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<A
             Term::from_field("respond", RESPONDS, &at, time, "X-HU-1").requiring([need])
         }
         None => {
-            let fix = "name a contact with `pagerduty` and `respondWithin` in `operations.escalation`";
+            let fix = if blueprint.has_existing_alertmanager() {
+                "name a contact with `respondWithin` in `operations.escalation`"
+            } else {
+                "name a contact with `pagerduty` and `respondWithin` in `operations.escalation`"
+            };
             let need = OnCall.unknown(&escalation, "the blueprint names nobody who is on call", fix);
             Term::new("respond", RESPONDS, Time::default(), "X-HU-1").requiring([need])
         }

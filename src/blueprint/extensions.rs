@@ -37,8 +37,8 @@ pub(crate) struct Extensions {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<super::cluster_nodes::ObservedCluster>,
     external: std::collections::BTreeMap<raw::Name, super::external::ExternalExtensions>,
-    #[cfg(test)]
-    services: std::collections::BTreeMap<raw::Name, tests::ServiceExtensions>,
+    pub(crate) monitoring: super::monitoring::MonitoringExtensions,
+    pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
     postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
     /// The stores that hagen assesses and does not render, by name. A service needs one as `stores.NAME`.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
@@ -55,6 +55,16 @@ pub(crate) struct AssessmentExtensions {
     #[schemars(extend("examples" = [["Kafka events: hagen does not know this kind"]]))]
     #[serde(deserialize_with = "raw::prose::joined")]
     pub(crate) unread: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct ServiceExtensions {
+    pub(crate) metrics: super::monitoring::MetricsExtensions,
+    /// A field that only the unit tests have.
+    #[cfg(test)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sample_delay: Option<super::units::Duration>,
 }
 
 impl Extensions {
@@ -210,18 +220,8 @@ impl FieldSegment {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::blueprint::load::{self, Input, Loaded};
     use crate::blueprint::resolved;
-    use crate::blueprint::units::Duration;
-
-    #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-    #[serde(rename_all = "camelCase", default)]
-    pub(super) struct ServiceExtensions {
-        /// A field that only the unit tests have.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        sample_delay: Option<Duration>,
-    }
 
     fn load_with(field: &str, environment: Option<&str>) -> Loaded {
         let digest = "4f".repeat(32);

@@ -26,6 +26,7 @@ pub(crate) mod identity;
 pub(crate) mod images;
 pub mod load;
 pub(crate) mod modules;
+pub(crate) mod monitoring;
 pub mod names;
 pub(crate) mod node_selection;
 pub mod parameters;

@@ -29,6 +29,7 @@ mod machines;
 mod managed;
 mod managed_class;
 mod managed_ignored;
+mod monitoring;
 pub(crate) mod operator;
 mod own_steps;
 mod pools;
@@ -93,6 +94,13 @@ impl Resolver<'_> {
             let problem = Diagnostic::error("BP008", Place::Key(at.key(field)), format!("`{field}` is missing"));
             self.problems.push(problem.rests_on(decides).because(why).fix(format!("add `{field}: {example}`")));
         }
+    }
+
+    /// Refuses a field that the field `decides` leaves without effect.
+    fn reject_ignored(&mut self, at: Path, decides: Path, why: &str) {
+        let title = format!("`{at}` has no effect here");
+        let fix = format!("leave it out, or change `{decides}`");
+        self.problems.push(Diagnostic::error("BP660", Place::Key(at), title).rests_on(decides).because(why).fix(fix));
     }
 
     fn record_derived(&mut self, path: &Path, value: impl ToString, because: impl Into<String>) {
@@ -188,6 +196,7 @@ pub(crate) fn resolve_extended(
     resolver.derive_pool_sizes(&mut postgres, (&services, &jobs));
     resolver.check_connection_budget(&postgres, (&services, &jobs));
     resolver.check_edge(&services);
+    resolver.check_existing_alertmanager();
     resolver.check_reachability(&services);
     resolver.check_external_urls();
     resolver.check_store_needs(services.iter().chain(&jobs));

@@ -50,6 +50,8 @@ pub struct Service {
     pub toleration: Duration,
     /// The host name of its route, when it is public.
     pub host: Option<String>,
+    /// False with `metrics.enabled: false`.
+    pub(crate) is_scraped: bool,
     /// The secondary regions in which its strategy keeps it at zero.
     pub(crate) cold_regions: Vec<String>,
 }
@@ -159,7 +161,10 @@ impl Service {
     pub(crate) fn scraped_port(&self) -> Option<u16> {
         let (spec, metrics) = (&self.spec, &self.spec.metrics);
         let is_known = spec.adopted.is_none() || metrics.requests.is_some() || metrics.durations.is_some();
-        metrics.port.or((spec.port != 0 && spec.protocol.is_http() && is_known).then_some(spec.port))
+        metrics
+            .port
+            .or((spec.port != 0 && spec.protocol.is_http() && is_known).then_some(spec.port))
+            .filter(|_| self.is_scraped)
     }
 
     /// The name and the port of its Service.

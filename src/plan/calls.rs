@@ -41,7 +41,7 @@ pub(crate) fn counted_by_mesh(blueprint: &Blueprint, service: &Service) -> bool 
         && (service.targets.availability.is_some() || service.spec.latency.is_some())
         && service.spec.metrics.requests.is_none()
         && edge.mesh.is_some()
-        && edge.counts(service.spec.exposure, called()).is_ok()
+        && service.mesh_count_obstacle(edge, called()).is_none()
 }
 
 /// Whether a need for PostgreSQL goes through the pool: as written, else through it where there is one.

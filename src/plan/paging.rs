@@ -18,10 +18,15 @@ pub(crate) fn email_contact(operations: &Operations) -> Option<(&Name, &str)> {
     escalation_contacts(operations).find_map(|(name, contact)| Some((name, contact.email.as_ref()?.as_str())))
 }
 
+/// Whether there is a mailbox or a chat channel, where warnings go.
+pub(crate) fn has_mail_or_chat(operations: &Operations) -> bool {
+    email_contact(operations).is_some() || operations.slack.is_some() && operations.channels.incidents.is_some()
+}
+
 /// Whether a critical alert has no pager, mailbox or chat channel to go to.
-pub(crate) fn reaches_nobody(operations: &Operations) -> bool {
-    let chat = operations.slack.is_some() && operations.channels.incidents.is_some();
-    pager_contact(operations).is_none() && email_contact(operations).is_none() && !chat
+pub(crate) fn reaches_nobody(blueprint: &Blueprint) -> bool {
+    let operations = &blueprint.spec.operations;
+    pager_contact(operations).is_none() && !has_mail_or_chat(operations) && !blueprint.has_existing_alertmanager()
 }
 
 /// The region that the host names of all Alertmanagers contain. No alert reports its loss.

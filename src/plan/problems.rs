@@ -134,7 +134,7 @@ fn check_recipients(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Diagn
             );
         }
     }
-    if paging::reaches_nobody(&blueprint.spec.operations) {
+    if paging::reaches_nobody(blueprint) {
         let written = !blueprint.spec.operations.escalation.is_empty();
         let at = Place::Key(if written { path!["operations", "escalation"] } else { path!["monitoring"] });
         problems.push(

@@ -155,7 +155,7 @@ impl Resolver<'_> {
             {
                 continue;
             }
-            let Err(why) = edge.counts(service.spec.exposure, called.contains(service.name.as_str())) else { continue };
+            let Some(why) = service.mesh_count_obstacle(edge, called.contains(service.name.as_str())) else { continue };
             self.problems.push(
                 Diagnostic::warning(
                     "BP133",
@@ -164,7 +164,11 @@ impl Resolver<'_> {
                 )
                 .also(
                     Place::Value(path!["edge", "mesh", "dataPlane"]),
-                    "without sidecars, only waypoints and an Istio Gateway count requests",
+                    if edge.is_ambient() {
+                        "without sidecars, only waypoints and an Istio Gateway count requests"
+                    } else {
+                        "the sidecars count requests"
+                    },
                 )
                 .because(why)
                 .fix("write `metrics: {requests: COUNTER}` with a request counter that the service exports"),

@@ -111,6 +111,7 @@ impl Resolver<'_> {
             grace,
             toleration,
             host,
+            is_scraped: self.resolve_scraping(name, spec),
             cold_regions: Vec::new(),
         }
     }

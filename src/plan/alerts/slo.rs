@@ -247,7 +247,7 @@ fn uncounted_reason(context: &AlertContext<'_>, service: &Service) -> Option<&'s
     let edge = &context.blueprint.spec.edge;
     edge.mesh.as_ref()?;
     let called = !calls::find_callers(context.blueprint, &ItemRef::Service(&service.name).to_string()).is_empty();
-    edge.counts(service.spec.exposure, called).err()
+    service.mesh_count_obstacle(edge, called)
 }
 
 fn recording_rules(

@@ -210,17 +210,19 @@ fn render_global(blueprint: &Blueprint, monitoring: &Monitoring, topic: &Topic, 
         render_topic(&common, topic, topic.rule_groups(&common), jobs);
     }
     let origins = vec![path!["operations"], path!["monitoring"]];
-    let config = alertmanager::build_config(blueprint, monitoring);
-    jobs.push(
-        File {
-            path: "global/alerts/alertmanager.yaml".to_owned(),
-            kind: ArtifactKind::Alertmanager,
-            region: None,
-            template: "alerts/alertmanager.yaml.tera",
-            origins: origins.clone(),
-        },
-        &config,
-    );
+    if !blueprint.has_existing_alertmanager() {
+        let config = alertmanager::build_config(blueprint, monitoring);
+        jobs.push(
+            File {
+                path: "global/alerts/alertmanager.yaml".to_owned(),
+                kind: ArtifactKind::Alertmanager,
+                region: None,
+                template: "alerts/alertmanager.yaml.tera",
+                origins: origins.clone(),
+            },
+            &config,
+        );
+    }
     if monitoring.exporters.blackbox.is_some() {
         jobs.push(
             File {

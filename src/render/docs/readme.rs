@@ -46,6 +46,7 @@ struct RootReadme<'a> {
     alerts: bool,
     dashboards: bool,
     alerts_in_kubernetes: bool,
+    existing_alertmanager: bool,
     directories: Vec<DirectoryRow>,
     /// The directories of Terraform's root modules, the global one last.
     terraform: Vec<&'a str>,
@@ -112,6 +113,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
             .spec
             .prometheus()
             .is_some_and(|m| m.prometheus.flavour == raw::Flavour::Operator),
+        existing_alertmanager: blueprint.has_existing_alertmanager(),
         directories: directory_rows(jobs),
         terraform: root_modules(plan, jobs),
         regions,

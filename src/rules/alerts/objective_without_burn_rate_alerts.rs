@@ -72,7 +72,11 @@ fn find_objectives_without_alerts(blueprint: &Blueprint, findings: &mut Vec<Diag
                 "the burn rate needs errors divided by requests, but neither the service nor a mesh provides a \
                  counter (F-PR-06)",
             )
-            .fix("write `metrics: {requests: COUNTER, code: LABEL}` as the service exposes them"),
+            .fix(if service.is_scraped {
+                "write `metrics: {requests: COUNTER, code: LABEL}` as the service exposes them"
+            } else {
+                "remove its availability objective, or measure it elsewhere and waive this"
+            }),
         );
     }
 }
