@@ -32,6 +32,7 @@ mod rules_that_no_prometheus_loads;
 mod series_that_nobody_records;
 mod standby_cut_off_looks_in_step;
 mod target_that_vanishes_is_not_missed;
+mod warnings_reach_nobody;
 
 use super::Rule;
 
@@ -69,4 +70,5 @@ pub(crate) static RULES: &[&Rule] = &[
     &inhibition_mutes_too_much::RULE,
     &page_is_held_back::RULE,
     &alert_never_fires::RULE,
+    &warnings_reach_nobody::RULE,
 ];
