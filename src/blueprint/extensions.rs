@@ -36,6 +36,7 @@ pub(crate) struct Extensions {
     /// The primary region's cluster, as `hagen import` found it. Only `hagen assess` uses it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cluster: Option<super::cluster_nodes::ObservedCluster>,
+    pub(crate) edge: super::edge::EdgeExtensions,
     external: std::collections::BTreeMap<raw::Name, super::external::ExternalExtensions>,
     pub(crate) monitoring: super::monitoring::MonitoringExtensions,
     pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
@@ -61,6 +62,7 @@ pub(crate) struct AssessmentExtensions {
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct ServiceExtensions {
     pub(crate) metrics: super::monitoring::MetricsExtensions,
+    pub(crate) route: super::edge::RouteExtensions,
     /// A field that only the unit tests have.
     #[cfg(test)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,6 +72,10 @@ pub(crate) struct ServiceExtensions {
 impl Extensions {
     pub(crate) fn external_region(&self, name: &str) -> Option<&str> {
         self.external.get(name)?.region.as_deref()
+    }
+
+    pub(crate) fn route_aliases(&self, service: &str) -> &[raw::DomainName] {
+        self.services.get(service).map_or(&[], |own| &own.route.aliases)
     }
 
     pub(crate) fn destination(&self, name: &str) -> DestinationExtensions {
@@ -87,6 +93,7 @@ impl Extensions {
         for field in &LANGUAGE.added_fields {
             copy_field(&values, blueprint, field);
         }
+        self.edge.merge_into(blueprint);
         self.account_targets.merge_into(blueprint);
         self.independent_liveness.merge_into(blueprint);
     }
@@ -96,12 +103,13 @@ impl Extensions {
 pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), TypeError> {
     let mut released = root.clone();
     let account_targets = AccountTargets::take_from(&mut released)?;
-    let extensions = Extensions::deserialize(&released)?;
+    let mut extensions = Extensions::deserialize(&released)?;
     for field in &LANGUAGE.added_fields {
         remove_field(&mut released, field);
     }
     let independent_liveness = IndependentLiveness::from_tree(root);
-    let spec = raw::Blueprint::deserialize(&released)?;
+    let mut spec = raw::Blueprint::deserialize(&released)?;
+    extensions.edge.fill_released_fields(root, &mut spec.edge);
     Ok((spec, Extensions { account_targets, independent_liveness, ..extensions }))
 }
 

@@ -16,6 +16,7 @@ pub mod cron;
 pub(crate) mod date;
 pub(crate) mod declared_stores;
 pub mod dns;
+pub(crate) mod edge;
 pub(crate) mod engines;
 pub mod explain;
 pub(crate) mod extensions;

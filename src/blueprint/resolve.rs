@@ -16,6 +16,7 @@ mod derive;
 mod directories;
 mod dns;
 mod edge;
+mod existing_edge;
 mod expressible;
 mod external;
 mod external_stores;

@@ -30,6 +30,12 @@ pub(crate) fn certificate_secret(blueprint: &Blueprint) -> String {
     blueprint.spec.edge.tls.secret.as_ref().map_or_else(|| names::edge_tls(&blueprint.name), ToString::to_string)
 }
 
+/// Whether that Secret is in the system's namespace. An ALB finds its certificate in ACM, and a shared Gateway has one.
+pub(crate) fn has_certificate_secret(blueprint: &Blueprint) -> bool {
+    matches!(effective_ingress(blueprint), raw::Ingress::GatewayApi | raw::Ingress::Nginx)
+        && !blueprint.shares_gateway()
+}
+
 /// The ingress that will exist. Without a public service there is none.
 pub(crate) fn effective_ingress(blueprint: &Blueprint) -> raw::Ingress {
     if public_services(blueprint).is_empty() { raw::Ingress::None } else { blueprint.spec.edge.ingress }

@@ -2,15 +2,15 @@
 
 use super::alerts::global::WATCHDOG;
 use super::alerts::time::group_wait;
-use super::calls;
+use super::{calls, edge};
 use crate::blueprint::Blueprint;
-use crate::blueprint::raw::Severity;
+use crate::blueprint::raw::{Severity, TlsVersion};
 use crate::document::Path;
 use crate::path;
 
 /// The prerequisites of every cluster, each with the field that asks for it.
 pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
-    let mut all = Vec::new();
+    let mut all = edge_prerequisites(blueprint);
     for service in calls::kubernetes_workloads(blueprint) {
         if let Some(id) = service.azure_client_id() {
             let text = format!(
@@ -30,6 +30,48 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
             group_wait(Severity::Critical)
         );
         all.push((path!["monitoring", "alertmanager", "existing"], text));
+    }
+    all
+}
+
+fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
+    let public = edge::public_services(blueprint);
+    let mut all = Vec::new();
+    if public.is_empty() {
+        return all;
+    }
+    let settings = &blueprint.spec.edge;
+    let added = &blueprint.extensions.edge;
+    let proxies = settings.namespace.as_ref().map_or("", |namespace| namespace.as_str());
+    let tls = match settings.tls.minimum {
+        TlsVersion::Tls12 => "1.2",
+        TlsVersion::Tls13 => "1.3",
+    };
+    let duties = format!(
+        "Its proxies must run in the namespace {proxies} (edge.namespace), redirect HTTP to HTTPS, and require TLS {tls}"
+    );
+    if let Some(class) = &added.ingress_class {
+        let mut text = format!("The IngressClass {class} with its controller.");
+        if added.is_plain {
+            text = format!("{text} {duties}. A plain Ingress cannot set route.timeout, so set it there too.");
+        }
+        all.push((path!["edge", "ingressClass"], text));
+    }
+    if let Some(namespace) = &added.gateway.namespace {
+        let listener = added.gateway.listener.as_ref().map_or("for HTTPS", |listener| listener.as_str());
+        let mesh = if settings.in_mesh() { " They must be Istio's, and Prometheus must scrape them." } else { "" };
+        let text = format!(
+            "The Gateway {} in the namespace {namespace}. Its listener {listener} must admit routes from {}, with a \
+             certificate for the host names in 20-edge.yaml whose expiry its owner watches. {duties}.{mesh}",
+            settings.gateway.name, blueprint.namespace
+        );
+        all.push((path!["edge", "gateway", "namespace"], text));
+    }
+    for edge::PublicService { service, host, .. } in public {
+        for alias in blueprint.extensions.route_aliases(&service.name) {
+            let text = format!("A CNAME or alias record from {alias} to {host}. The certificate must cover both.");
+            all.push((path!["services", &service.name, "route", "aliases"], text));
+        }
     }
     all
 }

@@ -99,7 +99,7 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let edge = &blueprint.spec.edge;
     let gateway = effective_ingress(blueprint) == Ingress::GatewayApi;
     let waypoint = has_waypoint(blueprint);
-    let of_istio = gateway && edge.gateway.is_istio();
+    let of_istio = gateway && blueprint.owns_istio_gateway();
     let mut all = Vec::new();
     if gateway || waypoint {
         let text = "The Gateway API CRDs, in a version whose standard channel supports Gateway infrastructure and \
@@ -107,7 +107,7 @@ fn mesh_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             .to_owned();
         all.push((path!["edge", if gateway { "ingress" } else { "mesh" }], kubernetes_regions(blueprint), text));
     }
-    if gateway && !of_istio {
+    if gateway && !of_istio && !blueprint.shares_gateway() {
         let text = format!("A controller for the GatewayClass {}.", edge.gateway.class);
         all.push((path!["edge", "gateway", "class"], kubernetes_regions(blueprint), text));
     }
@@ -158,13 +158,11 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let edge = &blueprint.spec.edge;
     let nginx = effective_ingress(blueprint) == Ingress::Nginx;
     let mut all = Vec::new();
-    if nginx {
+    if nginx && !blueprint.extensions.edge.is_plain {
         let text = "The nginx ingress controller.".to_owned();
         all.push((path!["edge", "ingress"], kubernetes_regions(blueprint), text));
     }
-    if let Some(issuer) =
-        edge.tls.issuer.as_ref().filter(|_| nginx || effective_ingress(blueprint) == Ingress::GatewayApi)
-    {
+    if let Some(issuer) = edge.tls.issuer.as_ref().filter(|_| super::edge::has_certificate_secret(blueprint)) {
         let text = format!(
             "cert-manager with the ClusterIssuer {issuer}, which must use DNS-01. HTTP-01 does not work: DNS may send \
              the challenge to any region, and the NetworkPolicies block its solver."
@@ -236,7 +234,7 @@ fn named_endpoints<'a>(blueprint: &'a Blueprint, region: &'a Region) -> impl Ite
 /// The AWS load balancer controller and external-dns.
 fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let alb = effective_ingress(blueprint) == Ingress::Alb;
-    let gateway = effective_ingress(blueprint) == Ingress::GatewayApi && blueprint.spec.edge.gateway.is_istio();
+    let gateway = effective_ingress(blueprint) == Ingress::GatewayApi && blueprint.owns_istio_gateway();
     let endpoints: BTreeMap<String, &Postgres> =
         blueprint.regions.iter().flat_map(|region| named_endpoints(blueprint, region)).collect();
     let of_endpoints = endpoints.values().next().copied().map(endpoints_field);

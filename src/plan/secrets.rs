@@ -90,8 +90,7 @@ pub(crate) fn collect_keys<'a>(
     for key in keys.all.iter_mut().filter(|key| in_urls.contains(&(key.secret.clone(), key.key.clone()))) {
         key.description.push_str("; it stands in a URL, so use only letters, digits and hyphens");
     }
-    // An ALB finds its certificate in ACM.
-    if matches!(edge::effective_ingress(blueprint), raw::Ingress::GatewayApi | raw::Ingress::Nginx) {
+    if edge::has_certificate_secret(blueprint) {
         keys.user = path!["edge"];
         let owner = "the public and per-region host names";
         keys.add_certificate(&edge::certificate_secret(blueprint), &TLS[..2], owner, certificate_maker(blueprint));

@@ -80,11 +80,12 @@ pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
         edge::public_services(blueprint).iter().map(|p| component_id(region, Kind::Service, &p.service.name)).collect();
     let mut after = plan.secrets_of(&path!["edge"]);
     let ports = if ingress == Ingress::None { Vec::new() } else { vec![80, 443] };
-    if ingress == Ingress::GatewayApi && gateway.is_istio() {
+    if ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway() {
         let pods = proxy_component(plan, gateway.name.as_str(), "gateway");
         after = vec![plan.add(Component { ports: ports.clone(), needs: std::mem::take(&mut needs), after, ..pods })];
     }
     let maker = match ingress {
+        Ingress::GatewayApi if blueprint.shares_gateway() => Maker::People,
         Ingress::GatewayApi | Ingress::Alb => Maker::Controller,
         // The load balancer comes with an ingress controller that people install.
         Ingress::Nginx | Ingress::None | Ingress::GoogleGlobal => Maker::People,

@@ -64,8 +64,14 @@ fn will_serve(script: &ProcedureBuilder<'_>) -> bool {
 fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let known = script.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
     let gateway = format!("gateways.gateway.networking.k8s.io/{}", script.blueprint.spec.edge.gateway.name);
+    let mut owner = site.clone();
+    if let Some(namespace) = &script.blueprint.extensions.edge.gateway.namespace {
+        owner.namespace = namespace.to_string();
+    }
     let address = match effective_ingress(script.blueprint) {
-        Ingress::GatewayApi => Some(site.kubectl(&["get", &gateway, "--output=jsonpath={.status.addresses[0].value}"])),
+        Ingress::GatewayApi => {
+            Some(owner.kubectl(&["get", &gateway, "--output=jsonpath={.status.addresses[0].value}"]))
+        }
         Ingress::Alb | Ingress::Nginx => Some(site.kubectl(&[
             "get",
             "ingresses",

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::artifact::{ArtifactKind, Family};
 use super::engine::{Engine, TemplateError};
+use super::patch::{ObjectPatch, apply_patches};
 use super::{Artifact, Selection};
 use crate::blueprint::{Blueprint, Region};
 use crate::document::Path;
@@ -63,6 +64,7 @@ struct PendingFile {
     job: Job,
     context: SerializedContext,
     parts: Vec<EmbeddedFile>,
+    patches: Vec<ObjectPatch>,
 }
 
 /// A file inside another one: rendered first, with the escaping of its own syntax, and seen as `parts[NAME]`.
@@ -107,7 +109,14 @@ impl<'e> Jobs<'e> {
         match self.fragment_error.take() {
             _ if !is_picked => self.jobs.push(job),
             Some(error) => self.jobs.push(Job { text: Some(Err(error)), ..job }),
-            None => self.pending = Some(PendingFile { job, context: serialize_context(context), parts: Vec::new() }),
+            None => {
+                self.pending = Some(PendingFile {
+                    job,
+                    context: serialize_context(context),
+                    parts: Vec::new(),
+                    patches: Vec::new(),
+                })
+            }
         }
     }
 
@@ -125,6 +134,13 @@ impl<'e> Jobs<'e> {
     pub fn part(&mut self, name: impl Into<String>, template: &'static str, context: &impl Serialize) {
         if let Some(pending) = &mut self.pending {
             pending.parts.push(EmbeddedFile { name: name.into(), template, context: serialize_context(context) });
+        }
+    }
+
+    /// Lays fields over objects of the file that was pushed last, and of its parts.
+    pub(super) fn patch(&mut self, kind: &'static str, name: Option<&str>, fields: serde_json::Value) {
+        if let Some(pending) = &mut self.pending {
+            pending.patches.push(ObjectPatch { kind, name: name.map(str::to_owned), fields });
         }
     }
 
@@ -176,8 +192,8 @@ impl<'e> Jobs<'e> {
     }
 
     fn render_pending(&mut self) {
-        if let Some(PendingFile { mut job, context, parts }) = self.pending.take() {
-            job.text = Some(render_with_parts(self.renderer.engine, job.template, context, parts));
+        if let Some(PendingFile { mut job, context, parts, patches }) = self.pending.take() {
+            job.text = Some(render_with_parts(self.renderer.engine, job.template, context, parts, &patches));
             self.jobs.push(job);
         }
     }
@@ -192,6 +208,7 @@ fn render_with_parts(
     template: &str,
     context: SerializedContext,
     parts: Vec<EmbeddedFile>,
+    patches: &[ObjectPatch],
 ) -> Result<String, TemplateError> {
     let failed = |template: &str| {
         let template = template.to_owned();
@@ -202,11 +219,11 @@ fn render_with_parts(
         let mut texts = BTreeMap::new();
         for part in parts {
             let part_context = part.context.map_err(failed(part.template))?;
-            texts.insert(part.name, engine.render_context(part.template, &part_context)?);
+            texts.insert(part.name, apply_patches(engine.render_context(part.template, &part_context)?, patches));
         }
         context.insert("parts", &texts);
     }
-    let mut text = engine.render_context(template, &context)?;
+    let mut text = apply_patches(engine.render_context(template, &context)?, patches);
     if !text.ends_with('\n') {
         text.push('\n');
     }

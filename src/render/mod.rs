@@ -25,6 +25,7 @@ mod jobs;
 mod kubernetes;
 mod machines;
 mod manifest;
+mod patch;
 mod patroni;
 pub(crate) mod recovery;
 mod redis;

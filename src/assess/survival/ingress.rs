@@ -12,6 +12,7 @@ pub(crate) fn manual_certificate_location(blueprint: &Blueprint) -> Option<&'sta
     match edge.ingress {
         // The certificate of an ALB is in ACM, whatever the issuer.
         Ingress::Alb => Some("in ACM"),
+        Ingress::GatewayApi if blueprint.shares_gateway() => Some("at its shared Gateway"),
         Ingress::GatewayApi | Ingress::Nginx if edge.tls.issuer.is_none() => Some("in a Secret of its cluster"),
         Ingress::GatewayApi | Ingress::Nginx | Ingress::None | Ingress::GoogleGlobal => None,
     }

@@ -109,7 +109,7 @@ pub struct Gateway {
     /// The GatewayClass.
     #[serde(default = "default_class")]
     pub class: ObjectName,
-    /// The Gateway's name; hagen renders it into the namespace of the system.
+    /// The Gateway's name. Without `namespace`, hagen renders it into the namespace of the system.
     #[serde(default = "default_name")]
     pub name: Name,
 }

@@ -17,6 +17,8 @@ impl Resolver<'_> {
         if self.spec.edge.ingress != raw::Ingress::None {
             self.check_ingress_health(&kubernetes);
         }
+        self.check_existing_edge();
+        services.iter().for_each(|service| self.check_aliases(service));
         self.check_ambient_retries(&kubernetes);
         self.check_mesh_metrics(&kubernetes);
     }
@@ -43,7 +45,7 @@ impl Resolver<'_> {
 
     /// On AWS the Service of an Istio Gateway gets a network load balancer, never an application one.
     fn check_gateway_balancer(&mut self) {
-        if !self.spec.edge.gateway.is_istio() {
+        if !self.spec.edge.gateway.is_istio() || self.extensions.edge.shares_gateway() {
             return;
         }
         for region in &self.regions {

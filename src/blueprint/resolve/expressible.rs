@@ -122,33 +122,37 @@ impl Resolver<'_> {
         for service in services.iter().filter(|service| service.on_kubernetes() && service.is_public()) {
             let (Some(route), Some(host)) = (&service.spec.route, service.host.as_deref()) else { continue };
             let at = path!["services", &service.name, "route"];
-            if host.contains('_') {
-                self.problems.push(
-                    Diagnostic::error(
-                        "BP122",
-                        Place::Value(at.key("host")),
-                        format!("`{host}` is not a valid public host name"),
-                    )
-                    .because("certificates and routes do not allow `_` in host names")
-                    .fix("use only letters, digits and `-`"),
-                );
+            let aliases = self.extensions.route_aliases(&service.name).iter().enumerate();
+            let aliases = aliases.map(|(index, alias)| (alias.as_str(), at.key("aliases").index(index)));
+            for (host, field) in std::iter::once((host, at.key("host"))).chain(aliases) {
+                if host.contains('_') {
+                    self.problems.push(
+                        Diagnostic::error(
+                            "BP122",
+                            Place::Value(field),
+                            format!("`{host}` is not a valid public host name"),
+                        )
+                        .because("certificates and routes do not allow `_` in host names")
+                        .fix("use only letters, digits and `-`"),
+                    );
+                }
+                let path = route.path.as_str();
+                // For a prefix `/v1` and `/v1/` are the same.
+                let prefix = path.strip_suffix('/').filter(|short| !short.is_empty()).unwrap_or(path);
+                if let Some(other) = seen.insert((host, prefix), &service.name).filter(|other| *other != service.name) {
+                    self.problems.push(
+                        Diagnostic::error(
+                            "BP123",
+                            Place::Key(at.clone()),
+                            format!("two services claim {host}{path}: `{other}` and `{}`", service.name),
+                        )
+                        .also(Place::Key(path!["services", other, "route"]), "the other one")
+                        .because("it is undefined which service would get the requests")
+                        .fix("give one of them another `path` or `host`"),
+                    );
+                }
+                hosts.entry(host).or_insert_with(|| at.clone());
             }
-            let path = route.path.as_str();
-            // For a prefix `/v1` and `/v1/` are the same.
-            let prefix = path.strip_suffix('/').filter(|short| !short.is_empty()).unwrap_or(path);
-            if let Some(other) = seen.insert((host, prefix), &service.name) {
-                self.problems.push(
-                    Diagnostic::error(
-                        "BP123",
-                        Place::Key(at.clone()),
-                        format!("two services claim {host}{path}: `{other}` and `{}`", service.name),
-                    )
-                    .also(Place::Key(path!["services", other, "route"]), "the other one")
-                    .because("it is undefined which service would get the requests")
-                    .fix("give one of them another `path` or `host`"),
-                );
-            }
-            hosts.entry(host).or_insert(at);
         }
         self.check_certificate_names(&hosts);
     }
@@ -156,7 +160,10 @@ impl Resolver<'_> {
     /// All public hosts are in one certificate, each with the region's own name for it where DNS has one.
     fn check_certificate_names(&mut self, hosts: &BTreeMap<&str, Path>) {
         let edge = &self.spec.edge;
-        if edge.tls.issuer.is_none() || !matches!(edge.ingress, raw::Ingress::GatewayApi | raw::Ingress::Nginx) {
+        if edge.tls.issuer.is_none()
+            || self.extensions.edge.shares_gateway()
+            || !matches!(edge.ingress, raw::Ingress::GatewayApi | raw::Ingress::Nginx)
+        {
             return;
         }
         let records = dns::records(self.spec, &self.regions);

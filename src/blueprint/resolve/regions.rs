@@ -167,7 +167,7 @@ impl Resolver<'_> {
                 .fix("name the SecretStore or ClusterSecretStore in `platform.secrets.store`"),
             );
         }
-        if spec.edge.ingress == raw::Ingress::Nginx {
+        if spec.edge.ingress == raw::Ingress::Nginx && !self.extensions.edge.is_plain {
             self.problems.push(
                 Diagnostic::warning(
                     "BP026",

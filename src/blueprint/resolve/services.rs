@@ -189,11 +189,12 @@ impl Resolver<'_> {
             (Some(route), raw::Exposure::Public) => route,
         };
         let edge = &self.spec.edge;
-        let by_istio = edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_istio();
+        let added = &self.extensions.edge;
+        let by_istio = edge.ingress == raw::Ingress::GatewayApi && edge.gateway.is_istio() && !added.shares_gateway();
         for (field, set) in
             [("rateLimit", route.rate_limit.is_some() && !by_istio), ("connections", route.connections.is_some())]
         {
-            if set && self.spec.edge.ingress != raw::Ingress::Nginx {
+            if set && (edge.ingress != raw::Ingress::Nginx || added.is_plain) {
                 self.problems.push(
                     Diagnostic::error(
                         "BP038",
@@ -202,7 +203,8 @@ impl Resolver<'_> {
                     )
                     .also(Place::Value(path!["edge", "ingress"]), "the selected ingress")
                     .because(
-                        "the limit would not be enforced: nginx has both limits, and Istio's Gateway has `rateLimit`",
+                        "the limit would not be enforced: nginx has both limits, and an Istio Gateway that hagen \
+                         renders has `rateLimit`",
                     )
                     .fix("enforce the limit in the service or in front of it (WAF), or use `edge.ingress: nginx`"),
                 );

@@ -47,7 +47,7 @@ pub(super) fn needs_readiness_gate(blueprint: &Blueprint, region: &Region) -> bo
         raw::Ingress::Alb => true,
         raw::Ingress::GatewayApi => {
             region.spec.provider == raw::Provider::Aws
-                && edge.gateway.is_istio()
+                && blueprint.owns_istio_gateway()
                 && !public_services(blueprint).is_empty()
         }
         raw::Ingress::Nginx | raw::Ingress::None | raw::Ingress::GoogleGlobal => false,
@@ -103,7 +103,22 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut origins = vec![path!["edge"]];
     origins.extend(public.iter().map(|p| path!["services", &p.service.name, "route"]));
     let file = |template| ("20-edge".to_owned(), template);
+    let added = &blueprint.extensions.edge;
     match blueprint.spec.edge.ingress {
+        raw::Ingress::GatewayApi if added.shares_gateway() => {
+            let context = SharedGatewayContext {
+                edge: edge_context(blueprint, region, &public),
+                gateway: &blueprint.spec.edge.gateway.name,
+                gateway_namespace: added.gateway.namespace.as_ref(),
+                listener: added.gateway.listener.as_ref(),
+            };
+            push_manifest(jobs, region, file("kubernetes/routes.yaml.tera"), &context, origins);
+        }
+        raw::Ingress::Nginx if added.is_plain => {
+            let edge = edge_context(blueprint, region, &public);
+            let context = IngressContext { namespace: edge.namespace.clone(), labels: edge.labels.clone(), edge };
+            push_manifest(jobs, region, file("kubernetes/ingress.yaml.tera"), &context, origins);
+        }
         raw::Ingress::GatewayApi => {
             let context = gateway_context(blueprint, region, &public);
             push_manifest(jobs, region, file("kubernetes/gateway.yaml.tera"), &context, origins);
@@ -118,6 +133,17 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         }
         raw::Ingress::None | raw::Ingress::GoogleGlobal => {}
     }
+    if let Some(class) = &added.ingress_class {
+        jobs.patch("Ingress", None, serde_json::json!({"spec": {"ingressClassName": class}}));
+    }
+}
+
+#[derive(Serialize)]
+struct SharedGatewayContext<'a> {
+    edge: EdgeContext,
+    gateway: &'a raw::Name,
+    gateway_namespace: Option<&'a raw::Name>,
+    listener: Option<&'a raw::ObjectName>,
 }
 
 /// Template context shared by all ingress kinds.
@@ -144,11 +170,13 @@ struct RouteHost {
 }
 
 /// The hosts of a route in a region: the public one, and the region's own, which DNS leads to and health checks ask
-/// (F-DN-14).
-fn route_hosts(blueprint: &Blueprint, region: &Region, host: &str) -> Vec<RouteHost> {
+/// (F-DN-14). The aliases follow.
+fn route_hosts(blueprint: &Blueprint, region: &Region, public: &PublicService<'_>) -> Vec<RouteHost> {
+    let host = public.host;
+    let aliases = blueprint.extensions.route_aliases(&public.service.name).iter().map(ToString::to_string);
     let records = dns::records(&blueprint.spec, &blueprint.regions);
     let own = records.iter().any(|record| record.host == host).then(|| names::regional_host(host, &region.name));
-    let hosts = std::iter::once(host.to_owned()).chain(own);
+    let hosts = std::iter::once(host.to_owned()).chain(own).chain(aliases);
     hosts.map(|host| RouteHost { listener: listener_name(&host), host }).collect()
 }
 
@@ -170,7 +198,7 @@ fn edge_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<
     let route = |p: &PublicService<'_>| EdgeRoute {
         name: p.service.name.clone(),
         labels: common::object_labels(blueprint, region, ObjectIdentity::service(&p.service.name)),
-        hosts: route_hosts(blueprint, region, p.host),
+        hosts: route_hosts(blueprint, region, p),
         path: p.route.path.to_string(),
         port: p.service.service_address().1,
         timeout: p.route.timeout.go(),
@@ -182,7 +210,7 @@ fn edge_context(blueprint: &Blueprint, region: &Region, public: &[PublicService<
         name: blueprint.name.clone(),
         secret: certificate_secret(blueprint),
         issuer: settings.tls.issuer.as_ref().map(ToString::to_string),
-        hosts: public.iter().flat_map(|p| route_hosts(blueprint, region, p.host)).map(|served| served.host).collect(),
+        hosts: public.iter().flat_map(|p| route_hosts(blueprint, region, p)).map(|served| served.host).collect(),
         tls: match settings.tls.minimum {
             raw::TlsVersion::Tls12 => "TLS 1.2",
             raw::TlsVersion::Tls13 => "TLS 1.3",

@@ -65,6 +65,8 @@ fn find_manual_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
             ))
             .fix(if edge.ingress == Ingress::Alb {
                 "request it in ACM in every region, and check it in each drill"
+            } else if blueprint.shares_gateway() {
+                "have the Gateway's owner install it in every cluster, and check it in each drill"
             } else {
                 "write `edge.tls.issuer`, or put the Secret into every cluster and check it in each drill"
             }),

@@ -78,7 +78,9 @@ fn has_expiry_alert(blueprint: &Blueprint) -> bool {
     let Some(monitoring) = blueprint.spec.prometheus() else { return false };
     let on = |alert: &str| monitoring.alerts.get(alert).is_none_or(|written| written.enabled != Some(false));
     let edge = &blueprint.spec.edge;
-    let kept = edge.tls.issuer.is_some() && matches!(edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
+    let kept = edge.tls.issuer.is_some()
+        && !blueprint.shares_gateway()
+        && matches!(edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
     (monitoring.exporters.blackbox.is_some() && on("CertificateExpiresSoon"))
         || (kept && on("KeptCertificateExpiresSoon"))
 }

@@ -65,7 +65,7 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
             "an ALB's idle timeout is at most 4000s, and hagen needs 5s more than the route's timeout (F-LB-05, \
              R-LB-07)",
         ),
-        Ingress::GatewayApi if edge.gateway.is_istio() && on_aws => (
+        Ingress::GatewayApi if blueprint.owns_istio_gateway() && on_aws => (
             NLB,
             path!["edge", "gateway", "class"],
             "the Gateway's network load balancer drops a connection that is idle for 350s (R-LB-07)",

@@ -60,9 +60,9 @@ fn check_parent_refs(world: &RegionObjects<'_, '_>, route: Object<'_>, found: &m
         let kind = text_at(parent, &["kind"]).unwrap_or("Gateway");
         let name = text_at(parent, &["name"]).unwrap_or_default();
         let namespace = text_at(parent, &["namespace"]).unwrap_or(route.namespace());
-        // A Gateway in another namespace may belong to somebody else.
+        // A Gateway that is named with its namespace may belong to somebody else.
         let Some(gateway) = world.get(kind, namespace, name) else {
-            if namespace == route.namespace() {
+            if parent.get("namespace").is_none() {
                 found.push(object_fault(route, parent, format!("there is no {kind} `{name}` to attach to")));
             }
             continue;

@@ -1,0 +1,63 @@
+//! Checks an ingress class, a shared Gateway and the aliases of routes.
+
+use super::Resolver;
+use crate::blueprint::raw::Ingress;
+use crate::blueprint::{Service, dns};
+use crate::diagnostics::{Diagnostic, Place};
+use crate::path;
+
+/// An HTTPRoute takes 16 host names, and the host and its regional name are two of them.
+const MAX_GATEWAY_ALIASES: usize = 14;
+
+impl Resolver<'_> {
+    pub(super) fn check_existing_edge(&mut self) {
+        let edge = &self.spec.edge;
+        let added = &self.extensions.edge;
+        let class = path!["edge", "ingressClass"];
+        let shared = path!["edge", "gateway", "namespace"];
+        if added.is_plain && edge.namespace.is_none() {
+            let why = "the NetworkPolicies must admit the pods of the ingress controller";
+            self.report_missing(&path!["edge"], "namespace", "kube-system", why, path!["edge", "ingress"]);
+        }
+        if added.ingress_class.is_some() && !matches!(edge.ingress, Ingress::Nginx | Ingress::Alb) {
+            self.reject_ignored(class.clone(), path!["edge", "ingress"], "hagen renders no Ingress");
+        }
+        if !added.shares_gateway() {
+            if added.gateway.listener.is_some() {
+                let why = "`listener` names a listener of a Gateway that exists";
+                self.report_missing(&path!["edge", "gateway"], "namespace", "gateways", why, shared);
+            }
+        } else if edge.ingress != Ingress::GatewayApi {
+            let decides = if added.is_plain { class } else { path!["edge", "ingress"] };
+            self.reject_ignored(shared, decides, "hagen renders no route for a Gateway");
+        } else if edge.tls.secret.is_some() {
+            self.reject_ignored(path!["edge", "tls", "secret"], shared, "the Gateway has its own certificate");
+        }
+    }
+
+    pub(super) fn check_aliases(&mut self, service: &Service) {
+        let aliases = self.extensions.route_aliases(&service.name);
+        if aliases.is_empty() {
+            return;
+        }
+        let at = path!["services", &service.name, "route", "aliases"];
+        if !service.on_kubernetes() {
+            let decides = path!["services", &service.name, "platform"];
+            return self.reject_ignored(at, decides, "only routes on Kubernetes have aliases");
+        }
+        let records = dns::records(self.spec, &self.regions);
+        for (index, alias) in aliases.iter().enumerate() {
+            let (fault, fix) = if service.host.as_deref() == Some(alias.as_str()) || aliases[..index].contains(alias) {
+                ("is a name of this route already", "remove it")
+            } else if records.iter().any(|record| record.host == alias.as_str()) {
+                ("has its own entry in `dns.records`", "remove that record, and make the alias a CNAME of the host")
+            } else if index == MAX_GATEWAY_ALIASES && self.spec.edge.ingress == Ingress::GatewayApi {
+                ("is one name too many for an HTTPRoute", "keep 14 aliases, and redirect the others")
+            } else {
+                continue;
+            };
+            let title = format!("`{alias}` {fault}");
+            self.problems.push(Diagnostic::error("BP661", Place::Value(at.index(index)), title).fix(fix));
+        }
+    }
+}
