@@ -110,6 +110,7 @@ pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), T
     let independent_liveness = IndependentLiveness::from_tree(root);
     let mut spec = raw::Blueprint::deserialize(&released)?;
     extensions.edge.fill_released_fields(root, &mut spec.edge);
+    extensions.fill_site_zones(&mut spec);
     Ok((spec, Extensions { account_targets, independent_liveness, ..extensions }))
 }
 

@@ -23,6 +23,10 @@ pub(crate) struct RegionExtensions {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("examples" = [{"registry.example.com": "eu.registry.example.com"}]))]
     pub(crate) registries: BTreeMap<RegistryPrefix, RegistryPrefix>,
+    /// Whether the nodes have the label `topology.kubernetes.io/zone`. With `false`, the region is one site: no pod
+    /// asks for a zone, and `zones` defaults to the region's name. Default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) zone_labels: Option<bool>,
 }
 
 impl RegionExtensions {

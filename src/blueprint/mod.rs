@@ -64,6 +64,7 @@ pub(crate) mod offer;
 mod runtime;
 pub mod service;
 mod store_defaults;
+mod zone_labels;
 
 use std::collections::BTreeMap;
 

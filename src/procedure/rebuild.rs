@@ -275,7 +275,8 @@ fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, sou
         format!("Wait until all members of {} are up to date", here.title()),
     )
     .at_site(site)
-    .after([here.has_caught_up(source).overrulable(), spread.check_once().overrulable()])
+    .after([here.has_caught_up(source).overrulable()])
+    .after((zones > 0).then(|| spread.check_once().overrulable()))
     .with_estimate(times::copy_time(cluster).then(times::pod_start_time(1)));
     let step = match here.as_cnpg() {
         // The operator copies one member after the other.

@@ -51,7 +51,7 @@ impl<'a> ProcedureBuilder<'a> {
                 context: spec.kube_context.clone().unwrap_or_else(|| name.clone()),
                 namespace: blueprint.namespace.clone(),
                 system: blueprint.name.clone(),
-                zones: spec.zones.clone(),
+                zones: if blueprint.has_zone_labels(here.region) { spec.zones.clone() } else { Vec::new() },
                 cluster_id: spec.cluster_id.clone(),
             }
         };
@@ -64,6 +64,9 @@ impl<'a> ProcedureBuilder<'a> {
         let mut script = Self { plan, blueprint, intent, inputs, phase: Phase::Failover, steps: Vec::new(), regions };
         if let (Some(new), Some(model)) = (&intent.new, script.new_region()) {
             let mut new_site = RecoverySite { region: new.name.clone(), ..site(model, SiteRole::New) };
+            if inputs.joining.is_some_and(|joining| !joining.blueprint.has_zone_labels(model.region)) {
+                new_site.zones.clear();
+            }
             if inputs.joining.is_none() {
                 let written =
                     blueprint.spec.reserve_regions.get(&new.name).and_then(|reserve| reserve.kube_context.clone());

@@ -28,11 +28,13 @@ pub(crate) struct RecoverySite {
     pub context: String,
     pub namespace: String,
     pub system: String,
+    /// Empty if the nodes have no zone labels.
     pub zones: Vec<String>,
     pub cluster_id: Option<String>,
 }
 
 /// The zone of a node, in a JSONPath template.
+const READY: &str = r#"Ready={.status.conditions[?(@.type=="Ready")].status}"#;
 const ZONE: &str = r"{.metadata.labels.topology\.kubernetes\.io/zone}";
 
 /// The flag that prints one line for each item.
@@ -66,7 +68,12 @@ impl RecoverySite {
     }
 
     pub(super) fn has_nodes(&self) -> StepCheck {
-        let ready = jsonpath_per_item(&format!("{ZONE} Ready={{.status.conditions[?(@.type==\"Ready\")].status}}"));
+        if self.zones.is_empty() {
+            let ready = jsonpath_per_item(READY);
+            let wanted = Expect::Lists(vec!["Ready=True".to_owned()]);
+            return self.kubectl(&["get", "nodes", &ready]).into_check(wanted, "a node is Ready").check_once();
+        }
+        let ready = jsonpath_per_item(&format!("{ZONE} {READY}"));
         let wanted = self.zones.iter().map(|zone| format!("{zone} Ready=True")).collect();
         self.kubectl(&["get", "nodes", &ready])
             .into_check(Expect::Lists(wanted), "every zone has a Ready node")

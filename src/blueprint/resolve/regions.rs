@@ -41,6 +41,21 @@ impl Resolver<'_> {
         self.regions = regions;
         self.check_region_names();
         self.check_traffic();
+        self.check_unlabelled_sites();
+    }
+
+    fn check_unlabelled_sites(&mut self) {
+        for (name, region) in self.spec.regions.iter().chain(&self.spec.reserve_regions) {
+            if region.zones.len() > 1 && !self.extensions.has_zone_labels(name) {
+                let place = Place::Value(path!["regions", name, "zoneLabels"]);
+                self.problems.push(
+                    Diagnostic::error("BP662", place, "a region without zone labels cannot have several zones")
+                        .also(Place::Key(path!["regions", name, "zones"]), "the zones")
+                        .because("the scheduler could not keep the pods in different zones")
+                        .fix("leave `zones` out; or label the nodes, and leave `zoneLabels` out"),
+                );
+            }
+        }
     }
 
     /// A share is a weight in DNS, and the primary region takes the rest.
@@ -77,8 +92,10 @@ impl Resolver<'_> {
             .chain(stores.map(|(name, _)| path!["redis", name]));
         let Some(item) = placed.next() else { return };
         for (name, _) in spec.regions.iter().filter(|(_, region)| region.zones.is_empty()) {
-            let (example, why) =
-                (format!("[{name}a, {name}b, {name}c]"), format!("hagen spreads `{item}` over the zones"));
+            let (example, why) = (
+                format!("[{name}a, {name}b, {name}c]"),
+                format!("hagen spreads `{item}` over the zones, unless the region has `zoneLabels: false`"),
+            );
             self.report_missing(&path!["regions", name], "zones", &example, &why, item.key("platform"));
         }
     }

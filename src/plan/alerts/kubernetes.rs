@@ -25,8 +25,11 @@ pub(crate) fn kubernetes_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
     let origin = path!["regions", &context.region.name];
     let about = labels(&[("component", "kubernetes")]);
     let scope = context.namespace_scope();
-    let mut all = vec![exporter_absent_alert(), zone_labels(), node_not_ready()];
-    all.extend(context.region.spec.zones.iter().map(|zone| zone_lost(zone)));
+    let has_zones = context.blueprint.has_zone_labels(context.region);
+    let mut all = vec![exporter_absent_alert()];
+    all.extend(has_zones.then(zone_labels));
+    all.push(node_not_ready());
+    all.extend(context.region.spec.zones.iter().filter(|_| has_zones).map(|zone| zone_lost(zone)));
     all.extend([
         unschedulable_alert(&scope),
         pod_not_ready(&scope),

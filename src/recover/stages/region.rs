@@ -99,6 +99,11 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
     } else {
         edit.set(&at("zones"), new.zones.clone());
     }
+    if region.spec.zones.len() > 1 {
+        edit.remove(&at("zoneLabels"));
+    } else if let Some(written) = reserve.as_ref().and_then(|fields| fields.get("zoneLabels")) {
+        edit.set(&at("zoneLabels"), written.clone());
+    }
     if let Some(context) = lost.spec.kube_context.as_ref().filter(|_| !is_written("kubeContext")) {
         edit.set_guessed(
             &at("kubeContext"),

@@ -127,6 +127,7 @@ fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
 pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
     let (cluster, spec) = (site.cluster, &site.cluster.spec);
     let (members, zones) = (cluster.member_count(site.region), site.region.spec.zones.len());
+    let has_zones = site.blueprint.has_zone_labels(site.region);
     let mut pg_hba = Vec::new();
     pg_hba.extend(spec.tls.as_ref().map(|_| "hostnossl all all all reject".to_owned()));
     pg_hba.extend(spec.cross_region.as_ref().map(|_| format!("hostssl replication {REPLICATION} all scram-sha-256")));
@@ -142,8 +143,8 @@ pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
     CnpgClusterSpec {
         instances: spec.member_count(),
         priority: site.priority_class(),
-        apart: if members > zones { names::HOSTNAME } else { names::ZONE },
-        spread: (members > zones)
+        apart: if members > zones || !has_zones { names::HOSTNAME } else { names::ZONE },
+        spread: (members > zones && has_zones)
             .then(|| json!([stores::zone_share(members, zones, &cluster.operator_selector(false))])),
         switchover_delay: SWITCHOVER_DELAY,
         synchronous: spec.replication.is_synchronous().then(|| Synchronous {

@@ -144,7 +144,7 @@ fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
         prepared: prepared_statements(site.cluster).map(|count| count.to_string()),
         encrypted: spec.tls.is_some(),
         tolerations: common::node_loss_tolerations(Duration::from_secs(30)),
-        spread: common::spread_constraints(raw::SpreadMode::Hard, raw::SpreadMode::Soft, &selector, true),
+        spread: common::proxy_spread(site.blueprint, site.region, &selector),
         selector,
     }
 }

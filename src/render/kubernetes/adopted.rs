@@ -176,6 +176,7 @@ impl AdoptedWorkload<'_> {
                 mode
             }
         });
+        let zone = self.blueprint.zone_spread(self.region, zone);
         let is_spread = is_movable && (zone, node) != (SpreadMode::None, SpreadMode::None);
         let derived = json!({
             "priorityClassName": spec.tier.as_ref().map(

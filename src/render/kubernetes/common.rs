@@ -182,6 +182,12 @@ pub(crate) fn spread_constraints(
     [constraint(names::ZONE, zone), constraint(names::HOSTNAME, node)].into_iter().flatten().collect()
 }
 
+/// The spread of pools, routers and proxies: strictly over the widest domain that the scheduler can see.
+pub(crate) fn proxy_spread(blueprint: &Blueprint, region: &Region, selector: &ObjectLabels) -> Vec<Value> {
+    let node = if blueprint.has_zone_labels(region) { raw::SpreadMode::Soft } else { raw::SpreadMode::Hard };
+    spread_constraints(blueprint.zone_spread(region, raw::SpreadMode::Hard), node, selector, true)
+}
+
 /// A network peer: the pods of this namespace with these labels.
 pub(crate) fn pod_peer(labels: &ObjectLabels) -> Value {
     json!({"podSelector": {"matchLabels": labels}})

@@ -304,8 +304,14 @@ fn gateway_context(blueprint: &Blueprint, region: &Region, public: &[PublicServi
             ObjectLabels::new()
         },
         proxy: istio.then(|| {
-            mesh::proxy_options(blueprint, settings.name.as_str(), proxy_drain_time(region), max_route_timeout(public))
-                .with_service(health_check_patch(region).or_else(|| is_limited.then(rate_limits::local_traffic)))
+            mesh::proxy_options(
+                blueprint,
+                region,
+                settings.name.as_str(),
+                proxy_drain_time(region),
+                max_route_timeout(public),
+            )
+            .with_service(health_check_patch(region).or_else(|| is_limited.then(rate_limits::local_traffic)))
         }),
         policy,
         namespace: blueprint.namespace.clone(),

@@ -263,16 +263,17 @@ struct MonitorContext {
 /// Options of a proxy that Istio makes: several pods in several zones, what pod security `restricted` wants, and the
 /// time to go on taking requests for as long as `drain`, then to finish those that take as long as `longest`: Istio's
 /// own is 5 s. No pod goes before another one took its place, which with a balancer in front takes minutes.
-pub(super) fn proxy_options(blueprint: &Blueprint, gateway: &str, drain: Duration, longest: Duration) -> Proxy {
+pub(super) fn proxy_options(
+    blueprint: &Blueprint,
+    region: &Region,
+    gateway: &str,
+    drain: Duration,
+    longest: Duration,
+) -> Proxy {
     let selector = proxy_selector(gateway);
     let mut pod = json!({
         "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}},
-        "topologySpreadConstraints": common::spread_constraints(
-            raw::SpreadMode::Hard,
-            raw::SpreadMode::Soft,
-            &selector,
-            true
-        ),
+        "topologySpreadConstraints": common::proxy_spread(blueprint, region, &selector),
         "tolerations": common::node_loss_tolerations(Duration::from_secs(30)),
         // X-K8-9: it drains, finishes what it began, and has 5 s to go.
         "terminationGracePeriodSeconds": drain.secs() + longest.secs() + 5,
@@ -335,7 +336,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         .map(|service| longest_wait(service, &callers_of(service)))
         .max()
         .unwrap_or(Duration::from_secs(0));
-    let proxy = proxy_options(blueprint, WAYPOINT, PROXY_DRAIN, longest);
+    let proxy = proxy_options(blueprint, region, WAYPOINT, PROXY_DRAIN, longest);
     let mut gateway_labels = labels.clone();
     gateway_labels.insert("istio.io/waypoint-for".to_owned(), "service".to_owned());
     let namespace = blueprint.namespace.clone();

@@ -90,7 +90,7 @@ pub(super) fn deployment_context(
         priority_class: spec.tier.as_ref().map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())),
         pull_secrets: common::pull_secrets(blueprint),
         spread: common::spread_constraints(
-            spec.spread.zone,
+            blueprint.zone_spread(region, spec.spread.zone),
             spec.spread.node,
             &common::pod_selector(blueprint, identity),
             true,

@@ -98,6 +98,8 @@ struct RedisPeerPort {
 struct NodeContext {
     name: String,
     zone: String,
+    /// Whether the pod asks for its zone.
+    pinned: bool,
     shard: String,
     role: &'static str,
     labels: ObjectLabels,
@@ -377,6 +379,7 @@ fn node_contexts(
     let to_context = |(node, (_, settings)): (&Node, &(String, RedisConf))| NodeContext {
         name: node.name.clone(),
         zone: node.zone.clone(),
+        pinned: site.blueprint.has_zone_labels(site.region),
         shard: node.shard.to_string(),
         role: super::settings::declared_role(node),
         labels: all(node),

@@ -94,7 +94,11 @@ pub(super) fn find_single_points_of_failure(plan: &Plan<'_>, findings: &mut Vec<
             )
             .label(format!("only `{zone}`"))
             .because("losing that zone takes down the region, regardless of the number of pods and members (R-K8-24)")
-            .fix("list the zones of the region's nodes; use three if a quorum must survive"),
+            .fix(if blueprint.has_zone_labels(region) {
+                "list the zones of the region's nodes; use three if a quorum must survive"
+            } else {
+                "run in three labelled zones, or waive this if you accept the loss of the site"
+            }),
         );
     }
     for service in services {

@@ -57,14 +57,15 @@ pub(crate) fn overview_row(context: &AlertContext<'_>) -> PanelRow {
         firing("Warnings", "warning", f64::INFINITY),
     ];
     if context.uses_kubernetes() {
-        let nodes = sum_by_zone(&format!("max by (node) ({READY})"));
+        let nodes = sum_by_zone(context, &format!("max by (node) ({READY})"));
         let zones = zone_names(context);
         let share = context.region.spec.nodes.map_or(1, |nodes| (nodes.count as usize / zones.len().max(1)).max(1));
         let tile = per_zone("Ready nodes per zone", &nodes, &zones, Goal::AtLeast(share as f64, 1.0)).description(
             "Orange: the zone has less than its share of nodes.count, which is normal with a node autoscaler. \
              kube-state-metrics must export the zone label of nodes.",
         );
-        panels.push(tile.runbook("ZoneLost"));
+        let alert = if context.blueprint.has_zone_labels(context.region) { "ZoneLost" } else { "NodeNotReady" };
+        panels.push(tile.runbook(alert));
     }
     PanelRow::new(format!("Region {}", context.region.name), panels)
 }
@@ -75,7 +76,12 @@ pub(crate) fn zone_names<'a>(context: &AlertContext<'a>) -> BTreeSet<&'a str> {
 }
 
 /// Sums values of nodes by zone.
-fn sum_by_zone(expr: &str) -> String {
+fn sum_by_zone(context: &AlertContext<'_>, expr: &str) -> String {
+    if let [site] = context.region.spec.zones.as_slice()
+        && !context.blueprint.has_zone_labels(context.region)
+    {
+        return add_label(&format!("sum({expr})"), "zone", site);
+    }
     let zone = format!("label_replace(kube_node_labels{{{ZONE}!=\"\"}}, \"zone\", \"$1\", \"{ZONE}\", \"(.+)\")");
     format!("sum by (zone) ({expr} * on (node) group_right () max by (node, zone) ({zone}))")
 }
@@ -96,9 +102,10 @@ pub(crate) fn placement_panels(
 ) -> [Panel; 2] {
     let sums = if in_pods {
         let pods = context.namespace_scope().metric("kube_pod_info");
-        sum_by_zone(&format!(
-            "sum by (node) (max by (pod) ({up}) * on (pod) group_right () max by (pod, node) ({pods}))"
-        ))
+        sum_by_zone(
+            context,
+            &format!("sum by (node) (max by (pod) ({up}) * on (pod) group_right () max by (pod, node) ({pods}))"),
+        )
     } else {
         format!("sum by (zone) ({up})")
     };

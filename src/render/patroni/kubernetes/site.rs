@@ -254,16 +254,14 @@ impl<'a> PatroniPodSite<'a> {
             _ => self.cluster.member_count(self.region),
         };
         let selector = self.selector(part);
-        json!([
-            stores::zone_share(pods, self.region.spec.zones.len(), &selector),
-            stores::volume_bound_constraint(names::HOSTNAME, 1, &selector)
-        ])
+        let zones = stores::zone_share(pods, self.region.spec.zones.len(), &selector);
+        let nodes = stores::volume_bound_constraint(names::HOSTNAME, 1, &selector);
+        if self.blueprint.has_zone_labels(self.region) { json!([zones, nodes]) } else { json!([nodes]) }
     }
 
     /// Over zones and nodes, for pods that move.
     pub(super) fn stateless_spread(&self, part: PatroniPart) -> Value {
-        let (hard, soft) = (raw::SpreadMode::Hard, raw::SpreadMode::Soft);
-        json!(common::spread_constraints(hard, soft, &self.selector(part), true))
+        json!(common::proxy_spread(self.blueprint, self.region, &self.selector(part)))
     }
 
     /// The file of a part below `REGION/kubernetes/`.
