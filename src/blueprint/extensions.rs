@@ -39,6 +39,7 @@ pub(crate) struct Extensions {
     pub(crate) edge: super::edge::EdgeExtensions,
     external: std::collections::BTreeMap<raw::Name, super::external::ExternalExtensions>,
     pub(crate) monitoring: super::monitoring::MonitoringExtensions,
+    pub(crate) platform: PlatformExtensions,
     pub(crate) services: std::collections::BTreeMap<raw::Name, ServiceExtensions>,
     postgres: std::collections::BTreeMap<raw::Name, super::fence::PostgresExtensions>,
     /// The stores that hagen assesses and does not render, by name. A service needs one as `stores.NAME`.
@@ -67,6 +68,12 @@ pub(crate) struct ServiceExtensions {
     #[cfg(test)]
     #[serde(skip_serializing_if = "Option::is_none")]
     sample_delay: Option<super::units::Duration>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct PlatformExtensions {
+    pub(crate) secrets: super::secret_entries::SecretsExtensions,
 }
 
 impl Extensions {

@@ -45,6 +45,7 @@ pub mod resolve;
 pub mod resolved;
 pub mod schema;
 pub(crate) mod schema_form;
+pub(crate) mod secret_entries;
 pub mod secrets;
 pub(crate) mod storage;
 pub(crate) mod strategy;

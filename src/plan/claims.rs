@@ -2,6 +2,7 @@
 
 use super::component::Maker;
 use super::connections::ServiceClient;
+use super::secret_entries::entry_path;
 use super::{aws, backups, calls, google, platform, secrets};
 use crate::blueprint::google::secret_id;
 use crate::blueprint::load::claims::{Claim, ClaimKind, Claims, environment_name};
@@ -33,9 +34,16 @@ fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
             .map(|service| ServiceClient::new(blueprint, region, service))
             .collect();
         let keys = secrets::collect_keys(blueprint, region, clients.iter());
-        for key in keys.iter().filter(|key| key.maker == Maker::ExternalSecrets) {
+        let cluster = format!("{:?}", region.spec.kube_context);
+        for (secret, entry) in blueprint.secret_entries() {
+            for place in entry.fields().remote_refs() {
+                let claim = Claim::new(format!("{place} in the store {store}"), entry_path(secret.as_str()), "PATH");
+                claims.add(ClaimKind::StoreEntry, &cluster, claim);
+            }
+        }
+        let by_name = keys.iter().filter(|key| !blueprint.secret_entries().contains_key(key.secret.as_str()));
+        for key in by_name.filter(|key| key.maker == Maker::ExternalSecrets) {
             let name = format!("{}/{} in the store {store}", key.secret, key.key);
-            let cluster = format!("{:?}", region.spec.kube_context);
             claims.add(ClaimKind::StoreEntry, &cluster, Claim::new(name, at.clone(), &other));
         }
     }

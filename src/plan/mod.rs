@@ -42,6 +42,7 @@ mod prerequisites;
 mod problems;
 mod projects;
 mod region;
+mod secret_entries;
 mod secrets;
 mod serving;
 mod sync_problems;

@@ -295,11 +295,9 @@ fn mount_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     for service in calls::kubernetes_workloads(blueprint) {
         for (directory, volume) in &service.spec.volumes {
-            let kinds = [
-                ("PersistentVolumeClaim", &volume.claim),
-                ("ConfigMap", &volume.config_map),
-                ("Secret", &volume.secret),
-            ];
+            let secret = volume.secret.clone().filter(|name| !blueprint.secret_entries().contains_key(name));
+            let kinds =
+                [("PersistentVolumeClaim", &volume.claim), ("ConfigMap", &volume.config_map), ("Secret", &secret)];
             let text = |(kind, name)| {
                 format!("The {kind} {name} in the namespace. {} mounts it at {directory}.", service.name)
             };

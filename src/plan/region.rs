@@ -25,6 +25,8 @@ pub struct RegionPlan<'a> {
     /// The same for the jobs of the blueprint.
     pub(crate) jobs: Vec<ServiceClient<'a>>,
     keys: Vec<SecretKeyUse>,
+    /// The Secrets of `platform.secrets.entries`. Every cluster gets all, since hagen does not see every reader.
+    pub(crate) fetched_secrets: Vec<&'a str>,
 }
 
 impl<'a> RegionPlan<'a> {
@@ -40,6 +42,12 @@ impl<'a> RegionPlan<'a> {
             Vec::new()
         };
         let mut plan = PlanBuilder::new(blueprint, region, &keys, entries);
+        let fetched = blueprint.secret_entries().keys().filter(|_| on_kubernetes);
+        let fetched_secrets: Vec<&str> = fetched.map(|name| name.as_str()).collect();
+        for name in fetched_secrets.iter().filter(|name| keys.iter().all(|key| key.secret != **name)) {
+            let secret = plan.component(Kind::Secret, name, &super::secret_entries::entry_path(name));
+            plan.add(Component { maker: Maker::ExternalSecrets, ..secret });
+        }
         for cluster in blueprint.postgres.iter().filter(|p| p.uses_patroni() && p.role(region).is_some()) {
             if cluster.on_kubernetes() {
                 pods::add_postgres(&mut plan, cluster)
@@ -56,7 +64,7 @@ impl<'a> RegionPlan<'a> {
         serving::add_ingress(&mut plan);
         super::projects::add_projects(&mut plan);
         super::projects::add_export_jobs(&mut plan);
-        Self { region, on_kubernetes, components: plan.components, clients, jobs, keys }
+        Self { region, on_kubernetes, components: plan.components, clients, jobs, keys, fetched_secrets }
     }
 
     /// The components that come from an item of the blueprint, such as `postgres.main`.
@@ -83,6 +91,9 @@ impl<'a> RegionPlan<'a> {
     /// The Kubernetes Secrets that somebody creates, each with its keys and what they hold.
     pub fn secrets_made_by(&self, maker: Maker) -> BTreeMap<&str, BTreeMap<&str, &str>> {
         let mut all: BTreeMap<&str, BTreeMap<&str, &str>> = BTreeMap::new();
+        if maker == Maker::ExternalSecrets {
+            all.extend(self.fetched_secrets.iter().map(|name| (*name, BTreeMap::new())));
+        }
         for key in self.keys.iter().filter(|key| key.maker == maker) {
             // Stores come before services, so a shared password is described by its owner.
             let holds = all.entry(&key.secret).or_default().entry(&key.key).or_insert(&key.description);

@@ -95,7 +95,7 @@ pub(crate) fn collect_keys<'a>(
         let owner = "the public and per-region host names";
         keys.add_certificate(&edge::certificate_secret(blueprint), &TLS[..2], owner, certificate_maker(blueprint));
     }
-    // A registry login has a type of its own, which the rendered ExternalSecrets do not create.
+    // A registry login has a type of its own, which only an entry of `platform.secrets` can give it.
     keys.user = registry_logins();
     for name in &blueprint.spec.platform.image_pull_secrets {
         keys.add(
@@ -121,12 +121,13 @@ struct SecretKeyCollector<'a> {
 
 impl SecretKeyCollector<'_> {
     fn add(&mut self, kind: Kind, (secret, key): (&str, &str), description: String, maker: Maker) {
+        let is_fetched = maker == Maker::People && self.blueprint.secret_entries().contains_key(secret);
         self.all.push(SecretKeyUse {
             kind,
             secret: secret.to_owned(),
             key: key.to_owned(),
             description,
-            maker,
+            maker: if is_fetched { Maker::ExternalSecrets } else { maker },
             user: self.user.clone(),
         });
     }

@@ -19,16 +19,23 @@ const LATER: &str = "consensus,database,cache,router,pool,job,service";
 /// The Secrets of one maker exist with all their keys. The command prints no value.
 pub(crate) fn check_secrets(site: &RecoverySite, model: &RegionPlan<'_>, maker: Maker) -> Option<StepCheck> {
     let all = model.secrets_made_by(maker);
-    let keys: Vec<String> =
+    let mut keys: Vec<String> =
         all.iter().flat_map(|(name, keys)| keys.keys().map(move |key| format!("{name}/{key}"))).collect();
-    let template = concat!(
+    let mut template = concat!(
         r#"--output=go-template={{range $s := .items}}{{range $k, $v := .data}}{{$s.metadata.name}}/{{$k}}"#,
         r#"{{"\n"}}{{end}}{{end}}"#
-    );
+    )
+    .to_owned();
+    // Only the store knows the keys of an entry that pods read whole.
+    let whole: Vec<_> = all.iter().filter(|(_, keys)| keys.is_empty()).map(|(name, _)| (*name).to_owned()).collect();
+    if !whole.is_empty() {
+        template.push_str(r#"{{range .items}}{{.metadata.name}}{{"\n"}}{{end}}"#);
+        keys.extend(whole);
+    }
     let description =
         format!("these Secrets have all their keys: {}", all.keys().copied().collect::<Vec<_>>().join(", "));
     (!keys.is_empty())
-        .then(|| site.kubectl(&["get", "secrets", template]).into_check(Expect::Lists(keys), description).check_once())
+        .then(|| site.kubectl(&["get", "secrets", &template]).into_check(Expect::Lists(keys), description).check_once())
 }
 
 pub(crate) fn storage_classes(script: &ProcedureBuilder<'_>, site: &RecoverySite) -> Option<StepCheck> {

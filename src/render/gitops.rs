@@ -49,11 +49,14 @@ impl<'a> SyncRules<'a> {
         let redis = blueprint.redis.iter().map(|cluster| (path!["redis", &cluster.name], &cluster.spec.tier));
         let tiers = postgres.chain(redis).filter(|(store, _)| stores.contains(store)).flat_map(|(_, tier)| tier);
         let is_early = |item: &Path| order.as_ref().is_some_and(|order| order.phase(item) != ReleasePhase::Rollout);
+        let mut early_secrets = region_plan.secrets_read_by(is_early);
+        // A release's job may read a whole entry, and would wait for it forever.
+        early_secrets.extend(&region_plan.fetched_secrets);
         Self {
             region: &region_plan.region.name,
             store_secrets: region_plan.secrets_read_by(|item| stores.contains(item)),
             store_priorities: tiers.map(|tier| names::priority_class(&blueprint.namespace, tier.as_str())).collect(),
-            early_secrets: region_plan.secrets_read_by(is_early),
+            early_secrets,
             order,
             stores,
         }

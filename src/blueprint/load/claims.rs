@@ -281,8 +281,9 @@ fn claim_secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
             if !service.needs.iter().filter(run_by_others).any(is_address) {
                 continue;
             }
+            let Some(place) = blueprint.remote_ref(entry) else { continue };
             for region in &blueprint.regions {
-                let name = format!("the one named by {}/{} in the store {store}", entry.secret, entry.key);
+                let name = format!("the one named by {place} in the store {store}");
                 let key = (ClaimKind::Database, format!("{name} {:?}", region.spec.kube_context));
                 let claim = Claim::new(name, path!["platform", "secrets", "store"], &other);
                 let at = path!["services", &service.name, "secrets", variable];

@@ -225,7 +225,8 @@ impl JsonSchema for Patch {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"secret": "api", "key": "password"}]))]
 pub struct SecretRef {
-    /// The Secret's name; with External Secrets also the name of the entry in the store.
+    /// The Secret's name; with External Secrets also the name of the entry in the store, unless
+    /// `platform.secrets.entries` gives another.
     #[schemars(extend("examples" = ["api"]))]
     pub secret: ObjectName,
     /// The key in the Secret.

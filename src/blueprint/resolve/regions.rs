@@ -184,6 +184,10 @@ impl Resolver<'_> {
                 .fix("name the SecretStore or ClusterSecretStore in `platform.secrets.store`"),
             );
         }
+        if secrets.backend == raw::SecretsBackend::Reference && !self.extensions.platform.secrets.entries.is_empty() {
+            let at = path!["platform", "secrets"];
+            self.reject_ignored(at.key("entries"), at.key("backend"), "only `external-secrets` reads a secret store");
+        }
         if spec.edge.ingress == raw::Ingress::Nginx && !self.extensions.edge.is_plain {
             self.problems.push(
                 Diagnostic::warning(

@@ -1,6 +1,9 @@
 //! Rates a changed field by the rules for its kind. A field that no rule knows is not rated.
 
+use serde_json::Value;
+
 use super::subject::ChangedField;
+use super::subject::list_items;
 use super::workloads::{self, immutable};
 use super::{addresses, backups, cloudnative, config_maps, protection};
 use crate::diff::{Risk, RiskRating};
@@ -83,6 +86,13 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ("ExternalSecret", ["spec", "secretStoreRef", ..]) => {
             RiskRating::unrated("hagen cannot tell whether the other secret store holds the same values")
         }
+        ("ExternalSecret", ["spec", "data" | "dataFrom", ..]) if fetches_other_values(field) => {
+            RiskRating::unrated("hagen cannot tell whether the other entry of the store holds the same values")
+        }
+        ("ExternalSecret", ["spec", "target", "template", ..]) if secret_type(field.old) != secret_type(field.new) => {
+            RiskRating::new(Risk::Recreate, "the type of a Secret cannot change")
+                .by("delete the Secret after the apply; the operator creates it again")
+        }
         ("ExternalSecret", _) => reload("the operator updates the Secret; variables change when a pod restarts"),
         ("Certificate", ["spec", "dnsNames"]) if !field.only_adds_items() && subject.part.is_none() => {
             RiskRating::new(Risk::Outage, "clients that still use a removed name refuse the new certificate")
@@ -96,6 +106,23 @@ fn rate_supporting_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         }
         _ => return None,
     })
+}
+
+fn secret_type(external_secret: &Value) -> &str {
+    external_secret["spec"]["target"]["template"]["type"].as_str().unwrap_or("Opaque")
+}
+
+/// Whether a key that an ExternalSecret had may now come from another place in the store.
+fn fetches_other_values(field: &ChangedField<'_>) -> bool {
+    let [old, new] = [field.old, field.new].map(|object| &object["spec"]);
+    // The API server adds defaults beside these.
+    let place = |reference: &Value| ["key", "property", "version"].map(|key| reference[key].clone());
+    let entries = |spec: &Value| Vec::from_iter(list_items(&spec["dataFrom"]).iter().map(|it| place(&it["extract"])));
+    let is_moved = |before: &Value| {
+        let after = list_items(&new["data"]).iter().find(|after| after["secretKey"] == before["secretKey"]);
+        after.is_some_and(|after| place(&after["remoteRef"]) != place(&before["remoteRef"]))
+    };
+    entries(old) != entries(new) || list_items(&old["data"]).iter().any(is_moved)
 }
 
 /// Whether a namespace label controls admission or injection, judging by its domain and keywords.

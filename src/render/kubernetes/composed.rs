@@ -54,7 +54,7 @@ pub(super) fn add_variables(
     let entry = |(key, it): (String, raw::SecretRef)| {
         json!({
             "secretKey": key,
-            "remoteRef": {"key": it.secret, "property": it.key}
+            "remoteRef": blueprint.remote_ref(&it)
         })
     };
     let (store, name) = target?;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
+use serde_json::json;
 
 use super::common::{self, ObjectLabels};
 use super::file::push_manifest;
@@ -19,6 +20,7 @@ struct ExternalSecretsContext {
     store: String,
     store_kind: &'static str,
     secrets: Vec<ExternalSecretEntry>,
+    has_entries: bool,
 }
 
 #[derive(Serialize)]
@@ -48,6 +50,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
             raw::SecretStoreKind::ClusterSecretStore => "ClusterSecretStore",
             raw::SecretStoreKind::SecretStore => "SecretStore",
         },
+        has_entries: !blueprint.secret_entries().is_empty(),
         secrets: secrets
             .into_iter()
             .map(|(name, keys)| ExternalSecretEntry {
@@ -59,4 +62,14 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
     };
     let origins = vec![path!["platform", "secrets"]];
     push_manifest(jobs, region, ("10-secrets".to_owned(), "kubernetes/secrets.yaml.tera"), &context, origins);
+    for (name, entry) in blueprint.secret_entries() {
+        let fields = entry.fields();
+        let mut spec = json!(fields);
+        if let Some(template) = spec.get_mut("template") {
+            spec["target"] = json!({"template": template.take()});
+        }
+        // Lists append, so the keys that are fetched by name must go first.
+        jobs.patch("ExternalSecret", Some(name.as_str()), json!({"spec": {"data": null}}));
+        jobs.patch("ExternalSecret", Some(name.as_str()), json!({"spec": spec}));
+    }
 }
