@@ -89,6 +89,10 @@ impl Extensions {
         self.backup.get(name).copied().unwrap_or_default()
     }
 
+    pub(crate) fn cnpg_block(&self, cluster: &str) -> Option<&super::cluster_spec::CnpgBlock> {
+        self.postgres.get(cluster)?.kubernetes.as_ref()
+    }
+
     /// The field `fence` as written.
     pub(crate) fn written_fence(&self, cluster: &str) -> Option<bool> {
         self.postgres.get(cluster)?.fence

@@ -22,6 +22,10 @@ pub(crate) struct PostgresExtensions {
     /// hagen does not run. It needs Kubernetes and a pool, and has no effect without `crossRegion`. Default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fence: Option<bool>,
+    /// More settings of a cluster under CloudNativePG: its nodes, roles and extensions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [{"spec": {"affinity": {"nodeSelector": {"pool": "data"}}}}]))]
+    pub(crate) kubernetes: Option<super::cluster_spec::CnpgBlock>,
 }
 
 impl Postgres {

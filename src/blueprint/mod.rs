@@ -10,6 +10,7 @@ pub(crate) mod backup_sets;
 pub mod budget;
 pub(crate) mod cloudnative;
 pub(crate) mod cluster_nodes;
+pub(crate) mod cluster_spec;
 pub(crate) mod code;
 pub mod credential;
 pub mod cron;

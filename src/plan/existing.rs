@@ -21,6 +21,20 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
             all.push((path!["services", &service.name, "workloadIdentity"], text));
         }
     }
+    for cluster in blueprint.cnpg_clusters() {
+        let Some(block) = blueprint.extensions.cnpg_block(&cluster.name) else { continue };
+        let labels: Vec<_> =
+            block.spec.affinity.node_selector.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        if !labels.is_empty() {
+            let text = format!(
+                "Nodes with {} in every zone, wherever PostgreSQL {} runs or is restored: one for each member, with \
+                 room for the pool and for a restored copy.",
+                labels.join(", "),
+                cluster.name
+            );
+            all.push((path!["postgres", &cluster.name, "kubernetes"], text));
+        }
+    }
     if blueprint.has_existing_alertmanager() {
         let text = format!(
             "Routes in your Alertmanager for the alerts with system={}: severity=critical to a pager, with a \

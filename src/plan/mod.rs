@@ -34,6 +34,7 @@ pub(crate) mod workloads;
 
 mod buckets;
 mod builder;
+mod cluster_spec;
 mod component;
 mod existing;
 mod hosts;

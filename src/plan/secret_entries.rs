@@ -49,7 +49,7 @@ fn check_form(blueprint: &Blueprint, name: &str, entry: &SecretEntry) -> Option<
         return Some(entry_error(name, "fetches nothing").fix("write its path on one line, or `data` or `dataFrom`"));
     }
     let template = fields.template.as_ref()?;
-    let mut logins = blueprint.cnpg_clusters().flat_map(|cluster| cluster.login_secrets());
+    let mut logins = blueprint.cnpg_clusters().flat_map(|cluster| blueprint.cnpg_logins(cluster));
     if logins.any(|(login, _)| login.secret.as_str() == name) {
         let problem = entry_error(name, "cannot have a template").because("hagen writes the one for CloudNativePG");
         return Some(problem.fix("remove `template`, and fetch the key `password`"));

@@ -191,7 +191,7 @@ impl SecretKeyCollector<'_> {
     fn add_cnpg(&mut self, cluster: &Postgres) {
         self.user = path!["postgres", &cluster.name];
         let owner = format!("PostgreSQL {}", cluster.name);
-        for (login, role) in cluster.login_secrets() {
+        for (login, role) in &self.blueprint.cnpg_logins(cluster) {
             self.add_credential(login, format!("{owner}: the password of the role {role}"));
             // An ExternalSecret writes the name and the label itself.
             if self.blueprint.spec.platform.secrets.backend == raw::SecretsBackend::Reference {

@@ -8,6 +8,7 @@ use super::{restores, service};
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::Requirement;
+use crate::assess::survival::node_pool::DatabaseNodes;
 use crate::assess::survival::standby;
 use crate::assess::time::Time;
 use crate::blueprint::Postgres;
@@ -77,6 +78,18 @@ pub(crate) fn failover_loss(cluster: &CnpgPart<'_>) -> Derivation {
 
 /// The loss of machines. The primary is taken to run on one of them.
 pub(crate) fn loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
+    let mut effect = member_loss_effect(cluster, hit);
+    let region = cluster.blueprint.primary();
+    let need = DatabaseNodes::new(cluster.blueprint, cluster).map(|nodes| match hit {
+        Hit::Primaries(_) => nodes.assumed_room(),
+        Hit::Nodes(count) => nodes.after_loss(region, &[], count),
+        Hit::Zones(zones) => nodes.after_loss(region, zones, 0),
+    });
+    effect.outage = effect.outage.requiring(need);
+    effect
+}
+
+fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
     let (spec, region) = (&cluster.spec, cluster.blueprint.primary());
     let members = CopyPlacement::spread(cluster.member_count(region), region);
     let (left, wanted) = (members.min_remaining(hit), spec.synchronous_nodes as usize);

@@ -3,6 +3,7 @@
 use super::model::{Count, Primaries, Quorum, Serving, Survival};
 use super::site::{DamagedRegion, Tally};
 use super::span::CountRange;
+use crate::assess::survival::node_pool::DatabaseNodes;
 use crate::blueprint::placement::{Node, majority};
 use crate::blueprint::raw::Replication;
 use crate::blueprint::{ItemRef, Postgres, PostgresRole, PostgresRuntime, Redis};
@@ -47,6 +48,10 @@ fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
     let mut store = Serving::new(name, Survival::from_count(running, 1), running.describe_running(before, "member"));
     if !site.plan.region.is_primary() {
         store.because += ", as a read replica";
+    }
+    let pool = DatabaseNodes::new(site.blueprint, cluster).filter(|_| running.least < before);
+    if let Some(need) = pool.map(|nodes| nodes.after_loss(site.plan.region, &[], 0)).filter(|need| need.is_unmet()) {
+        store.degrade_to(Survival::Unknown, need.reason);
     }
     if let Some(etcd) = site.tally(Kind::Etcd, &cluster.name) {
         let quorum = check_quorum(&mut store, "etcd members", etcd);

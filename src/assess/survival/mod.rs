@@ -9,6 +9,7 @@ pub(crate) mod images;
 pub(crate) mod ingress;
 pub(crate) mod load;
 pub(crate) mod neighbours;
+pub(crate) mod node_pool;
 pub(crate) mod placement;
 pub(crate) mod readiness;
 pub(crate) mod replacements;

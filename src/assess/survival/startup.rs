@@ -2,6 +2,7 @@
 
 use super::LostRegions;
 use super::images::RegistryAccess;
+use super::node_pool::DatabaseNodes;
 use super::secrets::{reads_secrets, store_requirement};
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::blueprint::images::WrittenImage;
@@ -101,8 +102,11 @@ impl<'a> StartupSources<'a> {
                     Some(_) => (RUNS, KEPT),
                     None => (Reliance::Certain, Reliance::Certain),
                 };
-                (cluster.is_self_hosted() || has_own_backups)
-                    .then(|| self.requirements(&blueprint.postgres_images(cluster), images, secrets))
+                (cluster.is_self_hosted() || has_own_backups).then(|| {
+                    let mut needs = self.requirements(&blueprint.postgres_images(cluster), images, secrets);
+                    needs.extend(DatabaseNodes::new(blueprint, cluster).map(|nodes| nodes.assumed_room()));
+                    needs
+                })
             }),
             Some(ItemRef::Redis(name)) => blueprint.redis(name).filter(|store| store.is_self_hosted()).map(|store| {
                 let (images, secrets) = match self.survivor.filter(|region| store.in_region(region)) {

@@ -199,6 +199,12 @@ impl Resolver<'_> {
                 .fix("write `ingress: gateway-api` to render the same routes for a Gateway"),
             );
         }
+        for (name, cluster) in &spec.postgres {
+            if !cluster.uses_cnpg() && self.extensions.cnpg_block(name.as_str()).is_some() {
+                let at = path!["postgres", name];
+                self.reject_ignored(at.key("kubernetes"), at.key("manager"), "only `cloudnative-pg` has a Cluster");
+            }
+        }
         if spec.platform.namespace.is_none() {
             self.record_derived(&path!["platform", "namespace"], &spec.metadata.name, "metadata.name");
         }

@@ -94,6 +94,10 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match field.keys.strip_prefix(&["spec"])? {
         ["bootstrap", _, "database"] if field.is_replaced() => content::settings::other_database(),
         ["bootstrap", _, "owner"] if field.is_replaced() => containers::renamed_role_rating(),
+        ["bootstrap", "initdb", "postInitSQL" | "postInitTemplateSQL" | "postInitApplicationSQL"] => {
+            RiskRating::new(Risk::None, "the operator runs these statements only in a new, empty Cluster")
+                .by("run them yourself on the primary")
+        }
         ["bootstrap", ..] => {
             RiskRating::new(Risk::None, "the operator reads this field only for a Cluster that has no volumes yet")
                 .by("to start from other data, follow \"Data is wrong or gone\" in the runbooks")
@@ -129,10 +133,26 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["externalClusters", keys @ ..] => rate_external_clusters(field, keys)?,
         // `recovered` rates a change of the writer.
         ["replica"] | ["replica", "self" | "primary" | "source" | "promotionToken"] => reload_rating(),
+        ["enableSuperuserAccess"] if field.before != true => reload_rating(),
+        ["enableSuperuserAccess"] => RiskRating::new(Risk::Outage, "clients that log in as postgres are refused"),
+        ["managed", ..] if locks_out_role(field) => {
+            RiskRating::new(Risk::Outage, "a role is dropped or loses its login, so its clients are refused")
+        }
+        ["managed", "roles", "login" | "createdb"] if field.after == true => reload_rating(),
+        ["managed", "roles", "inRoles"] if field.is_added() || field.only_adds_items() => reload_rating(),
         ["managed"] | ["managed", "roles"] if field.is_added() || field.after.is_null() => reload_rating(),
         [key, ..] if RESTARTED.contains(key) => restart_rating(),
         [key, ..] if RELOADED.contains(key) => reload_rating(),
         _ => return None,
+    })
+}
+
+fn locks_out_role(field: &ChangedField<'_>) -> bool {
+    let [old, new] = [field.old, field.new].map(|cluster| list_items(&cluster["spec"]["managed"]["roles"]));
+    new.iter().any(|role| {
+        let before = old.iter().find(|before| before["name"] == role["name"]).unwrap_or(&Value::Null);
+        (role["ensure"] == "absent" && before["ensure"] != "absent")
+            || (before["login"] == true && role["login"] != true)
     })
 }
 

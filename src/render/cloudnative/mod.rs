@@ -5,6 +5,7 @@ mod cluster;
 mod migration;
 mod objects;
 mod pages;
+mod patches;
 mod verify;
 
 use super::kubernetes::common::{self, ObjectIdentity, ObjectLabels};

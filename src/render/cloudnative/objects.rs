@@ -113,6 +113,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     };
     let path = format!("{}/kubernetes/{}.yaml", site.region.name, cluster.object());
     jobs.push(site.file(path, ArtifactKind::Kubernetes, "cloudnative-pg/objects.yaml.tera"), &context);
+    super::patches::patch_cluster(site, jobs);
 }
 
 fn guarded_pool<'a>(site: &CnpgSite<'a>) -> GuardedPool<'a> {

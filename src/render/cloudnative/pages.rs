@@ -106,6 +106,7 @@ pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
             file("restore.yaml", ArtifactKind::Text, "cloudnative-pg/by-hand/restore.yaml.tera"),
             &restore_context(site),
         );
+        super::patches::patch_copy(site, jobs);
     }
     RunbookStore::for_postgres(cluster, site.region).render_runbooks(&page, jobs);
 }

@@ -121,6 +121,7 @@ pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
     };
     jobs.part("copy.yaml", "cloudnative-pg/verify/copy.yaml.tera", &restored);
     jobs.part("verify.sh", "cloudnative-pg/verify/verify.sh.tera", &script_context(site, backup));
+    super::patches::patch_copy(site, jobs);
 }
 
 fn job_env(cluster: &Postgres) -> Value {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::common::{self, ObjectLabels};
 use super::file::push_manifest;
-use crate::blueprint::{Blueprint, Postgres, raw};
+use crate::blueprint::{Blueprint, raw};
 use crate::path;
 use crate::plan::{Maker, RegionPlan};
 use crate::render::Jobs;
@@ -39,8 +39,8 @@ pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, j
     if secrets.is_empty() {
         return;
     }
-    let logins = blueprint.cnpg_clusters_in(region).flat_map(Postgres::login_secrets);
-    let roles: BTreeMap<&str, &str> = logins.map(|(login, role)| (login.secret.as_str(), role)).collect();
+    let logins = blueprint.cnpg_clusters_in(region).flat_map(|cluster| blueprint.cnpg_logins(cluster));
+    let roles: BTreeMap<_, _> = logins.map(|(login, role)| (login.secret, role)).collect();
     let context = ExternalSecretsContext {
         namespace: blueprint.namespace.clone(),
         labels: common::base_labels(blueprint, region),

@@ -1,0 +1,43 @@
+//! What a CloudNativePG cluster needs of the node pool that it selects. hagen never knows the size of those nodes.
+
+use crate::assess::requirement::RecoveryResource::{Capacity, Placement};
+use crate::assess::requirement::Requirement;
+use crate::blueprint::cluster_spec::CnpgBlock;
+use crate::blueprint::{Blueprint, Postgres, Region};
+use crate::document::Path;
+use crate::path;
+
+pub(crate) struct DatabaseNodes<'a> {
+    block: &'a CnpgBlock,
+    item: Path,
+}
+
+impl<'a> DatabaseNodes<'a> {
+    /// `None` if the members may run on any node.
+    pub(crate) fn new(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<Self> {
+        let block = blueprint.extensions.cnpg_block(&cluster.name)?;
+        let is_narrowed = !block.spec.affinity.node_selector.is_empty() || !block.eligible_nodes.is_empty();
+        is_narrowed.then(|| Self { block, item: path!["postgres", &cluster.name] })
+    }
+
+    pub(crate) fn assumed_room(&self) -> Requirement {
+        let assumption = format!("the node pool of {} has room for its pods, wherever they start", self.item);
+        Capacity.assumed(&self.item.key("kubernetes"), assumption)
+    }
+
+    /// Counted nodes hold all members (BP665), so these are spread as they would be without a pool.
+    pub(crate) fn after_loss(&self, region: &Region, lost_zones: &[&str], lost_nodes: usize) -> Requirement {
+        let at = self.item.key("kubernetes").key("eligibleNodes");
+        let Some(mut counted) = self.block.counted_nodes(region) else {
+            let reason = format!("it is unknown which nodes of {} the members of {} may use", region.name, self.item);
+            let zones = region.spec.zones.join(", ");
+            return Placement.unknown(&at, reason, format!("write their number for each of {zones} in `{at}`"));
+        };
+        counted.retain(|zone, _| !lost_zones.contains(zone));
+        if counted.values().sum::<usize>() <= lost_nodes {
+            let reason = format!("no node is left for {}", self.item);
+            return Placement.lost(&at, reason, "give its pool more nodes, in several zones");
+        }
+        self.assumed_room()
+    }
+}
