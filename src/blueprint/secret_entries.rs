@@ -19,7 +19,7 @@ pub(crate) struct SecretsExtensions {
     /// The place of each Secret in the store, by the Secret's name: a path, which fetches the whole entry, or fields of
     /// its ExternalSecret. Default: the entry that has the Secret's name, with a property for each key.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("examples" = [{"web": "prod/shop/web"}]))]
+    #[schemars(extend("examples" = [{"web": {"dataFrom": [{"extract": {"key": "prod/shop/web"}}]}}]))]
     pub(crate) entries: BTreeMap<ObjectName, SecretEntry>,
 }
 

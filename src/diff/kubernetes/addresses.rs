@@ -72,6 +72,9 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["hostnames" | "hosts"] | ["rules", "host"] | ["listeners", "hostname" | "port"] => {
             RiskRating::new(Risk::Outage, "clients that still use the old address get no answer")
         }
+        ["rules"] if drops_host(field) => {
+            RiskRating::new(Risk::Outage, "clients that still use a removed host name get no answer")
+        }
         ["gatewayClassName" | "ingressClassName"] => {
             RiskRating::new(Risk::Outage, "another controller serves these routes, at another address")
         }
@@ -84,6 +87,12 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         }
         _ => return None,
     })
+}
+
+/// Whether an Ingress no longer has a rule for one of its hosts.
+fn drops_host(field: &ChangedField<'_>) -> bool {
+    let [old, new] = [field.old, field.new].map(|ingress| list_items(&ingress["spec"]["rules"]));
+    old.iter().filter_map(|rule| rule.get("host")).any(|host| new.iter().all(|rule| rule["host"] != *host))
 }
 
 /// The peer and port of each path that a policy allows in a direction. Null stands for any.

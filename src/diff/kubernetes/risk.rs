@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::subject::ChangedField;
-use super::subject::list_items;
+use super::subject::{ChangedField, list_items};
 use super::workloads::{self, immutable};
 use super::{addresses, backups, cloudnative, config_maps, protection};
 use crate::diff::{Risk, RiskRating};
