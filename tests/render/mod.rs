@@ -12,6 +12,7 @@ mod invariants;
 mod machines;
 mod overrides;
 mod plan;
+mod platform;
 mod runbooks;
 mod safeguards;
 mod scripts;

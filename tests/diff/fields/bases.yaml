@@ -97,6 +97,20 @@ public:
 nginx:
   extends: public
   edge: {ingress: nginx}
+shared-gateway:
+  extends: public
+  edge: {gateway: {namespace: gateways, listener: https}}
+alb:
+  extends: public
+  edge: {ingress: alb}
+aliased:
+  services: {api: {route: {aliases: [www.example.com]}}}
+entries:
+  extends: tuned
+  platform:
+    secrets:
+      entries:
+        mail: {data: [{secretKey: token, remoteRef: {key: mail}}], dataFrom: [{extract: {key: prod/mail}}]}
 mesh:
   extends: web
   edge: {mesh: {kind: istio}}
@@ -235,6 +249,14 @@ cnpg:
       storage: {size: 100Gi, class: fast}
       resources: {cpu: "1", memory: 4Gi}
       pool: {size: 10}
+node-pool:
+  extends: cnpg
+  postgres:
+    main:
+      kubernetes:
+        spec:
+          affinity: {nodeSelector: {pool: data}, tolerations: [{key: data}]}
+          managed: {roles: [{name: reports, login: true}]}
 fenced:
   postgres: {main: {fence: true}}
 pair:
