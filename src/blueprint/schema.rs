@@ -36,11 +36,11 @@ fn make_optional(node: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(make_optional),
         Value::Object(map) => {
             map.remove("required");
-            for keyword in ["properties", "$defs"] {
+            for keyword in ["properties", "patternProperties", "$defs"] {
                 if let Some(Value::Object(children)) = map.get_mut(keyword) {
                     for child in children.values_mut() {
                         make_optional(child);
-                        if keyword == "properties" {
+                        if keyword != "$defs" {
                             let inner = child.take();
                             *child = json!({"anyOf": [inner, {"type": "null"}]});
                         }
