@@ -52,8 +52,8 @@ fn find_undelivered_warnings(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
         Some(MonitoringBackend::Prometheus | MonitoringBackend::CloudMonitoring) | None => return,
     };
     findings.push(
-        RULE.finding(Place::Key(path!["operations", "escalation"]), "warning alerts reach nobody")
-            .label("has a pager, but neither mail nor chat")
+        RULE.finding(Place::Value(path!["operations", "escalation"].index(0)), "warning alerts reach nobody")
+            .label("there is a pager, but neither mail nor chat")
             .because("only critical alerts page, so a filling disk or an overdue test restore goes unnoticed")
             .fix(fix),
     );
