@@ -62,7 +62,8 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         TlsVersion::Tls13 => "1.3",
     };
     let duties = format!(
-        "Its proxies must run in the namespace {proxies} (edge.namespace), redirect HTTP to HTTPS, and require TLS {tls}"
+        "Its proxies must run in the namespace {proxies} (edge.namespace), redirect HTTP to HTTPS, and require \
+         TLS {tls}"
     );
     if let Some(class) = &added.ingress_class {
         let mut text = format!("The IngressClass {class} with its controller.");
