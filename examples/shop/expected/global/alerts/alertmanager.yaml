@@ -1,6 +1,6 @@
 # Alert routing. Alertmanager reads secrets from separate files; this file contains none.
-# A critical alert goes to the pager of on-call.
-# A warning is NOT DELIVERED: operations.escalation names no contact that Alertmanager can notify (it cannot call a phone number).
+# A critical alert goes to the pager of on-call and the chat channel #shop-incidents.
+# A warning goes to the chat channel #shop-incidents.
 # Alertmanager supports neither acknowledgements nor phone calls. Critical alerts list the escalation order in an annotation.
 # Watchdog is sent to an external monitor every 1m, which raises an alarm when it stops: from eu-central-1 to the address in /etc/alertmanager/secrets/dead-man/url. Do not share an address: one sender would hide the silence of another.
 
@@ -33,7 +33,7 @@ route:
       repeat_interval: '1h'
     - matchers:
         - 'severity="warning"'
-      receiver: nobody
+      receiver: warning
       group_wait: '30s'
       repeat_interval: '12h'
 
@@ -218,6 +218,25 @@ receivers:
         details:
           escalation: '{{ .CommonAnnotations.escalation }}'
           runbook: '{{ .CommonAnnotations.runbook_url }}'
+    slack_configs:
+      - api_url_file: /etc/alertmanager/secrets/slack/url
+        channel: '#shop-incidents'
+        send_resolved: true
+        title: '{{ .Status | toUpper }} {{ .CommonLabels.alertname }} {{ .CommonLabels.region }}'
+        text: |-
+          {{ range .Alerts }}{{ .Annotations.summary }}
+          {{ .Annotations.runbook_url }}
+          {{ end }}
+  - name: warning
+    slack_configs:
+      - api_url_file: /etc/alertmanager/secrets/slack/url
+        channel: '#shop-incidents'
+        send_resolved: true
+        title: '{{ .Status | toUpper }} {{ .CommonLabels.alertname }} {{ .CommonLabels.region }}'
+        text: |-
+          {{ range .Alerts }}{{ .Annotations.summary }}
+          {{ .Annotations.runbook_url }}
+          {{ end }}
   - name: dead-man
     webhook_configs:
       - url_file: /etc/alertmanager/secrets/dead-man/url
