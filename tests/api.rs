@@ -6,3 +6,4 @@
 #![allow(unused, clippy::all, clippy::too_many_lines, reason = "generated code that never runs")]
 
 mod v0_2_0;
+mod v0_3_0;
