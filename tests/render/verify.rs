@@ -104,7 +104,12 @@ fn yaml_that_the_fast_reader_does_not_know_is_read_by_the_full_one() {
 proptest::proptest! {
     #![
         proptest_config(
-            proptest::prelude::ProptestConfig { cases: 2000, failure_persistence: None, ..Default::default() }
+            proptest::prelude::ProptestConfig {
+                cases: 2000,
+                failure_persistence: None,
+                rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+                ..Default::default()
+            }
         )
     ]
 
