@@ -10,7 +10,7 @@ import threading
 import time
 
 from derived import Scenario, Stall
-from redis_cluster import check
+from redis_cluster import check, wait
 
 # Seconds until the client asks the sentinels again.
 RETRY = 0.05
@@ -93,6 +93,11 @@ class Writer(threading.Thread):
                 link.close()
                 link = None
             time.sleep(0.002)
+
+    def wait_for_writes(self, seconds: float) -> None:
+        """Returns when the writes that are acknowledged from now on span this time."""
+        writes, first = self.acknowledged, len(self.acknowledged)
+        wait("the client does not write", lambda: len(writes) > first and writes[-1][0] - writes[first][0] >= seconds)
 
     def end(self):
         self.ending = True
