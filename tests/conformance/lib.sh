@@ -39,7 +39,7 @@ CRDS_DIR=$CACHE/crds-$(fingerprint "$LAB/crds.tsv")
 PROMTOOL_DIR=$CACHE/promtool-$(fingerprint "$LAB/promtool/go.mod")
 AMTOOL_DIR=$CACHE/amtool-$(fingerprint "$LAB/amtool/go.mod")
 BLACKBOX_DIR=$CACHE/blackbox-$(fingerprint "$LAB/blackbox/go.mod")
-CONFTEST_DIR=$CACHE/conftest-$(fingerprint "$LAB/conftest/go.mod")
+CONFTEST_DIR=$CACHE/conftest-$CONFTEST_VERSION
 # shellcheck disable=SC2034
 GRAFANA_DIR=$CACHE/grafana-$(fingerprint "$LAB"/grafana/{go.mod,main.go})
 # shellcheck disable=SC2034
@@ -67,7 +67,7 @@ BARMAN_VENV=$CACHE/barman-$(fingerprint "$LAB/barman.txt") PGBOUNCER_DIR=$CACHE/
 # shellcheck disable=SC2034
 MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CACHE/ansible-$(fingerprint "$LAB/ansible.txt")
 # Debian keeps servers (haproxy, pgbouncer, postgres) outside an ordinary user's PATH.
-PATH=$VENV/bin:$CONTROLPLANE_DIR:$KWOK_DIR:$PROMTOOL_DIR:$AMTOOL_DIR:$BLACKBOX_DIR:$CONFTEST_DIR:$EXPORTERS_DIR:$PGBACKREST_EXPORTER_DIR:$ACTIONLINT_DIR:$PATH:/usr/sbin:/sbin
+PATH=$VENV/bin:$CONTROLPLANE_DIR:$KWOK_DIR:$PROMTOOL_DIR:$AMTOOL_DIR:$BLACKBOX_DIR:$CONFTEST_DIR/bin:$EXPORTERS_DIR:$PGBACKREST_EXPORTER_DIR:$ACTIONLINT_DIR/bin:$PATH:/usr/sbin:/sbin
 export PATH
 # aws and moto must never look for, or find, a real account.
 export AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=lab AWS_DEFAULT_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
