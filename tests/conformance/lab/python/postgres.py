@@ -73,6 +73,8 @@ def patroni_bin():
     named = os.environ.get("HAGEN_PATRONI_BIN")
     if named:
         return named
+    if "patroni" not in os.environ.get("HAGEN_PARTS", "patroni").split():
+        raise Failure("USERS in tests/run does not give this run the part patroni")
     if os.geteuid() == 0:
         base = pathlib.Path("/var/tmp/hagen-conformance")
         base.mkdir(mode=0o755, exist_ok=True)
