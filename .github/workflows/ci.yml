@@ -1,6 +1,11 @@
-# What every change of hagen must pass: the same as `.ci/run` on one's own machine.
+# What every change of hagen must pass: the same as `.ci/run` on one's own machine. Weekly and manual runs add `--all`.
 name: ci
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
@@ -13,8 +18,8 @@ jobs:
       options: --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
       volumes:
         - /usr/local/lib/android:/unused/android
-    # A run without the cache also compiles the control plane.
-    timeout-minutes: 180
+    # A run without the cache also compiles the control plane, and `--all` takes hours.
+    timeout-minutes: 360
     env:
       CI: "true"
       HAGEN_CACHE: /var/cache/hagen-conformance
@@ -49,7 +54,7 @@ jobs:
             /var/tmp/hagen-conformance
           key: lab-${{ hashFiles('.ci/*', 'Cargo.lock', 'tests/conformance/lab/**', '!tests/conformance/lab/python/**') }}
           restore-keys: lab-
-      - run: .ci/run
+      - run: .ci/run ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--all' || '' }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
