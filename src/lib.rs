@@ -19,7 +19,8 @@
 //! | [`document`] | reads YAML into a tree that keeps every position, and applies overlays | `diagnostics`, `location` |
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
-//! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
+//! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `admission`, `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
+//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan` |
 //! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan` |
 //! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
 //! | `verdict` | compares the derived times with the targets, and finds what would fix them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
@@ -42,6 +43,7 @@
 //! binary, and `tests/conformance/` runs the real programs. `examples/` holds blueprints with the trees that they must
 //! render.
 
+mod admission;
 mod assess;
 pub mod blueprint;
 pub mod cli;

@@ -4,6 +4,7 @@
 
 use std::collections::HashMap;
 
+use crate::admission;
 use crate::assess;
 use crate::blueprint::load::shared::{Footprint, find_conflicts};
 use crate::blueprint::load::{self, Files, Loaded};
@@ -37,7 +38,7 @@ pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
 
 /// Loads one environment without comparing it with the others.
 fn load_isolated(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
-    add_plan_problems(files.load(base, environment))
+    add_plan_problems(files, files.load(base, environment))
 }
 
 fn resource_footprint(loaded: &Loaded) -> Footprint {
@@ -45,9 +46,14 @@ fn resource_footprint(loaded: &Loaded) -> Footprint {
 }
 
 /// Adds the problems that the plan, the assessment and the policy show.
-fn add_plan_problems(mut loaded: Loaded) -> Loaded {
+fn add_plan_problems(files: &Files, mut loaded: Loaded) -> Loaded {
     if let Some(blueprint) = &loaded.blueprint {
         loaded.problems.extend(plan::problems(blueprint));
+        loaded.problems.extend(admission::check_blocks(blueprint));
+        // What runs can be assessed, even if its fields are newer than hagen's schemas.
+        if !files.is_generated {
+            loaded.problems.extend(admission::check_adopted(blueprint));
+        }
         loaded.problems.extend(plan::google::problems::check_monitoring(blueprint));
         loaded.problems.extend(assess::check_assessment(blueprint));
         loaded.problems.extend(rules::policy::problems(blueprint));
@@ -102,7 +108,7 @@ pub fn load_all(files: &Files, base: usize, environment: Option<&str>) -> Vec<Lo
         let mut known: HashMap<_, Vec<&Diagnostic>> = HashMap::new();
         first.problems.iter().for_each(|problem| known.entry(problem.key()).or_default().push(problem));
         for name in names {
-            let mut run = add_plan_problems(files.load_beside(base, &name));
+            let mut run = add_plan_problems(files, files.load_beside(base, &name));
             let ours = resource_footprint(&run);
             let former = std::iter::once(&first).chain(&runs).zip(&footprints);
             let taken: Vec<_> =

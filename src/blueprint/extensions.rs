@@ -62,6 +62,11 @@ pub(crate) struct AssessmentExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct ServiceExtensions {
+    /// Fields in Kubernetes' own shape, which are laid over the objects that hagen renders. `hagen validate` refuses
+    /// those that another field derives, or that would undo a guarantee.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) kubernetes: Option<super::block::ServiceBlock>,
+    pub(crate) security: super::block::SecurityExtensions,
     pub(crate) metrics: super::monitoring::MetricsExtensions,
     pub(crate) route: super::edge::RouteExtensions,
     /// A field that only the unit tests have.
@@ -73,6 +78,13 @@ pub(crate) struct ServiceExtensions {
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct PlatformExtensions {
+    /// The Pod Security level that the namespace enforces. Default: `restricted`. A shared namespace gets no label,
+    /// and hagen holds its pods against a level only if you write one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) pod_security: Option<super::pod_security::PodSecurityLevel>,
+    /// The defaults of every service's `kubernetes` block. Adopted workloads and data stores do not get them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) workloads: Option<super::block::RegionalBlock>,
     pub(crate) secrets: super::secret_entries::SecretsExtensions,
 }
 
@@ -105,6 +117,11 @@ impl Extensions {
             copy_field(&values, blueprint, field);
         }
         self.edge.merge_into(blueprint);
+        for (name, own) in self.services.iter().filter(|(_, own)| own.security.follows_image()) {
+            if let Some(Value::Object(security)) = blueprint.pointer_mut(&format!("/services/{name}/security")) {
+                security.retain(|key, _| key != "runAsUser" || own.security.run_as_user.is_some());
+            }
+        }
         self.account_targets.merge_into(blueprint);
         self.independent_liveness.merge_into(blueprint);
     }

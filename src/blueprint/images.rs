@@ -12,9 +12,6 @@ use crate::path;
 
 const DOCKER_HUB: &str = "docker.io";
 
-/// The fields of a pod that list containers.
-pub(crate) const CONTAINER_LISTS: [&str; 2] = ["initContainers", "containers"];
-
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct RegionExtensions {
@@ -58,6 +55,12 @@ pub(crate) fn strip_registry(image: &str, prefix: &str) -> Option<String> {
     strip(&format!("{DOCKER_HUB}/{}{name}", if name.contains('/') { "" } else { "library/" }))
 }
 
+/// Whether an image means the most recent push: it has no digest, and no tag but `latest`.
+pub(crate) fn follows_latest(image: &str) -> bool {
+    let tag = image.rsplit('/').next().and_then(|name| name.split_once(':')).map(|(_, tag)| tag);
+    !image.contains('@') && tag.is_none_or(|tag| tag == "latest")
+}
+
 /// An image as written, and its field.
 pub(crate) type WrittenImage<'a> = (&'a str, Path);
 
@@ -67,19 +70,16 @@ fn written<'a>(fields: impl IntoIterator<Item = (Option<&'a Image>, Path)>) -> V
 
 impl Service {
     /// The images of all its containers.
-    pub(crate) fn images(&self) -> Vec<WrittenImage<'_>> {
+    pub(crate) fn images(&self, region: Option<&Region>) -> Vec<WrittenImage<'_>> {
         let mut all = written([(self.spec.image.as_ref(), path!["services", self.name, "image"])]);
-        let Some(adopted) = &self.spec.adopted else { return all };
-        let at = path!["services", self.name, "adopted"];
-        all.extend(adopted.image.as_deref().map(|image| (image, at.key("image"))));
-        if let Some(image) = adopted.container.0.get("image").and_then(|image| image.as_str()) {
-            all = vec![(image, at.key("container").key("image"))];
+        let Some(fields) = self.pod_fields(region) else { return all };
+        let adopted = self.spec.adopted.as_ref().and_then(|adopted| adopted.image.as_deref());
+        all.extend(adopted.map(|image| (image, fields.source(&path!["image"]))));
+        if fields.container.field("image").is_string() {
+            all.clear();
         }
-        for list in CONTAINER_LISTS {
-            let containers = adopted.pod.0.get(list).and_then(|list| list.as_array()).into_iter().flatten();
-            all.extend(containers.enumerate().filter_map(|(index, container)| {
-                Some((container["image"].as_str()?, at.key("pod").key(list).index(index).key("image")))
-            }));
+        for (container, at) in fields.containers() {
+            all.extend(container.field("image").as_str().map(|image| (image, fields.source(&at.key("image")))));
         }
         all
     }
@@ -135,15 +135,26 @@ impl Blueprint {
         written(fields.into_iter().filter(|_| store.on_kubernetes()))
     }
 
-    /// Every image, including those of backup jobs. An exporter's occurs once for each store.
+    /// Every image of every region. An image occurs once for each use.
     pub(crate) fn all_images(&self) -> impl Iterator<Item = WrittenImage<'_>> {
+        let with_block = self.services.iter().chain(&self.jobs).filter(|service| service.block.is_some());
+        let elsewhere = with_block.flat_map(|it| self.regions[1..].iter().flat_map(|region| it.images(Some(region))));
+        self.images_in(self.primary()).chain(elsewhere)
+    }
+
+    /// The images that a region needs to run everything.
+    pub(crate) fn images_in(&self, region: &Region) -> impl Iterator<Item = WrittenImage<'_>> {
+        self.services.iter().chain(&self.jobs).flat_map(|it| it.images(Some(region))).chain(self.store_images())
+    }
+
+    /// The images of data stores, their exporters and their backup jobs.
+    pub(crate) fn store_images(&self) -> impl Iterator<Item = WrittenImage<'_>> {
         let backups = self.redis.iter().map(|store| {
             let image = store.spec.backup.as_ref().and_then(|backup| backup.image.as_ref());
             (image, path!["redis", store.name, "backup", "image"])
         });
         let exports = (self.spec.platform.job_image.as_ref(), path!["platform", "jobImage"]);
-        (self.services.iter().chain(&self.jobs).flat_map(Service::images))
-            .chain(self.postgres.iter().flat_map(|cluster| self.postgres_images(cluster)))
+        (self.postgres.iter().flat_map(|cluster| self.postgres_images(cluster)))
             .chain(self.redis.iter().flat_map(|store| self.redis_images(store)))
             .chain(written(backups.chain([exports])))
     }

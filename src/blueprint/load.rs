@@ -94,6 +94,8 @@ pub struct Files {
     overlays: Vec<(Node, Option<String>)>,
     problems: Vec<Diagnostic>,
     unreadable: bool,
+    /// Whether hagen wrote the base from a running system.
+    pub(crate) is_generated: bool,
 }
 
 /// Parses texts.
@@ -112,8 +114,14 @@ pub(crate) fn parse_generated(base: Input, overlays: &[Decoded]) -> Files {
 }
 
 fn parse_inputs(inputs: Vec<Decoded>, is_first_generated: bool) -> Files {
-    let mut files =
-        Files { sources: Vec::new(), bases: Vec::new(), overlays: Vec::new(), problems: Vec::new(), unreadable: false };
+    let mut files = Files {
+        sources: Vec::new(),
+        bases: Vec::new(),
+        overlays: Vec::new(),
+        problems: Vec::new(),
+        unreadable: false,
+        is_generated: is_first_generated,
+    };
     let mut unclear = Vec::new();
     for (index, Decoded { input, fault }) in inputs.into_iter().enumerate() {
         let source = Source::new(input.name, input.text);

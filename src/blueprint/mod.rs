@@ -7,6 +7,7 @@
 pub(crate) mod account;
 mod addresses;
 pub(crate) mod backup_sets;
+pub(crate) mod block;
 pub mod budget;
 pub(crate) mod cloudnative;
 pub(crate) mod cluster_nodes;
@@ -33,7 +34,9 @@ pub mod names;
 pub(crate) mod node_selection;
 pub mod parameters;
 pub mod placement;
+pub(crate) mod pod_fields;
 pub(crate) mod pod_place;
+pub(crate) mod pod_security;
 pub(crate) mod postgres_settings;
 pub(crate) mod probes;
 pub(crate) mod programs;
@@ -80,6 +83,7 @@ pub use service::{Need, NeedTarget, Service};
 /// The suffix of a placeholder host address. This domain never resolves (RFC 2606).
 pub(crate) const UNKNOWN_HOST: &str = ".invalid";
 
+use pod_security::PodSecurityLevel;
 use units::{Duration, Percent};
 
 /// A resolved blueprint.
@@ -222,6 +226,13 @@ impl Blueprint {
     pub fn primary(&self) -> &Region {
         // `resolve` requires exactly one primary region and sorts it first.
         &self.regions[0]
+    }
+
+    /// The level that the pods of services and jobs must meet.
+    pub(crate) fn pod_security_level(&self) -> PodSecurityLevel {
+        let is_shared = self.spec.platform.shared_namespace;
+        let usual = if is_shared { PodSecurityLevel::Privileged } else { PodSecurityLevel::Restricted };
+        self.extensions.platform.pod_security.unwrap_or(usual)
     }
 
     /// The region of that name.

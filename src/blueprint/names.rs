@@ -257,6 +257,27 @@ pub const SQL_ROLES: [&str; 4] = ["postgres", "replicator", "rewinder", "monitor
 /// The key of the application's Secret that holds PgBouncer's file of users.
 pub const POOL_USERS: &str = "userlist.txt";
 
+/// The labels by which hagen finds the objects of a service.
+pub(crate) const IDENTITY_LABELS: [&str; 4] = [NAME, COMPONENT, PART_OF, MANAGED_BY];
+pub(crate) const ARGO_WAVE: &str = "argocd.argoproj.io/sync-wave";
+pub(crate) const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+
+pub(crate) fn is_label_value(text: &str) -> bool {
+    const MARKS: [char; 3] = ['-', '_', '.'];
+    text.len() <= 63
+        && text.trim_matches(MARKS) == text
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || MARKS.contains(&c))
+}
+
+pub(crate) fn is_dns_label(text: &str) -> bool {
+    !text.is_empty() && is_label_value(text) && !text.contains(|c: char| c.is_ascii_uppercase() || c == '_' || c == '.')
+}
+
+pub(crate) fn is_label_key(text: &str) -> bool {
+    let (prefix, name) = text.split_once('/').map_or((None, text), |(prefix, name)| (Some(prefix), name));
+    !name.is_empty() && is_label_value(name) && prefix.is_none_or(|prefix| prefix.split('.').all(is_dns_label))
+}
+
 /// The annotation of an object that hagen renders as it was. What it refers to may lie outside the rendered tree.
 pub(crate) const ADOPTED: &str = "hagen.dev/adopted";
 

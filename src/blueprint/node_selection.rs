@@ -11,6 +11,15 @@ pub(crate) fn json_items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
+/// The taints of a lost node.
+pub(crate) const NODE_LOSS_TAINTS: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+
+/// Whether a toleration keeps a pod on a lost node, or lets the scheduler choose one.
+pub(crate) fn tolerates_node_loss(toleration: &Value) -> bool {
+    let key = toleration["key"].as_str().unwrap_or_default();
+    (key.is_empty() || NODE_LOSS_TAINTS.contains(&key)) && toleration["effect"] != "PreferNoSchedule"
+}
+
 /// The meaning of a node's label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NodeLabel {

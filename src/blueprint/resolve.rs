@@ -5,6 +5,7 @@
 
 mod address_regions;
 mod aws;
+mod blocks;
 mod brokers;
 mod cloudnative;
 mod contradictions;
@@ -149,6 +150,7 @@ pub(crate) fn resolve_extended(
         return (None, vec![problem]);
     }
     workloads::take_plain_variables(&mut spec);
+    blocks::remove_default_mounts(&mut spec, &extensions);
     lost::remove_lost_regions(&mut spec);
     super::backends::fill_released_fields(&mut spec);
     strategies::split_reserve_regions(&mut spec);
@@ -170,8 +172,9 @@ pub(crate) fn resolve_extended(
     resolver.resolve_regions();
     resolver.check_zones_present();
     resolver.check_platform();
-    let (jobs, mut services): (Vec<_>, Vec<_>) =
-        resolver.resolve_services().into_iter().partition(|service| service.spec.is_job());
+    let mut workloads = resolver.resolve_services();
+    resolver.resolve_blocks(&mut workloads);
+    let (jobs, mut services): (Vec<_>, Vec<_>) = workloads.into_iter().partition(|service| service.spec.is_job());
     if resolver.problems.is_full() {
         return (None, resolver.problems.into_vec());
     }

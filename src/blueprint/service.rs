@@ -1,5 +1,8 @@
 //! A resolved service.
 
+use std::sync::Arc;
+
+use super::block::layers::ResolvedBlock;
 use super::raw;
 use super::units::{Duration, Percent};
 use super::{ItemRef, Region, Targets};
@@ -54,6 +57,8 @@ pub struct Service {
     pub(crate) is_scraped: bool,
     /// The secondary regions in which its strategy keeps it at zero.
     pub(crate) cold_regions: Vec<String>,
+    /// Its `kubernetes` block, if it has one, inherits one, or has a `security.profile` that needs one.
+    pub(crate) block: Option<Arc<ResolvedBlock>>,
 }
 
 /// Something that a service calls.
@@ -170,7 +175,19 @@ impl Service {
     /// The name and the port of its Service.
     pub(crate) fn service_address(&self) -> (&str, u16) {
         let own = self.spec.adopted.as_ref().and_then(|adopted| adopted.service_name.as_ref());
-        (own.map_or(self.name.as_str(), |name| name.as_str()), self.spec.service_port.unwrap_or(self.spec.port))
+        let kept =
+            self.block.as_ref().and_then(|block| block.in_region(None).value["serviceMetadata"]["name"].as_str());
+        let name = own.map(|name| name.as_str()).or(kept).unwrap_or(&self.name);
+        (name, self.spec.service_port.unwrap_or(self.spec.port))
+    }
+
+    /// The ports that hagen gives its container, each with its name.
+    pub(crate) fn named_ports(&self) -> Vec<(&str, u16)> {
+        let spec = &self.spec;
+        let mut all = Vec::from_iter((spec.port != 0).then_some(("http", spec.port)));
+        all.extend(spec.ports.iter().map(|(name, port)| (name.as_str(), *port)));
+        all.extend(spec.metrics.port.filter(|port| *port != spec.port).map(|port| ("metrics", port)));
+        all
     }
 
     /// The ports of its pods that callers may reach.

@@ -231,10 +231,8 @@ fn parse_bytes(text: &str) -> Result<u64, UnitError> {
     // Thousandths first, so that `1.5Gi` stays exact.
     match parse_decimal(digits, 1000).map(|n| n.checked_mul(*size)) {
         Some(Some(n)) if n % 1000 == 0 => Ok(n / 1000),
-        Some(Some(n)) if n / 1000 >= 1 << 20 => unit_error(
-            format!("`{text}` is not a whole number of bytes"),
-            format!("round it up: `{}Mi`", n.div_ceil(1000 << 20)),
-        ),
+        // `1.1Gi` is no whole number of bytes. It is rounded up to the next smaller unit, which can be printed again.
+        Some(Some(n)) if *size >= 1 << 20 => Ok(n.div_ceil(1000).next_multiple_of(size >> 10)),
         Some(None) => unit_error(format!("`{text}` is too large"), FIX),
         _ => unit_error(format!("`{text}` is not a whole number of bytes"), FIX),
     }

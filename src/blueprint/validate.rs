@@ -267,10 +267,15 @@ impl Walker {
     }
 
     fn report_unknown_field(&mut self, entry: &Entry, properties: &Map<String, Value>, path: &Path) {
-        let near = suggest::best_candidate(&entry.key, properties.keys().map(String::as_str));
+        let place = suggest::place_in_block(&entry.key, properties);
+        let near =
+            suggest::best_candidate(&entry.key, properties.keys().map(String::as_str)).filter(|_| place.is_none());
         let known: Vec<&str> = properties.keys().map(String::as_str).collect();
-        let fix =
-            near.map_or_else(|| format!("use one of: {}", known.join(", ")), |near| format!("did you mean `{near}`?"));
+        let fix = match (place, near) {
+            (Some(place), _) => format!("move it to `{place}`"),
+            (None, Some(near)) => format!("did you mean `{near}`?"),
+            (None, None) => format!("use one of: {}", known.join(", ")),
+        };
         let of_file = if path.steps().is_empty() { format!(" of {}", self.file_label) } else { String::new() };
         self.report_unknown_word(
             Diagnostic::error(
@@ -393,7 +398,7 @@ fn empty_collection_fix(outer: &Value, path: &Path) -> String {
 ///
 /// Skips maps with far more keys than fields: those are not typos, and the search would be slow.
 pub(super) fn intended_field<'a>(key: &str, properties: &'a Map<String, Value>, entries: &[Entry]) -> Option<&'a str> {
-    if entries.len() > 4 * properties.len() {
+    if entries.len() > 4 * properties.len() || suggest::place_in_block(key, properties).is_some() {
         return None;
     }
     let intended = suggest::best_candidate(key, properties.keys().map(String::as_str))?;

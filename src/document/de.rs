@@ -61,9 +61,10 @@ impl<'de> de::Deserializer<'de> for &'de Node {
             NodeKind::Scalar(scalar) => match scalar.kind() {
                 ScalarType::Null => visitor.visit_unit(),
                 ScalarType::Bool(value) => visitor.visit_bool(value),
-                ScalarType::Integer => match scalar.text.parse::<i64>() {
-                    Ok(value) => visitor.visit_i64(value),
-                    Err(_) => visitor.visit_borrowed_str(&scalar.text),
+                // Only Kubernetes' fields have no type of their own, and there `0440` is a file mode.
+                ScalarType::Integer => match super::plain::json(self).as_i64() {
+                    Some(value) => visitor.visit_i64(value),
+                    None => visitor.visit_borrowed_str(&scalar.text),
                 },
                 ScalarType::Float => match scalar.text.parse::<f64>() {
                     Ok(value) if value.is_finite() => visitor.visit_f64(value),

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_if, take_map};
 use super::{array_or_empty, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
+use crate::blueprint::quantities::kubernetes_quantity;
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 
 pub(super) fn duration_text(value: &Value) -> Option<String> {
@@ -53,6 +54,11 @@ pub(super) fn import_command(container: &mut JsonFields, fields: &mut JsonFields
     }
 }
 
+/// The language rounds `1.1Gi`, which would restart the pods.
+fn is_exact_size(text: &str) -> bool {
+    text.parse::<Bytes>().is_ok_and(|size| kubernetes_quantity(text) == Some(i128::from(size.get()) * 1_000_000_000))
+}
+
 pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFields) {
     let (mut all, mut converted) = (take_map(container, "resources"), JsonFields::new());
     for part in ["requests", "limits"] {
@@ -63,8 +69,7 @@ pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFiel
             take_if(&mut own, "cpu", |item| scalar_text(item).filter(|item| item.parse::<Cpu>().is_ok())),
         );
         // The language reads only binary units as Kubernetes does.
-        let memory =
-            |item: &Value| scalar_text(item).filter(|item| item.ends_with('i') && item.parse::<Bytes>().is_ok());
+        let memory = |item: &Value| scalar_text(item).filter(|item| item.ends_with('i') && is_exact_size(item));
         insert_nonempty(&mut amounts, "memory", take_if(&mut own, "memory", memory));
         insert_nonempty(&mut converted, part, amounts);
         insert_nonempty(&mut all, part, own);

@@ -39,6 +39,11 @@ impl Path {
         self.with_step(Step::Index(index))
     }
 
+    /// This path and these steps below it.
+    pub(crate) fn join(&self, steps: &[Step]) -> Self {
+        Self([&self.0, steps].concat())
+    }
+
     /// Many paths are kept, so each gets exactly the room that it needs.
     fn with_step(&self, step: Step) -> Self {
         Self(self.0.iter().cloned().chain([step]).collect())

@@ -1,6 +1,7 @@
 //! The chaos experiments that a region's components allow: what each breaks, where it is observed, and its limit.
 
 use super::calls;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::raw::{ConsensusKind, HealthProtocol, Scenario, Tier};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Postgres, Redis, Region, Service, dns, names};
@@ -57,11 +58,18 @@ pub(crate) fn readiness_endpoint(service: &Service) -> Option<String> {
     Some(format!("{}{}", service.service_address().1, probe.http.as_ref()?))
 }
 
+/// Whether the pods of a service surely have hagen's labels.
+fn has_own_labels(service: &Service) -> bool {
+    let is_relabelled =
+        service.block.is_some() && names::IDENTITY_LABELS.iter().any(|key| service.spec.selector.contains_key(*key));
+    !service.keeps(KeptPart::Names) && !is_relabelled
+}
+
 impl<'a> ChaosRegion<'a> {
-    /// The services that have pods here.
+    /// The services that have pods here which an experiment can select.
     pub(crate) fn running_services(self) -> impl Iterator<Item = &'a Service> {
         calls::kubernetes_services(self.blueprint)
-            .filter(move |service| service.replicas(self.region).0 > 0 && service.spec.adopted.is_none())
+            .filter(move |service| service.replicas(self.region).0 > 0 && has_own_labels(service))
     }
 
     pub(crate) fn service_rto(self, service: &Service, scenario: Scenario) -> Option<Duration> {
@@ -102,7 +110,8 @@ impl<'a> ChaosRegion<'a> {
     fn running_callers(self, section: &str, name: &str) -> Vec<&'a Service> {
         let places = self.blueprint.callers.get(&format!("{section}.{name}")).into_iter().flatten();
         let services = places.filter_map(|at| self.blueprint.services.get(*at));
-        services.filter(|service| service.replicas(self.region).0 > 0).collect()
+        let selectable = services.filter(|service| service.block.is_none() || has_own_labels(service));
+        selectable.filter(|service| service.replicas(self.region).0 > 0).collect()
     }
 
     /// The readiness address of one of these services, a public one if possible.

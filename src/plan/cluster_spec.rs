@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::workloads::MEMBER;
 use crate::blueprint::cloudnative::REPLICATION;
 use crate::blueprint::cluster_spec::{CnpgBlock, CnpgFields, CnpgPlacement, TaintComparison};
-use crate::blueprint::node_selection::NodeLabel;
+use crate::blueprint::node_selection::{NODE_LOSS_TAINTS, NodeLabel};
 use crate::blueprint::{Blueprint, Postgres, credential, secrets};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
@@ -54,7 +54,7 @@ fn check_placement(at: &Path, placement: &CnpgPlacement, problems: &mut Vec<Diag
     }
     for (index, toleration) in placement.tolerations.iter().enumerate() {
         let at = at.key("tolerations").index(index);
-        if matches!(toleration.key.as_str(), "node.kubernetes.io/unreachable" | "node.kubernetes.io/not-ready") {
+        if NODE_LOSS_TAINTS.contains(&toleration.key.as_str()) {
             problems.push(refusal(at.key("key"), "this toleration would keep pods on a lost node", "remove it"));
         } else if toleration.operator == Some(TaintComparison::Exists) && toleration.value.is_some() {
             problems.push(refusal(at.key("value"), "`Exists` takes no value", "remove `value` or `operator`"));

@@ -10,6 +10,7 @@ use std::net::IpAddr;
 use self::urls::Url;
 use super::component::{Flow, Kind, Peer};
 use super::{calls, egress, traffic};
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::hosted::TRANSACTION_PORT;
 use crate::blueprint::placement::Sentinel;
 use crate::blueprint::vendor::Vendor;
@@ -63,12 +64,14 @@ impl<'a> ServiceClient<'a> {
         }
     }
 
-    /// The connections that the service gets variables for. An adopted workload has its own, and gets more only if it
-    /// asks.
+    /// The connections that the service gets variables for. An imported workload has its own, and gets more only if
+    /// it asks.
     pub(crate) fn env_connections(&self) -> impl Iterator<Item = &Connection> {
         let spec = &self.service.spec;
         self.connections.iter().filter(move |connection| {
-            spec.adopted.is_none()
+            let is_imported = connection.need.target == NeedTarget::Service || connection.need.is_declared_store();
+            let has_own = spec.adopted.is_some() || (is_imported && self.service.keeps(KeptPart::Variables));
+            !has_own
                 || connection.need.spec.env.is_some()
                 || spec.composed_variables().any(|(_, composed)| composed.from.as_str() == connection.need.reference)
         })

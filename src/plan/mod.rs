@@ -32,6 +32,7 @@ pub(crate) mod running_pods;
 pub(crate) mod targets;
 pub(crate) mod workloads;
 
+mod block_needs;
 mod buckets;
 mod builder;
 mod cluster_spec;

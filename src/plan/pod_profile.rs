@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::pod_volumes::{PodVolume, VolumeOrigin, pod_volumes};
+use super::pod_volumes::{PodVolume, VolumeOrigin, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::node_selection::{NodeLabel, NodeSelection, REQUIRED, json_items};
-use crate::blueprint::raw::{Adopted, SpreadMode, WorkloadKind, anti_affinity_mode};
+use crate::blueprint::pod_fields::PodFields;
+use crate::blueprint::raw::{SpreadMode, WorkloadKind, anti_affinity_mode};
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Region, Service, names};
+use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
 use crate::path;
 
@@ -82,13 +84,15 @@ pub(crate) struct PodProfile {
 
 impl PodProfile {
     pub(crate) fn new(blueprint: &Blueprint, service: &Service, region: &Region) -> Self {
-        let mut profile = Self { volumes: pod_volumes(blueprint, service), ..Self::default() };
+        let mut profile = Self { volumes: pod_volumes_in(blueprint, service, region), ..Self::default() };
+        if let Some(fields) = service.pod_fields(Some(region)) {
+            profile.kind = fields.kind;
+            profile.subset = selected_nodes(fields, region);
+            profile.rules = domain_rules(fields, &pod_labels(blueprint, service, fields));
+        }
+        // A block cannot change the tolerations for a lost node.
         if let Some(rest) = &service.spec.adopted {
-            let at = path!["services", &service.name, "adopted"];
-            profile.kind = rest.kind;
             profile.places = RunningPods::new(blueprint, service, region);
-            profile.subset = selected_nodes(rest, &at, region);
-            profile.rules = domain_rules(service, rest, &at);
             profile.is_bare = service.unmanaged_object().is_some_and(|object| object.starts_with("Pod/"));
             if let Some(tolerations) = rest.pod.field("tolerations").as_array() {
                 profile.toleration = eviction_time(tolerations);
@@ -216,10 +220,29 @@ fn eviction_time(tolerations: &[Value]) -> Option<Duration> {
     Some(Duration::from_millis(seconds.saturating_mul(1000)))
 }
 
-fn selected_nodes(rest: &Adopted, at: &Path, region: &Region) -> Option<NodeSubset> {
-    let selection = NodeSelection::from_pod(&rest.pod.0);
+/// Reports a `toleration` that the list of an adopted workload replaces.
+pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let check = |service: &Service| {
+        let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
+        let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
+        let at = path!["services", service.name];
+        let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time}"));
+        let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
+            .also(Place::Key(at.key("adopted").key("pod").key("tolerations")), "this list replaces hagen's")
+            .because(format!("the pods stay on a lost node {stay}, not for {written}"))
+            .fix(
+                "use `kubernetes` instead of `adopted`, or list the tolerations for `unreachable` and `not-ready` too",
+            );
+        (rendered != Some(written)).then_some(problem)
+    };
+    blueprint.services.iter().filter_map(check).collect()
+}
+
+fn selected_nodes(fields: PodFields<'_>, region: &Region) -> Option<NodeSubset> {
+    let selection = NodeSelection::from_pod(fields.pod.0);
+    let counts_field = || fields.source(&path!["eligibleNodes"]);
     let all = || region.spec.zones.iter();
-    let counted = |zone: &String| rest.eligible_nodes.get(zone).map(|count| u64::from(*count));
+    let counted = |zone: &String| fields.eligible_nodes.get(zone).map(|count| u64::from(*count));
     let is_counted = all().any(|zone| counted(zone).is_some());
     let named = selection.listed_values(NodeLabel::Host).map(|hosts| hosts.len() as u64);
     let is_allowed = |zone: &&String| {
@@ -234,46 +257,55 @@ fn selected_nodes(rest: &Adopted, at: &Path, region: &Region) -> Option<NodeSubs
     };
     let mut zones: BTreeMap<_, _> = all().filter(is_allowed).map(|zone| (zone.clone(), counted(zone))).collect();
     let picks = selection.conditions().find(|condition| condition.picks_nodes());
-    let mut missing = picks.filter(|_| !is_counted).map(|_| at.key("eligibleNodes"));
+    let mut missing = picks.filter(|_| !is_counted).map(|_| counts_field());
     if zones.is_empty() && region.is_primary() {
         zones = all().map(|zone| (zone.clone(), None)).collect();
         missing = Some(path!["regions", &region.name, "zones"]);
     }
     let narrowest = picks.or_else(|| selection.conditions().find(|it| it.label() != NodeLabel::Machine));
-    let at = narrowest.map_or_else(|| at.key("eligibleNodes"), |condition| at.key("pod").key(condition.field));
+    let at = narrowest.map_or_else(counts_field, |condition| fields.source(&path!["pod", condition.field]));
     (is_counted || missing.is_some() || zones.len() < all().len()).then_some(NodeSubset { at, zones, named, missing })
 }
 
-pub(crate) fn adopted_pod_labels(service: &Service, rest: &Adopted) -> Value {
-    let mut labels = rest.pod_metadata.field("labels").as_object().cloned().unwrap_or_default();
+/// The labels by which an affinity can select the pods.
+pub(crate) fn pod_labels(blueprint: &Blueprint, service: &Service, fields: PodFields<'_>) -> Value {
+    let mut labels = serde_json::Map::new();
+    if service.spec.adopted.is_none() {
+        let own = [(names::NAME, &*service.name), (names::COMPONENT, "service"), (names::PART_OF, &blueprint.name)];
+        labels
+            .extend(blueprint.spec.metadata.labels.iter().map(|(key, value)| (key.to_string(), value.as_str().into())));
+        labels.extend(own.map(|(key, value)| (key.to_owned(), value.into())));
+    }
+    labels.extend(fields.pod_metadata.field("labels").as_object().cloned().unwrap_or_default());
     labels.extend(service.spec.selector.iter().map(|(key, value)| (key.to_string(), value.to_string().into())));
     Value::Object(labels)
 }
 
-fn domain_rules(service: &Service, rest: &Adopted, adopted: &Path) -> Vec<DomainRule> {
-    let (pod, labels, mut rules) = (adopted.key("pod"), adopted_pod_labels(service, rest), Vec::new());
+fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
+    let mut rules = Vec::new();
+    let mut add = |field: Path, domain, kind| rules.push(DomainRule { at: fields.source(&field), domain, kind });
     for (key, domain) in [(names::HOSTNAME, PodDomain::Node), (names::ZONE, PodDomain::Zone)] {
-        if anti_affinity_mode(&rest.pod.0, &labels, key) == SpreadMode::Hard {
-            let at = pod.key("affinity").key("podAntiAffinity");
-            rules.push(DomainRule { at, domain, kind: DomainRuleKind::Exclusive });
+        if anti_affinity_mode(fields.pod.0, labels, key) == SpreadMode::Hard {
+            add(path!["pod", "affinity", "podAntiAffinity"], domain, DomainRuleKind::Exclusive);
         }
     }
-    let is_on_host = |port: &Value| port["hostPort"].as_u64() > Some(0) || *rest.pod.field("hostNetwork") == true;
-    if rest.kind == WorkloadKind::DaemonSet || json_items(rest.container.field("ports")).iter().any(is_on_host) {
-        let is_daemon = rest.kind == WorkloadKind::DaemonSet;
-        let at = if is_daemon { adopted.key("kind") } else { adopted.key("container").key("ports") };
-        rules.push(DomainRule { at, domain: PodDomain::Node, kind: DomainRuleKind::Exclusive });
+    let is_on_host = |port: &Value| port["hostPort"].as_u64() > Some(0) || *fields.pod.field("hostNetwork") == true;
+    if fields.kind == WorkloadKind::DaemonSet {
+        add(path!["kind"], PodDomain::Node, DomainRuleKind::Exclusive);
+    } else if let Some((_, at)) = fields.containers().iter().find(|(it, _)| it.list("ports").iter().any(is_on_host)) {
+        add(at.key("ports"), PodDomain::Node, DomainRuleKind::Exclusive);
     }
-    let beside = json_items(&rest.pod.field("affinity")["podAffinity"][REQUIRED]);
+    let beside = json_items(&fields.pod.field("affinity")["podAffinity"][REQUIRED]);
     for domain in beside.iter().filter_map(PodDomain::from_term) {
-        rules.push(DomainRule { at: pod.key("affinity").key("podAffinity"), domain, kind: DomainRuleKind::Beside });
+        add(path!["pod", "affinity", "podAffinity"], domain, DomainRuleKind::Beside);
     }
-    for spread in json_items(rest.pod.field("topologySpreadConstraints")) {
+    for spread in fields.pod.list("topologySpreadConstraints") {
         let [skew, min_domains] =
             ["maxSkew", "minDomains"].map(|key| spread[key].as_u64().unwrap_or(1).clamp(1, 10_000));
         let kind = DomainRuleKind::Spread { skew, min_domains, counts_lost: spread["nodeTaintsPolicy"] != "Honor" };
-        let domain = PodDomain::from_term(spread).filter(|_| spread["whenUnsatisfiable"] == "DoNotSchedule");
-        rules.extend(domain.map(|domain| DomainRule { at: pod.key("topologySpreadConstraints"), domain, kind }));
+        if let Some(domain) = PodDomain::from_term(spread).filter(|_| spread["whenUnsatisfiable"] == "DoNotSchedule") {
+            add(path!["pod", "topologySpreadConstraints"], domain, kind);
+        }
     }
     rules
 }

@@ -7,9 +7,10 @@ use serde_json::Value;
 use crate::blueprint::declared_stores::MemberVolume;
 use crate::blueprint::engines::{KnownEngine, ROLE_VARIABLES, is_dataless_role};
 use crate::blueprint::node_selection::json_items;
+use crate::blueprint::pod_fields::PodFields;
 use crate::blueprint::raw::{Adopted, WorkloadKind};
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope, own_claim_name};
-use crate::blueprint::{Blueprint, Service};
+use crate::blueprint::{Blueprint, Region, Service};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
 use crate::path;
@@ -71,10 +72,10 @@ impl PodVolume {
 /// The facts about a volume in the pod's spec.
 type MountedVolume = (String, VolumeOrigin, Option<VolumeScope>, Option<VolumeAccess>);
 
-fn writes_host_path(rest: &Adopted, volume: &Value) -> bool {
+fn writes_host_path(rest: PodFields<'_>, volume: &Value) -> bool {
     let Some(path) = volume["hostPath"]["path"].as_str() else { return false };
     let is_system = path == "/" || SYSTEM_PATHS.iter().any(|system| std::path::Path::new(path).starts_with(system));
-    let others = json_items(rest.pod.field("containers")).iter().map(|container| &container["volumeMounts"]);
+    let others = rest.sidecars().map(|container| &container["volumeMounts"]);
     let mut mounts = others.chain([rest.container.field("volumeMounts")]).flat_map(json_items);
     rest.kind != WorkloadKind::DaemonSet
         && !is_system
@@ -96,7 +97,7 @@ fn container_data(name: &str, service: &Service) -> MountedVolume {
     (own_claim_name(name, &service.name), VolumeOrigin::NodeDisk, Some(VolumeScope::Node), None)
 }
 
-fn adopted_volumes(service: &Service, rest: &Adopted) -> Vec<MountedVolume> {
+fn written_volumes(service: &Service, rest: PodFields<'_>) -> Vec<MountedVolume> {
     let own = |name: &Value| own_claim_name(name.as_str().unwrap_or_default(), &service.name);
     let templates = json_items(rest.spec.field("volumeClaimTemplates")).iter().map(|template| {
         let spec = &template["spec"];
@@ -122,22 +123,27 @@ fn adopted_volumes(service: &Service, rest: &Adopted) -> Vec<MountedVolume> {
         Some((own(&volume["name"]), origin, scope, Some(access)))
     });
     let mut all: Vec<_> = templates.chain(others).collect();
-    if all.is_empty() && runs_database(service, rest) {
+    if all.is_empty() && service.spec.adopted.as_ref().is_some_and(|adopted| runs_database(service, adopted)) {
         all.push(container_data("data", service));
     }
     all
 }
 
-fn mounted_volumes(service: &Service) -> Vec<MountedVolume> {
+fn mounted_volumes(service: &Service, region: &Region) -> Vec<MountedVolume> {
     let claims = service.spec.volumes.values().filter_map(|volume| volume.claim.as_ref());
     let mut all: Vec<_> = claims.map(|name| (name.to_string(), VolumeOrigin::Claim, None, None)).collect();
-    all.extend(service.spec.adopted.iter().flat_map(|rest| adopted_volumes(service, rest)));
+    all.extend(service.pod_fields(Some(region)).into_iter().flat_map(|rest| written_volumes(service, rest)));
     all.sort_by(|a, b| a.0.cmp(&b.0));
     all.dedup_by(|a, b| a.0 == b.0);
     all
 }
 
+/// The volumes in the primary region, which hold the data.
 pub(crate) fn pod_volumes(blueprint: &Blueprint, service: &Service) -> Vec<PodVolume> {
+    pod_volumes_in(blueprint, service, blueprint.primary())
+}
+
+pub(super) fn pod_volumes_in(blueprint: &Blueprint, service: &Service, region: &Region) -> Vec<PodVolume> {
     let has_several = !service.spec.is_job() && service.max() > 1;
     let store = blueprint.store_of_service(&service.name).map(|(_, store)| store);
     let complete = |(name, origin, scope, access): MountedVolume| {
@@ -149,7 +155,7 @@ pub(crate) fn pod_volumes(blueprint: &Blueprint, service: &Service) -> Vec<PodVo
         let usual = if is_shared { VolumeAccess::Shared } else { VolumeAccess::OneNode };
         PodVolume { name, origin, access: claim.access_mode.or(access).unwrap_or(usual), claim }
     };
-    let mut mounted = mounted_volumes(service);
+    let mut mounted = mounted_volumes(service, region);
     if mounted.is_empty() && store.is_some() {
         mounted.push(container_data("data", service));
     }
@@ -164,7 +170,8 @@ pub(crate) fn pod_volumes(blueprint: &Blueprint, service: &Service) -> Vec<PodVo
 
 /// Reports the entries of `claims` that nothing mounts.
 pub(super) fn check_claims(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let volumes = blueprint.services.iter().chain(&blueprint.jobs).flat_map(mounted_volumes);
+    let workloads = blueprint.services.iter().chain(&blueprint.jobs);
+    let volumes = workloads.flat_map(|it| blueprint.regions.iter().flat_map(|region| mounted_volumes(it, region)));
     let mounted: BTreeSet<String> = volumes.map(|(name, ..)| name).collect();
     let names = blueprint.extensions.claims.keys().map(|name| name.as_str());
     let report = |name: &str| {

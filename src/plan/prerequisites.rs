@@ -63,6 +63,7 @@ pub(super) fn collect_prerequisites(blueprint: &Blueprint) -> Vec<Prerequisite> 
         (Layer::Cluster, mesh_entries(blueprint)),
         (Layer::Cluster, edge_entries(blueprint)),
         (Layer::Cluster, existing_entries(blueprint)),
+        (Layer::Cluster, super::block_needs::block_prerequisites(blueprint)),
         (Layer::Cluster, operator_entries(blueprint)),
         (Layer::Cluster, super::cloudnative::operator_prerequisites(blueprint)),
         (Layer::Authority, super::cloudnative::certificate_prerequisites(blueprint)),

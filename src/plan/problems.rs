@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::alerts::alert_names;
 use super::paging;
+use crate::blueprint::images::follows_latest;
 use crate::blueprint::raw::{Flavour, Monitoring};
 use crate::blueprint::{Blueprint, Postgres};
 use crate::diagnostics::{Diagnostic, Place, nearest};
@@ -20,9 +21,29 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         super::exports::check_exports(blueprint),
         super::backups::check_directories(blueprint),
         super::pod_volumes::check_claims(blueprint),
+        super::pod_profile::check_adopted_tolerations(blueprint),
+        check_latest_images(blueprint),
         super::sync_problems::check_sync_order(blueprint),
     ]
     .concat()
+}
+
+/// Reports `latest` where it does more harm than an unpinned image.
+fn check_latest_images(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    let mut images = Vec::new();
+    for job in blueprint.jobs.iter().filter(|job| job.spec.schedule.is_none() && job.spec.adopted.is_none()) {
+        let why = "the Job of a release runs again only when the name of its image or a setting changes";
+        images.extend(job.images(None).into_iter().take(1).map(|image| (image, why)));
+    }
+    let why = "after a restart, a data store could run a version that cannot read its files";
+    images.extend(blueprint.store_images().map(|image| (image, why)));
+    images.retain(|((image, _), _)| follows_latest(image));
+    let report = |((_, at), why)| {
+        Diagnostic::error("BP646", Place::Value(at), "this image must name a release, not `latest`")
+            .because(why)
+            .fix("write the tag of a release, or a digest")
+    };
+    images.into_iter().map(report).collect()
 }
 
 /// Reports `monitoring` settings without effect: an override of an unknown alert, `above` on a threshold that is not a

@@ -9,6 +9,7 @@ use super::component::{Component, Kind, Maker, Runs, Traffic};
 use super::connections::ServiceClient;
 use super::secrets::{self, SecretKeyUse};
 use super::{calls, hosts, platform, pods, serving};
+use crate::blueprint::pod_fields::PodReference;
 use crate::blueprint::{Blueprint, Region};
 use crate::document::Path;
 
@@ -27,6 +28,8 @@ pub struct RegionPlan<'a> {
     keys: Vec<SecretKeyUse>,
     /// The Secrets of `platform.secrets.entries`. Every cluster gets all, since hagen does not see every reader.
     pub(crate) fetched_secrets: Vec<&'a str>,
+    /// The Secrets that `kubernetes` blocks read and that people create.
+    block_secrets: Vec<PodReference<'a>>,
 }
 
 impl<'a> RegionPlan<'a> {
@@ -64,7 +67,9 @@ impl<'a> RegionPlan<'a> {
         serving::add_ingress(&mut plan);
         super::projects::add_projects(&mut plan);
         super::projects::add_export_jobs(&mut plan);
-        Self { region, on_kubernetes, components: plan.components, clients, jobs, keys, fetched_secrets }
+        let mut block_secrets = super::block_needs::outside_secrets(blueprint, region);
+        block_secrets.retain(|it| keys.iter().all(|key| key.secret != it.name || key.maker == Maker::People));
+        Self { region, on_kubernetes, components: plan.components, clients, jobs, keys, fetched_secrets, block_secrets }
     }
 
     /// The components that come from an item of the blueprint, such as `postgres.main`.
@@ -99,6 +104,12 @@ impl<'a> RegionPlan<'a> {
             let holds = all.entry(&key.secret).or_default().entry(&key.key).or_insert(&key.description);
             if key.kind == Kind::Certificate {
                 *holds = &key.description;
+            }
+        }
+        for secret in self.block_secrets.iter().filter(|_| maker == Maker::People) {
+            let keys = all.entry(secret.name).or_default();
+            for key in &secret.keys {
+                keys.entry(key).or_insert("a value that a `kubernetes` block reads");
             }
         }
         all

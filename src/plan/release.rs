@@ -12,8 +12,6 @@ use crate::blueprint::{NeedTarget, Service};
 use crate::document::Path;
 use crate::path;
 
-pub(crate) const ARGO_WAVE: &str = "argocd.argoproj.io/sync-wave";
-
 /// A phase of a release. Each begins when the one before it is ready.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReleasePhase {

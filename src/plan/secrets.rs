@@ -7,7 +7,8 @@ use super::connections::ServiceClient;
 use super::connections::composed::{EnvFragment, is_url};
 use super::connections::urls::Url;
 use super::{edge, platform};
-use crate::blueprint::{Blueprint, Postgres, Redis, Region, names, raw};
+use crate::blueprint::pod_fields::{PodReference, ReferencedKind};
+use crate::blueprint::{Blueprint, Postgres, Redis, Region, Service, names, raw};
 use crate::document::Path;
 use crate::path;
 
@@ -48,7 +49,9 @@ pub(crate) fn collect_keys<'a>(
     let of_stores: BTreeSet<String> =
         keys.all.iter().filter(|key| key.kind == Kind::Certificate).map(|key| key.secret.clone()).collect();
     let mut in_urls = BTreeSet::new();
+    let mut services = Vec::new();
     for client in clients {
+        services.push(client.service);
         keys.user = path!["services", &client.service.name];
         for (variable, reference) in client.secret_variables() {
             keys.add_credential(&reference, format!("{variable} of {}", client.service.name));
@@ -105,6 +108,7 @@ pub(crate) fn collect_keys<'a>(
             Maker::People,
         );
     }
+    keys.add_block_keys(&services, region);
     keys.all
 }
 
@@ -130,6 +134,22 @@ impl SecretKeyCollector<'_> {
             maker: if is_fetched { Maker::ExternalSecrets } else { maker },
             user: self.user.clone(),
         });
+    }
+
+    /// The single keys that `kubernetes` blocks read. hagen fetches them only into a Secret that it makes anyway,
+    /// because another controller may own the others.
+    fn add_block_keys(&mut self, services: &[&Service], region: &Region) {
+        let fetched = self.all.iter().filter(|key| key.maker == Maker::ExternalSecrets);
+        let fetched: BTreeSet<String> = fetched.map(|key| key.secret.clone()).collect();
+        for service in services.iter().filter(|service| service.block.is_some()) {
+            self.user = path!["services", &service.name];
+            for PodReference { kind, name, keys, is_optional, .. } in service.block_references(region) {
+                let is_made = fetched.contains(name) || self.blueprint.secret_entries().contains_key(name);
+                for key in keys.into_iter().filter(|_| kind == ReferencedKind::Secret && is_made && !is_optional) {
+                    self.add(Kind::Secret, (name, key), format!("{} reads it", service.name), Maker::ExternalSecrets);
+                }
+            }
+        }
     }
 
     /// A password or another credential.

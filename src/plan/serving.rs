@@ -59,6 +59,7 @@ pub(super) fn add_services<'a>(plan: &mut PlanBuilder<'_>, clients: impl Iterato
         pods.traffic
             .outbound
             .extend(CredentialSource::for_service(plan.blueprint, service).iter().map(|source| source.flow()));
+        pods.traffic.outbound.extend(service.calls_api_server(plan.region).then(super::egress::to_api_server));
         if pods.needs.iter().any(|needed| needed.kind == Kind::Service) {
             pods.needs.extend(waypoint.clone());
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::component::Maker;
 use super::{calls, release, secrets};
-use crate::blueprint::{Blueprint, NeedTarget, Service};
+use crate::blueprint::{Blueprint, NeedTarget, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 
@@ -45,14 +45,14 @@ fn adopted_annotation<'a>(service: &'a Service, key: &str) -> Option<&'a str> {
 
 /// An adopted workload keeps its own annotations, and they win over the rendered wave.
 fn inverted_waves(job: &Service, service: &Service) -> Option<Diagnostic> {
-    let own_wave = |workload| adopted_annotation(workload, release::ARGO_WAVE)?.parse::<i32>().ok();
+    let own_wave = |workload| adopted_annotation(workload, names::ARGO_WAVE)?.parse::<i32>().ok();
     let of_job = own_wave(job).unwrap_or(release::ReleasePhase::Jobs.wave());
     let of_service = own_wave(service).unwrap_or(release::ReleasePhase::Rollout.wave());
     if of_job < of_service || adopted_annotation(job, "argocd.argoproj.io/hook") == Some("PreSync") {
         return None;
     }
     let owner = if own_wave(service).is_some() { service } else { job };
-    let place = Place::Key(path!["services", &owner.name, "adopted", "metadata", "annotations", release::ARGO_WAVE]);
+    let place = Place::Key(path!["services", &owner.name, "adopted", "metadata", "annotations", names::ARGO_WAVE]);
     let title = format!("under Argo CD, `{}` does not wait for the job `{}`", service.name, job.name);
     let problem = Diagnostic::warning("BP514", place, title)
         .because(format!("the service is in wave {of_service}, and the job in wave {of_job}"))

@@ -2,14 +2,15 @@
 
 use std::iter::Sum;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::calls::kubernetes_services;
 use super::component::{Component, Kind, Runs};
 use super::pod_profile::{PodDomain, PodProfile};
 use super::region::RegionPlan;
-use crate::blueprint::node_selection::json_items;
-use crate::blueprint::quantities::kubernetes_quantity;
+use crate::blueprint::block::layers::merge_value;
+use crate::blueprint::pod_fields::FieldMap;
+use crate::blueprint::quantities::json_quantity;
 use crate::blueprint::raw::{self, SpreadMode, WorkloadKind};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 use crate::blueprint::{Blueprint, Redis, Region, Service, cloudnative, fence};
@@ -41,27 +42,47 @@ impl ResourceRequest {
         Self::new(cpu, Redis::node_memory(&redis.spec))
     }
 
-    /// The requests of a pod of a service or a job, with the sidecars that it was adopted with.
-    pub(crate) fn for_service(service: &Service) -> Self {
+    /// The requests of a pod of a service or a job, with its other containers.
+    pub(crate) fn for_service(service: &Service, region: &Region) -> Self {
         let own = &service.spec.resources;
-        let Some(rest) = &service.spec.adopted else { return Self::new(own.cpu(), own.memory()) };
-        let lasting = json_items(rest.pod.field("initContainers")).iter().filter(|it| it["restartPolicy"] == "Always");
-        let sidecars = json_items(rest.pod.field("containers")).iter().chain(lasting);
-        let total = |key: &str, unit: i128, [request, limit]: [Option<u64>; 2]| {
-            let read = |amounts: &Value| {
-                u64::try_from(kubernetes_quantity(amounts.get(key)?.to_string().trim_matches('"'))? / unit).ok()
-            };
-            // Kubernetes takes the limit where no request is written.
-            let first = rest.container.field("resources");
-            let first = read(&first["requests"]).or(request).or(read(&first["limits"])).or(limit);
-            let requested = |it: &Value| read(&it["resources"]["requests"]).or(read(&it["resources"]["limits"]));
-            let running = sidecars.clone().filter_map(requested).chain(first).fold(0, u64::saturating_add);
-            // The scheduler reserves the largest init container for the pod's whole life.
-            json_items(rest.pod.field("initContainers")).iter().filter_map(requested).fold(running, u64::max)
+        let mut total = Self::new(own.cpu(), own.memory());
+        let Some(fields) = service.pod_fields(Some(region)) else { return total };
+        let usual = raw::Resources::default();
+        let mut usual = Self::new(usual.cpu(), usual.memory());
+        if service.spec.adopted.is_some() {
+            usual = Self::default();
+            let mut resources = json!({
+                "requests": {"cpu": own.requests.cpu, "memory": own.requests.memory.map(Bytes::get)},
+                "limits": {"cpu": own.limits.cpu, "memory": own.limits.memory.map(Bytes::get)},
+            });
+            merge_value(&mut resources, &Value::Object(FieldMap::new(fields.container.field("resources")).0.clone()));
+            total = usual.overridden_by(&resources);
+        }
+        let requested = |container: &Value| usual.overridden_by(&container["resources"]);
+        fields.sidecars().for_each(|sidecar| total.add(1, requested(sidecar)));
+        // The scheduler reserves the peak of the start for the pod's whole life.
+        let mut started = Self::default();
+        for container in fields.pod.list("initContainers") {
+            let mut peak = started;
+            peak.add(1, requested(container));
+            total = Self { cpu: total.cpu.max(peak.cpu), memory: total.memory.max(peak.memory) };
+            if container["restartPolicy"] == "Always" {
+                started = peak;
+            }
+        }
+        total
+    }
+
+    /// The requests in a container's `resources`, with these as defaults. Kubernetes takes a limit as the request.
+    fn overridden_by(self, resources: &Value) -> Self {
+        let amount = |key: &str, unit: i128| {
+            let quantity =
+                json_quantity(&resources["requests"][key]).or_else(|| json_quantity(&resources["limits"][key]));
+            u64::try_from(quantity? / unit).ok()
         };
         Self {
-            cpu: total("cpu", 1_000_000, [own.requests.cpu, own.limits.cpu].map(|it| Some(it?.millis()))),
-            memory: total("memory", 1_000_000_000, [own.requests.memory, own.limits.memory].map(|it| Some(it?.get()))),
+            cpu: amount("cpu", 1_000_000).unwrap_or(self.cpu),
+            memory: amount("memory", 1_000_000_000).unwrap_or(self.memory),
         }
     }
 
@@ -184,7 +205,7 @@ fn build_workload<'a>(
     Some(match component.id.kind {
         Kind::Service => {
             let service = blueprint.service(component.item())?;
-            let plain = new(service.spec.tier.as_ref(), Zones::Any, ResourceRequest::for_service(service));
+            let plain = new(service.spec.tier.as_ref(), Zones::Any, ResourceRequest::for_service(service, plan.region));
             service_workload(blueprint, service, plan.region, plain)
         }
         // The installation of Istio decides these requests, so they are an assumption.

@@ -45,7 +45,7 @@ impl<'a> SiteWorkloads<'a> {
         }
         // The other regions have theirs suspended.
         for job in blueprint.jobs.iter().filter(is_here).filter(|_| region.is_primary()) {
-            let is_off = job.spec.adopted.as_ref().is_some_and(|rest| rest.spec.0.get("suspend") == Some(&json!(true)));
+            let is_off = job.is_suspended(region);
             all.schedules.extend((job.spec.schedule.is_some() && !is_off).then(|| format!("CronJob/{}", job.name)));
             all.runs_jobs = true;
         }

@@ -46,6 +46,10 @@ struct ChaosContext<'a> {
     metric_until: &'static str,
     experiments: Vec<ExperimentRow>,
     services: Vec<Victim<'a>>,
+    /// Whether some pods have hagen's labels but no NetworkPolicy, so that a new one would isolate them.
+    has_unconfined: bool,
+    /// The ports of services that a block may have renamed.
+    ports: std::collections::BTreeSet<u16>,
 }
 
 /// An experiment in the script and on the page. What the blueprint does not give is empty.
@@ -130,6 +134,12 @@ fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
         metric_until: names::METRIC_DRILL_UNTIL,
         experiments,
         services: services.collect(),
+        has_unconfined: blueprint.services.iter().any(|service| service.block.is_some() && !service.is_confined()),
+        ports: ground
+            .running_services()
+            .filter(|it| it.block.is_some() && it.spec.port != 0)
+            .map(|it| it.spec.port)
+            .collect(),
     };
     for (name, kind, template) in [
         ("probe.yaml", ArtifactKind::Text, "chaos/probe.yaml.tera"),

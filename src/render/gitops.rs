@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use super::jobs::exact_copy;
 use super::manifest::{self, Manifest};
 use super::{Artifact, ArtifactKind, yaml};
+use crate::blueprint::names::{ARGO_OPTIONS, ARGO_WAVE};
 use crate::blueprint::{Blueprint, names};
 use crate::document::Path;
 use crate::path;
 use crate::plan::RegionPlan;
-use crate::plan::release::{ARGO_WAVE, ReleaseOrder, ReleasePhase};
+use crate::plan::release::{ReleaseOrder, ReleasePhase};
 
 /// The label of the objects that are applied before the rollout.
 pub(super) const PHASE: &str = "hagen.dev/release-phase";
@@ -18,7 +19,6 @@ pub(super) const AFTER_JOBS: &str = "hagen.dev/after-jobs";
 /// The label of the early copy of a NetworkPolicy.
 const NEXT_RELEASE: &str = "hagen.dev/next-release";
 
-const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
 const FLUX_FORCE: &str = "kustomize.toolkit.fluxcd.io/force";
 const FLUX_SUBSTITUTE: &str = "kustomize.toolkit.fluxcd.io/substitute";
@@ -52,6 +52,11 @@ impl<'a> SyncRules<'a> {
         let mut early_secrets = region_plan.secrets_read_by(is_early);
         // A release's job may read a whole entry, and would wait for it forever.
         early_secrets.extend(&region_plan.fetched_secrets);
+        for service in region_plan.jobs.iter().chain(&region_plan.clients).map(|client| client.service) {
+            if service.block.is_some() && is_early(&path!["services", service.name]) {
+                early_secrets.extend(service.block_references(region_plan.region).iter().map(|it| it.name));
+            }
+        }
         Self {
             region: &region_plan.region.name,
             store_secrets: region_plan.secrets_read_by(|item| stores.contains(item)),

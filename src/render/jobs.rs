@@ -144,6 +144,14 @@ impl<'e> Jobs<'e> {
         }
     }
 
+    /// Rewrites the text of the file that was pushed last.
+    pub(super) fn edit_last(&mut self, edit: impl FnOnce(&str) -> String) {
+        self.render_pending();
+        if let Some(Job { text: Some(Ok(text)), .. }) = self.jobs.last_mut() {
+            *text = edit(text);
+        }
+    }
+
     /// The file that was pushed last holds a one-time Job that people wait for.
     pub fn one_time(&mut self, name: &str) {
         let last = self.pending.as_mut().map(|pending| &mut pending.job).or(self.jobs.last_mut());

@@ -1,4 +1,4 @@
-//! Adds labels and annotations to rendered Kubernetes objects.
+//! Adds labels, annotations and other fields to rendered Kubernetes objects.
 //!
 //! It edits the text, so that comments stay and objects from replaced templates are covered too.
 
@@ -7,6 +7,8 @@ use std::cell::OnceCell;
 use std::ops::Range;
 
 use serde_json::Value;
+
+use crate::document::{self, Source, plain};
 
 /// One YAML document of a rendered file, with the `---` before it.
 pub(super) struct Manifest<'a> {
@@ -52,6 +54,24 @@ impl<'a> Manifest<'a> {
 
     pub(super) fn is_namespaced(&self) -> bool {
         self.metadata_range().is_some_and(|range| has_key(&self.text[range], "namespace"))
+    }
+
+    /// The `---` and the comments above the object.
+    pub(super) fn heading(&self) -> &'a str {
+        let lines = self.original.split_inclusive('\n');
+        &self.original[..lines.take_while(|line| line.starts_with(['#', '-', '\r', '\n'])).map(str::len).sum()]
+    }
+
+    /// Writes the object anew if `change` alters it. The comments within it are lost then.
+    pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
+        let (nodes, problems) = document::yaml::parse_foreign(&Source::new("", self.text.to_string()), 0);
+        // `verify` reports a broken object.
+        let Some(before) = nodes.first().map(plain::json).filter(|_| problems.is_empty()) else { return };
+        let mut after = before.clone();
+        change(&mut after);
+        if after != before {
+            self.text = format!("{}{}", self.heading(), super::yaml::document(&after)).into();
+        }
     }
 
     /// Adds an annotation unless the object has it. `value` is YAML.

@@ -38,6 +38,8 @@ mod upkeep;
 
 use rayon::prelude::*;
 
+pub(crate) use kubernetes::blocks;
+
 pub use crate::plan::problems;
 pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};
 pub use engine::{Engine, TemplateError};

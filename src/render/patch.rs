@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use super::manifest::split_documents;
-use super::yaml;
 
 /// Fields for the objects of one kind in a file. Maps merge, lists append, and null deletes.
 pub(super) struct ObjectPatch {
@@ -19,21 +18,13 @@ pub(super) fn apply_patches(text: String, patches: &[ObjectPatch]) -> String {
         return text;
     }
     let mut patched = String::new();
-    for manifest in split_documents(&text) {
-        let mut object = None;
-        for patch in patches.iter().filter(|patch| patch.kind == manifest.kind()) {
-            if manifest.value().is_object() && patch.name.as_ref().is_none_or(|name| name == manifest.name()) {
-                merge_value(object.get_or_insert_with(|| manifest.value().clone()), &patch.fields);
+    for mut manifest in split_documents(&text) {
+        for patch in patches {
+            if patch.kind == manifest.kind() && patch.name.as_ref().is_none_or(|name| name == manifest.name()) {
+                manifest.edit(|object| merge_value(object, &patch.fields));
             }
         }
-        match object.filter(|object| object != manifest.value()) {
-            Some(object) => {
-                let lines = manifest.text().split_inclusive('\n');
-                patched.extend(lines.take_while(|line| line.starts_with(['#', '-', '\n'])));
-                patched.push_str(&yaml::document(&object));
-            }
-            None => patched.push_str(manifest.text()),
-        }
+        patched.push_str(manifest.text());
     }
     patched
 }

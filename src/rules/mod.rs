@@ -124,9 +124,9 @@ fn check_rendered(batches: impl IntoIterator<Item = Vec<FileSet>>) -> Vec<Diagno
 
 /// Checks references between objects. Rendered output is complete, so a finding there is a template bug that must be
 /// fixed before anything is applied.
-pub(crate) fn check_references(view: &View<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check_references(blueprint: &Blueprint, view: &View<'_>) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
-    kubernetes::check_references(view, &mut findings);
+    kubernetes::check_references(blueprint, view, &mut findings);
     findings
 }
 

@@ -7,14 +7,18 @@ use crate::assess::callers::CallGraph;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::plan::calls::needs_with_fallbacks;
 
-/// The entries of every `adopted.unread`, and then one for each other service that waits for such a service.
+/// The entries of every service's `unread`, and then one for each other service that waits for such a service.
 pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
     let (mut all, mut starts, mut fields) = (Vec::new(), Vec::new(), Vec::new());
     for service in blueprint.services.iter().chain(blueprint.jobs.iter().filter(|job| !job.is_helm_hook())) {
-        let Some(adopted) = service.spec.adopted.as_ref().filter(|it| !it.unread.is_empty()) else { continue };
+        let (field, unread) = match (&service.spec.adopted, &service.block) {
+            (Some(adopted), _) if !adopted.unread.is_empty() => ("adopted", &adopted.unread),
+            (_, Some(block)) if !block.unread.is_empty() => ("kubernetes", &block.unread),
+            _ => continue,
+        };
         let item = ItemRef::Service(&service.name).to_string();
-        let source = format!("{item}.adopted.unread");
-        for reason in &adopted.unread {
+        let source = format!("{item}.{field}.unread");
+        for reason in unread {
             all.push(UnreadReference { item: item.clone(), source: source.clone(), reason: reason.clone() });
         }
         if let Some(node) = graph.node(&item) {

@@ -32,7 +32,7 @@ pub(crate) fn find_disagreements(blueprint: &Blueprint, manifests: &[Arc<File>])
     // The pods and Services of an unmanaged workload exist beside the tree.
     let has_all_peers = blueprint.services.iter().chain(&blueprint.jobs).all(|it| it.unmanaged_object().is_none());
     let domain = blueprint.spec.platform.kubernetes.domain.as_str();
-    let rule_faults = || rules::check_references(&view).into_iter().filter_map(to_fault).collect::<Vec<_>>();
+    let rule_faults = || rules::check_references(blueprint, &view).into_iter().filter_map(to_fault).collect::<Vec<_>>();
     let (mut found, others) = rayon::join(rule_faults, || {
         let world = world::RegionObjects::new(&files, view.cluster());
         let searches: [&(dyn Fn() -> Vec<world::FileFault> + Sync); 5] = [
@@ -64,12 +64,17 @@ fn to_fault(found: Diagnostic) -> Option<world::FileFault> {
     Some((span.file, Fault::at(span.start, format!("{} ({})", found.title, found.id))))
 }
 
-/// The Secrets with certificates of data stores, and the Secrets and ConfigMaps that services mount. People or their
+/// The Secrets with certificates of data stores, and the objects that services mount or name. People or their
 /// own tools make them, whatever makes the passwords.
 fn externally_created_names(blueprint: &Blueprint) -> BTreeSet<&str> {
     let postgres = blueprint.postgres.iter().filter_map(|cluster| cluster.spec.tls.as_ref());
     let redis = blueprint.redis.iter().filter_map(|cluster| cluster.spec.tls.as_ref());
     let mounted = blueprint.spec.services.values().flat_map(|service| service.volumes.values());
     let mounted = mounted.flat_map(|volume| [&volume.secret, &volume.config_map]);
-    postgres.chain(redis).map(|tls| &tls.secret).chain(mounted).flatten().map(|name| name.as_str()).collect()
+    let written = postgres.chain(redis).map(|tls| &tls.secret).chain(mounted).flatten();
+    let mut names: BTreeSet<&str> = written.map(|name| name.as_str()).collect();
+    for service in blueprint.services.iter().chain(&blueprint.jobs) {
+        names.extend(blueprint.regions.iter().flat_map(|region| service.block_references(region)).map(|it| it.name));
+    }
+    names
 }

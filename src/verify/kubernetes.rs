@@ -3,6 +3,7 @@
 
 use super::tree::{Node, Value};
 use super::{Fault, KUBERNETES_SCHEMAS, grafana, haproxy, ini, patroni, prometheus, redis, schema, shell};
+use crate::blueprint::names::{is_label_key, is_label_value};
 use crate::diagnostics::nearest;
 use crate::document;
 use crate::render::Object;
@@ -71,17 +72,10 @@ fn verify_labels(node: &Node<'_>, faults: &mut Vec<Fault>) {
     for labels in node.at(&["metadata", "labels"]).into_iter().chain(template) {
         for (key, value) in labels.entries() {
             let text = value.text().unwrap_or_default();
-            let inner = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-            let ends = |text: &str| {
-                text.starts_with(|c: char| c.is_ascii_alphanumeric())
-                    && text.ends_with(|c: char| c.is_ascii_alphanumeric())
-            };
-            let plain = |text: &str| text.len() <= 63 && text.chars().all(inner) && ends(text);
-            if !(text.is_empty() || plain(text)) {
+            if !is_label_value(text) {
                 faults.push(Fault::at(value.line, format!("the label {} has an invalid value: {text:?}", key.text)));
             }
-            let name = key.text.rsplit_once('/').map_or(key.text.as_ref(), |(_, name)| name);
-            if !plain(name) {
+            if !is_label_key(&key.text) {
                 faults.push(Fault::at(key.line, format!("{:?} is not a valid label name", key.text)));
             }
         }

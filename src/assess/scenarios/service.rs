@@ -21,7 +21,9 @@ use crate::assess::survival::readiness::down_requirement;
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::raw::{Ingress, Provider, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, node_detection_time};
+use crate::blueprint::units::Duration;
 use crate::blueprint::{Region, Service};
+use crate::path;
 use crate::plan::pod_profile::PodProfile;
 use crate::plan::pod_volumes::VolumeOrigin;
 use crate::plan::running_pods::RunningPods;
@@ -223,7 +225,7 @@ pub(crate) fn loss_effect(pods: &ServicePart<'_>, hit: Hit<'_>) -> Effect {
         }
     };
     let mut effect = rescheduling_effect(pods, site);
-    if pods.spec.adopted.is_some() || !profile.volumes.is_empty() {
+    if pods.pod_fields(Some(region)).is_some() || !profile.volumes.is_empty() {
         effect = add_caveats(pods, site, running_pods(pods) as u64, effect);
     }
     let ingress = if pods.is_public() { edge::effective_ingress(pods.blueprint) } else { Ingress::None };
@@ -261,7 +263,7 @@ pub(crate) fn pod_effects<'a>(
 
 /// The needs of a Deployment that starts a new pod while old ones still run.
 fn surge_requirements(pods: &ServicePart<'_>, profile: &PodProfile) -> Vec<Requirement> {
-    let recreates = pods.spec.adopted.as_ref().is_some_and(|rest| rest.spec.field("strategy")["type"] == "Recreate");
+    let recreates = pods.pod_fields(Some(pods.region)).is_some_and(|fields| fields.recreates_pods());
     let kept = (running_pods(pods) as u64).saturating_sub(pods.spec.rollout.max_unavailable.into());
     if !pods.is_deployment() || recreates || kept == 0 {
         return Vec::new();
@@ -277,6 +279,28 @@ fn surge_requirements(pods: &ServicePart<'_>, profile: &PodProfile) -> Vec<Requi
     needs
 }
 
+/// Until a Deployment has replaced all of its pods.
+fn rollout_time(pods: &ServicePart<'_>) -> Derivation {
+    let rollout = &pods.spec.rollout;
+    let most = if pods.spec.autoscale.is_some() { pods.max() } else { running_pods(pods) as u32 };
+    let what = format!("up to {most} pods are replaced");
+    let block = pods.block_fields(Some(pods.region));
+    if block.is_some_and(|fields| fields.recreates_pods()) {
+        let stop = Term::new("grace", "all old pods stop", Time::up_to(pods.grace), "F-K8-07");
+        return stop.with_input(&pods.field_path("shutdown.grace"), pods.grace).then(start_time(pods, &what, 1));
+    }
+    let rounds = most.div_ceil(rollout.max_surge.saturating_add(rollout.max_unavailable).max(1));
+    let replaced = start_time(pods, &what, rounds)
+        .with_input(&pods.field_path("rollout.maxSurge"), rollout.max_surge)
+        .with_input(&pods.field_path("rollout.maxUnavailable"), rollout.max_unavailable)
+        .requiring(surge_requirements(pods, &pod_profile(pods)));
+    let pause = block.and_then(|fields| Some((fields, fields.spec.field("minReadySeconds").as_u64()?)));
+    let Some((fields, seconds)) = pause else { return replaced.into() };
+    let time = Time::up_to(Duration::from_secs(seconds.saturating_mul(rounds.into())));
+    let wait = Term::new("min-ready", "each round of new pods must stay ready", time, "F-K8-07");
+    replaced.then(wait.with_input(&fields.source(&path!["spec", "minReadySeconds"]), seconds))
+}
+
 pub(crate) fn bad_deployment(system: &System<'_>) -> Vec<FaultCase> {
     let noticed = |pods: &ServicePart<'_>| {
         pods.time_to_respond(Alarm::error_budget(pods.blueprint, pods)).then(pods.constant_term(constant::ROLLBACK))
@@ -288,14 +312,8 @@ pub(crate) fn bad_deployment(system: &System<'_>) -> Vec<FaultCase> {
         if !pods.on_kubernetes() {
             return Effect::new(super::hosted::rollback_time(pods).into_iter().fold(noticed(pods), Derivation::then));
         }
-        let rollout = &pods.spec.rollout;
-        let most = if pods.spec.autoscale.is_some() { pods.max() } else { running_pods(pods) as u32 };
-        let rounds = most.div_ceil(rollout.max_surge.saturating_add(rollout.max_unavailable).max(1));
-        let replaced = start_time(pods, &format!("up to {most} pods are replaced"), rounds)
-            .with_input(&pods.field_path("rollout.maxSurge"), rollout.max_surge)
-            .with_input(&pods.field_path("rollout.maxUnavailable"), rollout.max_unavailable)
-            .requiring(surge_requirements(pods, &pod_profile(pods)));
-        Effect::new(noticed(pods).then(replaced)).note("A rollback does not undo a migration; see data-corruption.")
+        Effect::new(noticed(pods).then(rollout_time(pods)))
+            .note("A rollback does not undo a migration; see data-corruption.")
     };
     let stuck = |pods: &ServicePart<'_>| {
         Effect::new(noticed(pods).then(pods.repair_step("the previous release does not start", "X-HU-2")))

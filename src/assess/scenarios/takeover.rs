@@ -94,7 +94,7 @@ impl<'a> Takeover<'a> {
 
     /// The requirements for a service or a job to run in the target.
     fn start_needs(&self, service: &Service) -> Vec<Requirement> {
-        let mut needs = dependencies::setting_requirements(self.lost, service);
+        let mut needs = dependencies::setting_requirements(self.lost, service, self.target);
         needs.extend(self.sources.service_needs(service));
         needs.extend(relocation::start_needs(self.system, service, self.target));
         // An unmet one is an effect of its own, which a fallback or a switch may stop.

@@ -223,7 +223,8 @@ pub(super) fn packing_limit(
 ) -> Option<Limit> {
     service.spec.load.and(site.tally(Kind::Service, &service.name))?;
     let (left, nodes) = site.schedule.nodes.zip(site.plan.region.spec.nodes)?;
-    let (node, pod) = (ResourceRequest::new(nodes.cpu, nodes.memory), ResourceRequest::for_service(service));
+    let (node, pod) =
+        (ResourceRequest::new(nodes.cpu, nodes.memory), ResourceRequest::for_service(service, site.plan.region));
     let fitting = |count: u64| {
         let amounts = [(node.cpu, pod.cpu), (node.memory, pod.memory)].into_iter();
         amounts.filter_map(|(has, each)| has.saturating_mul(count).checked_div(each)).min()

@@ -60,7 +60,7 @@ fn missing_room(region: &Region, is_certain: bool) -> Requirement {
 
 /// A job can wait for room, but not for a larger node.
 pub(crate) fn job_room_requirement(job: &Service, region: &Region) -> Option<Requirement> {
-    let (nodes, pod, at) = (region.spec.nodes?, ResourceRequest::for_service(job), nodes_path(region));
+    let (nodes, pod, at) = (region.spec.nodes?, ResourceRequest::for_service(job, region), nodes_path(region));
     (pod.cpu > nodes.cpu.millis() || pod.memory > nodes.memory.get()).then(|| {
         Capacity.lost(
             &at,
@@ -94,7 +94,12 @@ fn takeover_shortages<'a>(
     for mut workload in primary.iter().filter(|it| !stores.contains(&key(it))).cloned() {
         let (kind, item) = key(&workload);
         match blueprint.service(item).filter(|_| kind == Kind::Service) {
-            Some(service) => workload.profile = PodProfile::new(blueprint, service, region),
+            Some(service) => {
+                workload.profile = PodProfile::new(blueprint, service, region);
+                if service.block.is_some() {
+                    workload.request = ResourceRequest::for_service(service, region);
+                }
+            }
             // A store that starts anew has no volumes yet.
             None => (workload.zones, workload.apart) = (Zones::Even, false),
         }

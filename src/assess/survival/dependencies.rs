@@ -1,11 +1,10 @@
 //! Whether the addresses that services call survive the loss of a region.
 
-use serde_json::{Map, Value};
-
 use super::LostRegions;
 use crate::assess::requirement::RecoveryResource::Dependency;
 use crate::assess::requirement::Requirement;
 use crate::blueprint::names::env_prefix;
+use crate::blueprint::pod_fields::PodFields;
 use crate::blueprint::raw::{External, OwnPhase, Verbatim};
 use crate::blueprint::region_names::{is_fixed_host, mentions_cloud_name, mentions_region};
 use crate::blueprint::storage::{GLOBAL, is_cloud_region};
@@ -76,19 +75,21 @@ pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: 
 /// A text that a service's containers get, with its field and its name in messages.
 type ContainerSetting<'a> = (&'a str, Path, String);
 
-fn adopted_settings<'a>(container: &'a Map<String, Value>, at: &Path) -> Vec<ContainerSetting<'a>> {
+fn kubernetes_settings(fields: PodFields<'_>) -> Vec<ContainerSetting<'_>> {
     let mut all = Vec::new();
-    for key in ["env", "command", "args"] {
-        for (index, entry) in container.get(key).and_then(Value::as_array).into_iter().flatten().enumerate() {
-            let name =
-                entry["name"].as_str().map_or_else(|| "an argument".to_owned(), |it| format!("the variable {it}"));
-            all.extend(entry.get("value").unwrap_or(entry).as_str().map(|text| (text, at.key(key).index(index), name)));
+    for (container, at) in fields.containers() {
+        for key in ["env", "command", "args"] {
+            for (index, entry) in container.list(key).iter().enumerate() {
+                let Some(text) = entry.get("value").unwrap_or(entry).as_str() else { continue };
+                let name = entry["name"].as_str().map(|name| format!("the variable {name}"));
+                all.push((text, fields.source(&at.key(key).index(index)), name.unwrap_or("an argument".to_owned())));
+            }
         }
     }
     all
 }
 
-fn container_settings(service: &Service) -> Vec<ContainerSetting<'_>> {
+fn container_settings<'a>(service: &'a Service, region: &Region) -> Vec<ContainerSetting<'a>> {
     let (spec, at, mut all) = (&service.spec, path!["services", service.name], Vec::new());
     for (name, Verbatim(value)) in &spec.env {
         all.push((value.as_str(), at.key("env").key(name), format!("the variable {name}")));
@@ -99,15 +100,7 @@ fn container_settings(service: &Service) -> Vec<ContainerSetting<'_>> {
     for (key, words) in [("command", &spec.command), ("args", &spec.args)] {
         all.extend(words.iter().map(|Verbatim(word)| (word.as_str(), at.key(key), "an argument".to_owned())));
     }
-    let Some(adopted) = &spec.adopted else { return all };
-    let at = at.key("adopted");
-    all.extend(adopted_settings(&adopted.container.0, &at.key("container")));
-    for key in ["initContainers", "containers"] {
-        let containers = adopted.pod.0.get(key).and_then(Value::as_array).into_iter().flatten();
-        for (index, container) in containers.filter_map(Value::as_object).enumerate() {
-            all.extend(adopted_settings(container, &at.key("pod").key(key).index(index)));
-        }
-    }
+    all.extend(service.pod_fields(Some(region)).into_iter().flat_map(kubernetes_settings));
     all
 }
 
@@ -154,12 +147,17 @@ fn is_cluster_local(host: &str, namespace: &str) -> bool {
     is_service && !host.contains([':', '$']) || matches!(host, "127.0.0.1" | "::1")
 }
 
-/// The variables, arguments and files that lead to a lost region. They have the same value in every region.
-pub(crate) fn setting_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Requirement> {
+/// The variables, arguments and files that lead from the region that takes over to a lost one.
+pub(crate) fn setting_requirements(
+    lost: LostRegions<'_>,
+    service: &Service,
+    target: Option<&Region>,
+) -> Vec<Requirement> {
     let externals = || service.needs.iter().filter_map(|need| lost.blueprint.spec.external.get(need.name.as_str()));
     let mut needs = own_address_requirements(lost, service);
     let judged = Vec::from_iter(needs.iter().map(|need| need.at.clone()));
-    for (text, at, name) in container_settings(service).into_iter().filter(|(_, at, _)| !judged.contains(at)) {
+    let settings = container_settings(service, target.unwrap_or(lost.blueprint.primary()));
+    for (text, at, name) in settings.into_iter().filter(|(_, at, _)| !judged.contains(at)) {
         // A declared service has a requirement of its own.
         let value = externals().fold(text.to_owned(), |rest, it| rest.replace(url_host(it.url.as_str()), ""));
         let Some(region) = named_region(lost, &value) else { continue };

@@ -89,6 +89,10 @@ impl<'a> PodSite<'a> {
             };
             Volume.assumed(&volume.field_path("scope"), assumption)
         }));
+        if service.block.is_some() && self.profile.subset.is_some() && self.region.spec.nodes.is_some() {
+            let at = path!["regions", &self.region.name, "nodes"];
+            all.push(Placement.assumed(&at, format!("all node pools of {} have one node size", self.region.name)));
+        }
         let Some(cluster) = blueprint.extensions.cluster.as_ref().filter(|_| self.region.is_primary()) else {
             return all;
         };

@@ -13,7 +13,7 @@ use crate::blueprint::raw::{Fields, selects_labels};
 use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
 use crate::path;
-use crate::plan::pod_profile::{DomainRuleKind, PodProfile, adopted_pod_labels};
+use crate::plan::pod_profile::{DomainRuleKind, PodProfile, pod_labels};
 use crate::plan::running_pods::may_lie_in;
 use crate::plan::workloads::ResourceRequest;
 
@@ -54,7 +54,7 @@ impl PlacedWorkload {
             ["affinity", "nodeName", "nodeSelector", "priorityClassName", "tolerations", "topologySpreadConstraints"];
         let rest = service.spec.adopted.as_ref().filter(|rest| rest.places.is_some())?;
         let profile = PodProfile::new(blueprint, service, blueprint.primary());
-        let request = ResourceRequest::for_service(service);
+        let request = ResourceRequest::for_service(service, blueprint.primary());
         let limits = rest.container.field("resources")["limits"].as_object();
         Some(Self {
             name: service.name.clone(),
@@ -65,7 +65,7 @@ impl PlacedWorkload {
             ),
             request: [request.cpu, request.memory.div_ceil(1 << 20), 1],
             device: limits.and_then(|limits| limits.keys().find(|key| key.contains('/')).cloned()),
-            labels: adopted_pod_labels(service, rest),
+            labels: pod_labels(blueprint, service, service.pod_fields(None)?),
         })
     }
 

@@ -7,7 +7,7 @@ use super::control_plane::served_source_requirement;
 use crate::assess::requirement::RecoveryResource::Secrets;
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::blueprint::raw::SourceContent;
-use crate::blueprint::{Blueprint, Service};
+use crate::blueprint::{Blueprint, Region, Service};
 use crate::path;
 use crate::plan::connections::ServiceClient;
 
@@ -28,18 +28,20 @@ pub(crate) fn store_requirement(lost: LostRegions<'_>) -> Requirement {
 }
 
 /// Whether a service or a job cannot run without a secret.
-pub(crate) fn reads_secrets(blueprint: &Blueprint, service: &Service) -> bool {
+pub(crate) fn reads_secrets(blueprint: &Blueprint, service: &Service, region: Option<&Region>) -> bool {
     let spec = &service.spec;
     (service.on_kubernetes() && !blueprint.spec.platform.image_pull_secrets.is_empty())
         || spec.volumes.values().any(|volume| volume.secret.is_some())
-        || spec.adopted.as_ref().is_some_and(|rest| names_secret(&rest.container.0) || names_secret(&rest.pod.0))
+        || service.pod_fields(region).is_some_and(|rest| names_secret(rest.container.0) || names_secret(rest.pod.0))
         || !ServiceClient::new(blueprint, blueprint.primary(), service).secret_variables().is_empty()
 }
 
 /// Whether fields of a pod refer to a Secret that is not optional.
 fn names_secret(fields: &Map<String, Value>) -> bool {
     fields.iter().any(|(key, value)| match (key.as_str(), value) {
-        ("secret" | "secretRef" | "secretKeyRef" | "imagePullSecrets", _) => value["optional"] != true,
+        ("secret" | "secretRef" | "secretKeyRef" | "imagePullSecrets" | "secretProviderClass", _) => {
+            value["optional"] != true
+        }
         (_, Value::Object(inner)) => names_secret(inner),
         (_, Value::Array(items)) => items.iter().filter_map(Value::as_object).any(names_secret),
         _ => false,

@@ -45,6 +45,8 @@ pub(crate) struct StartupSources<'a> {
     lost: LostRegions<'a>,
     /// The region that takes over, if it already runs.
     survivor: Option<&'a Region>,
+    /// The region whose values the pods get. A region that is not declared copies those of the primary.
+    model: &'a Region,
     registries: RegistryAccess<'a>,
     secrets: Requirement,
 }
@@ -52,7 +54,8 @@ pub(crate) struct StartupSources<'a> {
 impl<'a> StartupSources<'a> {
     pub(crate) fn new(lost: LostRegions<'a>, target: Option<&'a Region>) -> Self {
         let survivor = target.and_then(|target| lost.survivors().find(|region| region.name == target.name));
-        Self { lost, survivor, registries: RegistryAccess::new(lost, target), secrets: store_requirement(lost) }
+        let model = target.unwrap_or(lost.blueprint.primary());
+        Self { lost, survivor, model, registries: RegistryAccess::new(lost, target), secrets: store_requirement(lost) }
     }
 
     pub(crate) fn service_needs(&self, service: &Service) -> Vec<Requirement> {
@@ -68,8 +71,8 @@ impl<'a> StartupSources<'a> {
             (ServicePlatform::EdgeFunction, Some(_)) => (RUNS, KEPT),
             (ServicePlatform::CloudRun, Some(_)) | (_, None) => (Reliance::Certain, Reliance::Certain),
         };
-        let is_spared = self.secrets.is_unmet() && !reads_secrets(blueprint, service);
-        self.requirements(&service.images(), images, if is_spared { UNREAD } else { secrets })
+        let is_spared = self.secrets.is_unmet() && !reads_secrets(blueprint, service, Some(self.model));
+        self.requirements(&service.images(Some(self.model)), images, if is_spared { UNREAD } else { secrets })
     }
 
     /// The reliance of pods on their registry and on the secret store.

@@ -24,8 +24,9 @@ pub struct Service {
     /// The platform that the service runs on.
     #[serde(default)]
     pub platform: ServicePlatform,
-    /// The container image, with tag and digest; required on Kubernetes.
+    /// The container image, preferably with tag and digest; required on Kubernetes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "super::text::service_image_schema")]
     pub image: Option<Image>,
     /// The entry file of an edge function, from the root of its repository. Default: `supabase/functions/NAME/index.ts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -302,8 +303,9 @@ pub struct Probes {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"http": "/health/ready", "period": "10s"}]))]
 pub struct Probe {
-    /// The path to probe; a status from 200 to 399 passes. Default: a TCP connection instead of HTTP.
+    /// The path to probe, with any query; a status from 200 to 399 passes. Default: a TCP connection instead of HTTP.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "super::text::probe_path_schema")]
     pub http: Option<UrlPath>,
     /// Whether it uses the health protocol of gRPC.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -474,7 +476,7 @@ fn sixty_seconds() -> Duration {
     Duration::from_secs(60)
 }
 
-/// The security settings of the container. It runs under the pod security standard `restricted`.
+/// The security settings of the container. The defaults meet the Pod Security level `restricted`.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Security {

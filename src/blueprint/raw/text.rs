@@ -104,9 +104,9 @@ text!(
     "super::prose::joined"
 );
 text!(
-    /// An image with tag and digest: `registry/name:tag@sha256:…`.
-    Image, {"type": "string", "pattern": "^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?:[A-Za-z0-9_][-A-Za-z0-9_.]*@sha256:\
-        [0-9a-f]{64}$",
+    /// An image with a tag, and preferably with its digest: `registry/name:tag@sha256:…`.
+    Image, {"type": "string", "pattern": "^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?:[A-Za-z0-9_][-A-Za-z0-9_.]*\
+        (@sha256:[0-9a-f]{64})?$",
         "examples": ["registry.example.com/team/app:1.4.2@sha256:\
                       0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"]}
 );
@@ -172,6 +172,22 @@ text!(
         stores|operations\\.contacts)\\.[a-z0-9-]+$",
         "examples": ["postgres.main", "external.openai"], "x-hagen-reference": true}
 );
+
+/// hagen reads no version from the image of a service, so it needs no tag.
+pub(super) fn service_image_schema(generator: &mut SchemaGenerator) -> Schema {
+    const PATTERN: &str =
+        concat!("^[a-z0-9]([-a-zA-Z0-9._:/]*[a-zA-Z0-9])?(:[A-Za-z0-9_][-A-Za-z0-9_.]*)?", "(@sha256:[0-9a-f]{64})?$");
+    let mut schema = Image::json_schema(generator);
+    schema.insert("pattern".to_owned(), PATTERN.into());
+    schema
+}
+
+/// The path of a probe may have a query.
+pub(super) fn probe_path_schema(generator: &mut SchemaGenerator) -> Schema {
+    let mut schema = UrlPath::json_schema(generator);
+    schema.insert("pattern".to_owned(), "^/[A-Za-z0-9._~!$&'()*+,;=:@%/?-]*$".into());
+    schema
+}
 
 /// Programs differ in the names and words that they know, so every one of them gets numbers.
 fn numeric_schedule<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {

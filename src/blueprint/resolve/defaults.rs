@@ -1,6 +1,7 @@
 //! Records the defaults that depend on other fields, each with its reason, for `--resolved`.
 
 use super::Resolver;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::{Cpu, Duration};
 use crate::blueprint::{Redis, raw};
@@ -12,7 +13,11 @@ impl Resolver<'_> {
         let spec = self.spec;
         let on_kubernetes = |service: &raw::Service| service.platform == raw::ServicePlatform::Kubernetes;
         for (name, service) in spec.services.iter().filter(|(_, service)| on_kubernetes(service)) {
-            self.record_service_defaults(&path!["services", name], service);
+            let at = path!["services", name];
+            self.record_service_defaults(&at, service);
+            if self.service_keeps(name.as_str(), KeptPart::Limits) {
+                self.derived.remove(&format!("{at}.resources.limits.memory"));
+            }
         }
         for (name, cluster) in spec.postgres.iter().filter(|(_, cluster)| cluster.uses_patroni()) {
             let at = path!["postgres", name];

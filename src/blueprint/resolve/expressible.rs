@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Resolver;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{ItemRef, Service, dns, names, raw};
 use crate::diagnostics::{Diagnostic, Place};
@@ -95,8 +96,8 @@ impl Resolver<'_> {
             .needs
             .iter()
             .filter_map(|need| Some((need.spec.fallback.as_ref()?.as_str(), at.key(&need.reference).key("fallback"))));
-        // An adopted workload already knows the address of a declared store.
-        let needed = needed.filter(|(it, _)| service.spec.adopted.is_none() || ItemRef::store_name(it).is_none());
+        // Such a workload already knows the address of a declared store.
+        let needed = needed.filter(|(it, _)| !service.keeps(KeptPart::Variables) || ItemRef::store_name(it).is_none());
         for (reference, here) in needed.chain(fallbacks) {
             let prefix = names::env_prefix(reference.rsplit_once('.').map_or(reference, |(_, name)| name));
             let other = *prefixes.entry(prefix.clone()).or_insert(reference);

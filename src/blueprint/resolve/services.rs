@@ -112,6 +112,7 @@ impl Resolver<'_> {
             toleration,
             host,
             is_scraped: self.resolve_scraping(name, spec),
+            block: None,
             cold_regions: Vec::new(),
         }
     }

@@ -41,7 +41,7 @@ impl Resolver<'_> {
         }
         let has_variable = caller.needs.iter().any(|need| need.reference == reference && need.spec.env.is_some())
             || caller.spec.composed_variables().any(|(_, composed)| composed.from.as_str() == reference);
-        let why = if caller.on_kubernetes() && caller.spec.adopted.is_none() {
+        let why = if caller.is_confined() {
             "the NetworkPolicy that hagen renders for it opens only known ports"
         } else if has_variable {
             "one of its variables is made from the store's address"

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Resolver;
 use crate::blueprint::ItemRef;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::raw::{self, Protocol, ServicePlatform, Variable};
 use crate::blueprint::units::Percent;
 use crate::diagnostics::{Diagnostic, Place};
@@ -37,7 +38,7 @@ impl Resolver<'_> {
         let mut selectors = BTreeMap::new();
         for (name, service) in &spec.services {
             let at = path!["services", name];
-            self.check_callees(&at, service);
+            self.check_callees(&at, name.as_str(), service);
             if service.platform != ServicePlatform::Kubernetes {
                 self.check_kubernetes_only(&at, service);
                 continue;
@@ -143,8 +144,10 @@ impl Resolver<'_> {
     }
 
     /// Nobody can call a worker or a job.
-    fn check_callees(&mut self, at: &Path, service: &raw::Service) {
+    fn check_callees(&mut self, at: &Path, caller: &str, service: &raw::Service) {
         let spec = self.spec;
+        let is_independent =
+            self.service_keeps(caller, KeptPart::Network) && self.service_keeps(caller, KeptPart::Variables);
         for (reference, need) in &service.needs {
             let here = at.key("needs").key(reference);
             for (reference, here) in
@@ -158,8 +161,8 @@ impl Resolver<'_> {
                             format!("leave it out; to wait for the job, list this service in `{reference}.job.before`");
                         self.report_workload_conflict(here, format!("`{name}` is a job, so nothing can call it"), fix);
                     }
-                    // Between adopted workloads hagen renders no address, and the Service may be somebody else's.
-                    Some(callee) if callee.adopted.is_some() && service.adopted.is_some() => {}
+                    // hagen renders neither an address nor a policy, and the Service may be somebody else's.
+                    Some(_) if is_independent && self.service_keeps(name, KeptPart::Network) => {}
                     Some(callee) if callee.has_no_port() && !self.is_dropped(&port) => self.problems.push(
                         Diagnostic::error(
                             "BP511",

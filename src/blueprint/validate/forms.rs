@@ -185,7 +185,7 @@ pub(super) fn describe_pattern(pattern: &str) -> (String, Fix) {
     if pattern.starts_with("^[A-Z_][A-Z0-9_]") {
         return owned(
             "it must be the name of an environment variable",
-            Fix::Rule("use capital letters, digits and `_`"),
+            Fix::Rule("use capital letters, digits and `_`; other names go into `kubernetes.container.env`"),
         );
     }
     if pattern.starts_with("^(services|postgres") {

@@ -229,12 +229,10 @@ impl Walker {
         let mut fix = fix.text(example::for_schema(outer).as_deref());
         let image = pattern.contains("@sha256:");
         if image {
-            what = if text.contains("@sha256:") {
+            what = if text.contains('@') {
                 "an image needs a tag and a digest of 64 hexadecimal digits".to_owned()
             } else {
-                "the image is not pinned by digest: its tag can move, so a rollback or a recovery may start a \
-                 different image (R-K8-02)"
-                    .to_owned()
+                "an image needs a lower-case name, and a tag of letters, digits, `-`, `_` and `.`".to_owned()
             };
             fix = "write `REGISTRY/NAME:TAG@sha256:DIGEST`; `crane digest IMAGE` or `docker buildx imagetools inspect \
                    IMAGE` prints the digest"

@@ -1,6 +1,6 @@
 //! Suggests a replacement for an unknown word, which may be another system's term, a prefix or a typo.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::example::quote_if_needed;
 use crate::blueprint::schema::follow;
@@ -68,6 +68,51 @@ pub(crate) fn best_candidate<'a>(word: &str, candidates: impl Iterator<Item = &'
         long.min_by_key(|candidate| candidate.len())
     };
     synonym().or_else(|| nearest(word, candidates.clone())).or_else(begins)
+}
+
+/// The places in a `kubernetes` block of the fields that people look for in a service.
+const BLOCK_FIELDS: [&str; 25] = [
+    "container.envFrom",
+    "container.imagePullPolicy",
+    "container.lifecycle",
+    "container.securityContext",
+    "container.volumeMounts",
+    "container.workingDir",
+    "pod.affinity",
+    "pod.automountServiceAccountToken",
+    "pod.containers",
+    "pod.dnsConfig",
+    "pod.dnsPolicy",
+    "pod.hostAliases",
+    "pod.imagePullSecrets",
+    "pod.initContainers",
+    "pod.nodeSelector",
+    "pod.restartPolicy",
+    "pod.runtimeClassName",
+    "pod.serviceAccountName",
+    "pod.tolerations",
+    "pod.volumes",
+    "podMetadata.annotations",
+    "podMetadata.labels",
+    "spec.minReadySeconds",
+    "spec.suspend",
+    "spec.timeZone",
+];
+
+/// The place of a Kubernetes field that is written among these fields of a service, the platform or a block.
+pub(crate) fn place_in_block(key: &str, fields: &Map<String, Value>) -> Option<String> {
+    let key = match key {
+        "sidecars" => "containers",
+        "podAnnotations" => "annotations",
+        "podLabels" => "labels",
+        key => key,
+    };
+    let place = BLOCK_FIELDS.iter().find(|field| field.split('.').nth(1) == Some(key))?;
+    if fields.contains_key("podMetadata") {
+        return Some((*place).to_owned());
+    }
+    let (block, _) = fields.iter().rev().find(|(_, schema)| schema["properties"]["routeMetadata"].is_object())?;
+    Some(format!("{block}.{place}"))
 }
 
 /// Whether a map is meant as a reference to a Secret.

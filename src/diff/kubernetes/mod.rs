@@ -18,7 +18,6 @@ mod protection;
 mod recovered;
 mod region;
 mod risk;
-mod security;
 mod subject;
 mod tree;
 mod workloads;

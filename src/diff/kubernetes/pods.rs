@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::RenderedDiffObject;
 use super::subject::{has_owner, pod_template, string_at};
+use crate::blueprint::pod_security::allows_pod;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
 use crate::state::ObjectId as Id;
 
@@ -193,7 +194,7 @@ impl<'a> ClusterPods<'a> {
 
     /// Rates a pod security level that would reject unmanaged pods when they are recreated.
     fn pod_security_risk(&self, namespace: &str, level: &str) -> Option<RiskRating> {
-        let fits = |pod: &Pod<'_>| pod.spec.is_none_or(|spec| super::security::allows_pod(level, spec));
+        let fits = |pod: &Pod<'_>| pod.spec.is_none_or(|spec| allows_pod(level, spec));
         let refused: Vec<&str> =
             self.others.iter().filter(|pod| pod.namespace == namespace && !fits(pod)).map(|pod| &*pod.shown).collect();
         (!refused.is_empty()).then(|| {

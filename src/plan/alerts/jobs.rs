@@ -15,13 +15,22 @@ const SUCCEEDED: &str = "kube_cronjob_status_last_successful_time";
 const CREATED: &str = "kube_cronjob_created";
 
 pub(crate) fn job_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
-    let jobs = context.blueprint.jobs.iter().filter(|_| context.region.is_primary());
+    let jobs =
+        context.blueprint.jobs.iter().filter(|job| context.region.is_primary() && !job.is_suspended(context.region));
     jobs.filter_map(|job| Some(overdue_alert(context, job, job.spec.schedule.as_ref()?))).collect()
+}
+
+fn is_hourly(schedule: &Cron) -> bool {
+    longest_gap(schedule).secs() <= 3600
 }
 
 fn overdue_alert(context: &AlertContext<'_>, job: &Service, schedule: &JobSchedule) -> AlertRule {
     let schedule = Cron::new(to_numeric(schedule.as_str()).unwrap_or_default());
-    let (gap, deadline) = (longest_gap(&schedule), job.job_deadline());
+    let zone = job.pod_fields(Some(context.region)).and_then(|fields| fields.spec.field("timeZone").as_str());
+    // The day on which daylight saving time ends has 25 hours.
+    let shift = if zone.is_some_and(|zone| !zone.ends_with("UTC")) && !is_hourly(&schedule) { 3600 } else { 0 };
+    let gap = Duration::from_secs(longest_gap(&schedule).secs() + shift);
+    let deadline = job.job_deadline();
     let limit = context.time_threshold(NAME, Duration::from_secs(gap.secs() + deadline.secs()));
     let scope = context.namespace_scope().label_eq("cronjob", &job.name);
     let newest = |metric| format!("max by (namespace, cronjob) ({})", scope.metric(metric));

@@ -32,7 +32,7 @@ impl Notes {
         self.add_guessed_value(sentence);
     }
 
-    fn add_guessed_value(&mut self, sentence: String) {
+    pub(super) fn add_guessed_value(&mut self, sentence: String) {
         if !self.guessed.contains(&sentence) {
             self.guessed.push(sentence);
         }

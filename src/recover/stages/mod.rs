@@ -4,6 +4,7 @@
 //! environment changes only that environment. A recovery of the base takes along the environments that have the same
 //! regions and roles, and holds the others as they are.
 
+mod blocks;
 mod buckets;
 mod declared;
 mod edit;

@@ -12,7 +12,7 @@ use crate::blueprint::dns::zones;
 use crate::blueprint::images::strip_registry;
 use crate::blueprint::raw::{DomainName, LoadBalancer, LoadBalancerKind, Provider, Routing};
 use crate::blueprint::region_names::{mentions_region, replace_word};
-use crate::document::Path;
+use crate::document::{Path, Step};
 use crate::procedure::intent::{NewRegion, RecoveryStage};
 
 const ALERTMANAGERS: &str = "monitoring.exporters.alertmanagers";
@@ -127,6 +127,7 @@ pub(crate) fn replace_region(edit: &mut StageEditor<'_>, lost: &Region, new: &Ne
         RecoveryStage::Share(percent) => edit.set(&at("traffic"), format!("{percent}%")),
         _ => drop(edit.remove(&at("traffic"))),
     }
+    super::blocks::copy_regional_blocks(edit, change);
     stores::replace_stores(edit, change);
     super::managed::replace_stores(edit, change);
     stores::replace_destinations(edit, lost, Some(&region));
@@ -237,9 +238,20 @@ fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Optio
     }
 }
 
+fn is_block_part(step: &Step) -> bool {
+    matches!(step, Step::Key(key) if key == "pod" || key == "container")
+}
+
 /// Notes the values that still name the lost region. Only their owner knows whether they exist elsewhere.
 fn note_stale_references(value: &Value, at: &Path, lost: &Region, mirrored: &BTreeSet<Path>, notes: &mut Notes) {
     match value {
+        // The values of a `kubernetes` block for the lost region go nowhere else.
+        _ if at.steps().ends_with(crate::path!["regions", lost.name].steps()) => {}
+        Value::Array(items) if at.steps().iter().any(is_block_part) => {
+            for (index, item) in items.iter().enumerate() {
+                note_stale_references(item, &at.index(index), lost, mirrored, notes);
+            }
+        }
         Value::Object(map) => {
             for (key, value) in
                 map.iter().filter(|(key, _)| !matches!(key.as_str(), "origin" | "restoreRegion" | "supabase"))

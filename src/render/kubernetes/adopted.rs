@@ -9,7 +9,7 @@ use super::common::{self, ObjectIdentity, ObjectLabels, drop_empty};
 use super::connections::ConnectionSettings;
 use super::{connections, workload};
 use crate::blueprint::cron;
-use crate::blueprint::images::CONTAINER_LISTS;
+use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::raw::{self, Adopted, SpreadMode, WorkloadKind};
 use crate::blueprint::service::{LIVENESS, READINESS, STARTUP};
 use crate::blueprint::{Blueprint, NeedTarget, Region, Service, names};
@@ -68,11 +68,15 @@ impl AdoptedWorkload<'_> {
             json!({"name": name, "namespace": self.blueprint.namespace, "labels": labels, "annotations": annotations})
         };
         let (version, kind, spec) = self.workload_spec();
+        let mut spec = merge_fields(spec, &rest.spec.0);
+        if service.spec.is_job() && !self.region.is_primary() {
+            spec["suspend"] = json!(true);
+        }
         let mut all = vec![AdoptedObject {
             version,
             kind,
             metadata: merge_fields(metadata(&service.name), &rest.metadata.0),
-            spec: merge_fields(spec, &rest.spec.0),
+            spec,
         }];
         all.extend(rest.service.as_ref().map(|own| AdoptedObject {
             version: "v1",
@@ -96,9 +100,7 @@ impl AdoptedWorkload<'_> {
     fn calls_confined_pods(&self) -> bool {
         let blueprint = self.blueprint;
         calls::needs_with_fallbacks(self.service).iter().any(|need| match need.target {
-            NeedTarget::Service => blueprint
-                .service(&need.name)
-                .is_some_and(|target| target.on_kubernetes() && target.spec.adopted.is_none()),
+            NeedTarget::Service => blueprint.service(&need.name).is_some_and(Service::is_confined),
             NeedTarget::Postgres => {
                 blueprint.postgres(&need.name).is_some_and(|target| target.is_self_hosted() && target.on_kubernetes())
             }

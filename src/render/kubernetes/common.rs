@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
+use crate::blueprint::node_selection::NODE_LOSS_TAINTS;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
 
@@ -87,10 +88,10 @@ pub(crate) fn pod_selector(blueprint: &Blueprint, identity: ObjectIdentity<'_>) 
     match service.map(|service| &service.spec.selector).filter(|written| !written.is_empty()) {
         Some(written) => written.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
         None => {
-            // An adopted job has no selector, and the labels that its pods already have win over hagen's.
+            // An imported job has no selector, and the labels that its pods already have win over hagen's.
             let job = blueprint.jobs.binary_search_by(|job| job.name.as_str().cmp(identity.name)).ok();
             let job = job.filter(|_| identity.component == "service").map(|at| &blueprint.jobs[at]);
-            let kept = job.and_then(|job| job.spec.adopted.as_ref()?.pod_metadata.0.get("labels"));
+            let kept = job.and_then(|job| job.pod_fields(None)?.pod_metadata.0.get("labels"));
             let label = |(key, own): (String, String)| {
                 let value = kept.and_then(|labels| labels.get(&key)?.as_str()).map_or(own, str::to_owned);
                 (key, value)
@@ -150,7 +151,7 @@ pub(crate) fn container_security() -> Value {
 pub(crate) fn node_loss_tolerations(after: Duration) -> Value {
     let toleration =
         |key: &str| json!({"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": after.secs()});
-    json!([toleration("node.kubernetes.io/not-ready"), toleration("node.kubernetes.io/unreachable")])
+    json!(NODE_LOSS_TAINTS.map(toleration))
 }
 
 /// `topologySpreadConstraints` over zones and nodes, for pods without volumes. A lost zone is ignored (R-K8-36), each

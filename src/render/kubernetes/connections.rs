@@ -1,6 +1,6 @@
 //! The environment variables and certificate files that tell a service about its connections.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -8,7 +8,7 @@ use super::common::ObjectLabels;
 use super::composed::{self, ComposedSecret};
 use super::variables;
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, Need, NeedTarget, Service, names, raw};
+use crate::blueprint::{Blueprint, Need, NeedTarget, Region, Service, names, raw};
 use crate::plan::connections::ServiceClient;
 use crate::plan::connections::composed::CERTIFICATES;
 use crate::plan::urls::Url;
@@ -30,7 +30,7 @@ pub(super) struct ConnectionSettings {
 }
 
 /// No two needs set the same variable (BP121).
-pub(super) fn build_settings(blueprint: &Blueprint, client: &ServiceClient<'_>) -> ConnectionSettings {
+pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &ServiceClient<'_>) -> ConnectionSettings {
     let (data, computed, authorities, notes) = Default::default();
     let mut settings =
         ConnectionSettings { data, computed, authorities, notes, secrets: client.secret_variables(), composed: None };
@@ -68,8 +68,15 @@ pub(super) fn build_settings(blueprint: &Blueprint, client: &ServiceClient<'_>) 
     let mut written: ObjectLabels =
         own.env.iter().map(|(name, value)| (name.to_string(), value.0.clone())).chain(urls).collect();
     settings.composed = composed::add_variables(blueprint, client, &mut written, &mut settings.secrets);
-    let secrets = settings.secrets.keys().map(String::as_str).collect();
-    settings.computed = variables::merge_variables(&mut settings.data, &written, &secrets);
+    let mut defined: BTreeSet<&str> = settings.secrets.keys().map(String::as_str).collect();
+    if let Some(fields) = client.service.block_fields(Some(region)) {
+        defined.extend(fields.container.list("env").iter().filter_map(|variable| variable["name"].as_str()));
+        // A whole Secret or ConfigMap may define any name.
+        if !fields.container.list("envFrom").is_empty() {
+            defined.extend(written.values().flat_map(|value| variables::referenced_names(value)));
+        }
+    }
+    settings.computed = variables::merge_variables(&mut settings.data, &written, &defined);
     settings
 }
 

@@ -136,6 +136,23 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     if let Some(class) = &added.ingress_class {
         jobs.patch("Ingress", None, serde_json::json!({"spec": {"ingressClassName": class}}));
     }
+    let has_routes = !matches!(blueprint.spec.edge.ingress, raw::Ingress::None | raw::Ingress::GoogleGlobal);
+    if has_routes && public.iter().any(|p| p.service.block.is_some()) {
+        jobs.edit_last(|text| super::block::merge_edge_file(blueprint, region, text));
+    }
+}
+
+/// hagen's own annotations on each route, by service.
+pub(crate) fn route_annotations(blueprint: &Blueprint, region: &Region) -> BTreeMap<String, ObjectLabels> {
+    let public = public_services(blueprint);
+    let context = match blueprint.spec.edge.ingress {
+        raw::Ingress::Nginx if !blueprint.extensions.edge.is_plain => nginx_context(blueprint, region, &public),
+        raw::Ingress::Alb => alb_context(blueprint, region, &public),
+        raw::Ingress::Nginx | raw::Ingress::GatewayApi | raw::Ingress::None | raw::Ingress::GoogleGlobal => {
+            return BTreeMap::new();
+        }
+    };
+    context.edge.routes.into_iter().map(|route| (route.name, route.annotations)).collect()
 }
 
 #[derive(Serialize)]

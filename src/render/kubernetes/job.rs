@@ -3,11 +3,12 @@
 use serde::Serialize;
 use serde_json::Value;
 
+use super::block_pod::PodMerge;
 use super::common;
 use super::workload::DeploymentContext;
 use crate::blueprint::cron;
 use crate::blueprint::raw::Concurrency;
-use crate::blueprint::{Region, Service};
+use crate::blueprint::{Blueprint, Region, Service};
 
 #[derive(Serialize)]
 pub(super) struct JobContext {
@@ -24,14 +25,25 @@ pub(super) struct JobContext {
 }
 
 /// The job of a service in a region.
-pub(super) fn job_context(region: &Region, service: &Service, workload: &DeploymentContext) -> JobContext {
+pub(super) fn job_context(
+    blueprint: &Blueprint,
+    region: &Region,
+    service: &Service,
+    workload: &DeploymentContext,
+) -> JobContext {
     let (settings, pod) = (service.spec.job.clone().unwrap_or_default(), workload.job_pod(&service.name));
     let (deadline, retries) = (service.job_deadline().secs(), settings.retries.unwrap_or(2));
     let name = match service.spec.schedule {
         Some(_) => service.name.clone(),
         // The pod of a Job cannot change, so every release gets a Job of its own.
         None => {
-            format!("{}-{}", service.name, common::short_digest([format!("{pod} {deadline} {retries}").as_str()], 4))
+            let mut whole = pod.clone();
+            if let Some(merge) = PodMerge::new(blueprint, region, service) {
+                merge.merge_template(&mut whole, 0);
+                whole["job"] = merge.block.value["spec"].clone();
+                common::drop_empty(&mut whole);
+            }
+            format!("{}-{}", service.name, common::short_digest([format!("{whole} {deadline} {retries}").as_str()], 4))
         }
     };
     JobContext {

@@ -103,6 +103,8 @@ fn service_callers<'a>(blueprint: &'a Blueprint, service: &Service) -> Vec<(&'a 
 /// The labels of a Service: with a waypoint its callers go through that.
 pub(super) fn service_labels(blueprint: &Blueprint, service: &Service, labels: &ObjectLabels) -> ObjectLabels {
     let mut labels = labels.clone();
+    // The ServiceMonitor selects by these, too.
+    labels.extend(common::pod_selector(blueprint, ObjectIdentity::service(&service.name)));
     if is_ambient(blueprint) && !service_callers(blueprint, service).is_empty() {
         labels.insert("istio.io/use-waypoint".to_owned(), WAYPOINT.to_owned());
     }

@@ -10,6 +10,8 @@ pub(crate) mod stores;
 pub(crate) mod test_restore;
 
 mod adopted;
+mod block;
+mod block_pod;
 mod composed;
 mod connections;
 mod dns;
@@ -36,6 +38,14 @@ use super::Jobs;
 use crate::plan::Plan;
 
 pub(crate) use edge::NETWORK_BALANCER;
+
+/// What `admission` needs to judge a `kubernetes` block as it will be rendered.
+pub(crate) mod blocks {
+    pub(crate) use super::block::{ALB_ATTRIBUTES, parse_attributes};
+    pub(crate) use super::block_pod::{PodMerge, is_tcp};
+    pub(crate) use super::edge::route_annotations;
+    pub(crate) use super::workload::DerivedPod;
+}
 
 /// All files of this part of the output.
 pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {

@@ -56,7 +56,8 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut namespace_labels = labels.clone();
     let shared = blueprint.spec.platform.shared_namespace;
     for mode in ["enforce", "audit", "warn"].into_iter().filter(|_| !shared) {
-        namespace_labels.insert(format!("pod-security.kubernetes.io/{mode}"), "restricted".to_owned());
+        let level = if mode == "enforce" { blueprint.pod_security_level().name() } else { "restricted" };
+        namespace_labels.insert(format!("pod-security.kubernetes.io/{mode}"), level.to_owned());
         namespace_labels.insert(format!("pod-security.kubernetes.io/{mode}-version"), "latest".to_owned());
     }
     if edge::needs_readiness_gate(blueprint, region) {
@@ -75,7 +76,7 @@ pub(crate) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
         admission: blueprint.spec.platform.kubernetes.minor() >= ADMISSION_POLICIES,
         system: blueprint.name.clone(),
         shared,
-        confines: calls::kubernetes_workloads(blueprint).any(|workload| workload.spec.adopted.is_none())
+        confines: calls::kubernetes_workloads(blueprint).any(|workload| workload.is_confined())
             || blueprint.postgres_on_kubernetes_in(region).next().is_some()
             || blueprint.redis.iter().any(|store| store.on_kubernetes() && store.in_region(region)),
     };

@@ -2,14 +2,14 @@
 
 use serde::Serialize;
 
-use super::common::{self, ObjectIdentity};
+use super::common;
 use super::flows::{egress_peers, policy_peers};
 use super::traffic::{HBONE, NetworkRule, wire_ports};
-use super::{dns, edge, mesh};
+use super::{dns, edge, mesh, workload};
 use crate::blueprint::{Blueprint, ItemRef, NeedTarget, Region};
 use crate::document::url::UrlParts;
 use crate::plan::connections::ServiceClient;
-use crate::plan::egress::CredentialSource;
+use crate::plan::egress::{CredentialSource, to_api_server};
 use crate::plan::{Flow, Peer};
 
 /// Both directions of a service.
@@ -26,8 +26,16 @@ pub(super) fn service_policy(
     client: &ServiceClient<'_>,
 ) -> ServiceNetworkPolicy {
     let ingress = client.inbound.iter().filter_map(|flow| ingress_rule(blueprint, flow)).collect();
-    let labels = common::object_labels(blueprint, region, ObjectIdentity::service(&client.service.name));
+    let mut labels = workload::pod_labels(blueprint, region, client.service);
+    if let Some(fields) = client.service.block_fields(Some(region)) {
+        labels.retain(|key, own| fields.pod_metadata.field("labels").get(key).is_none_or(|written| written == own));
+    }
     let mut egress = egress_rules(blueprint, client);
+    if client.service.calls_api_server(region) {
+        // Under Cilium no peer matches an API server that runs on nodes (F-K8-21).
+        let why = "the API server, whose token is mounted: limited by port only".to_owned();
+        egress.push(NetworkRule { why, peers: Vec::new(), ports: common::tcp_ports(to_api_server().ports) });
+    }
     egress.extend(dns::missing_rules(blueprint, region, &labels));
     ServiceNetworkPolicy { ingress, egress }
 }

@@ -94,9 +94,14 @@ pub(super) fn render_script<'a>(blueprint: &Blueprint, region_plan: &RegionPlan<
         let name = match service.spec.adopted {
             Some(_) => service.name.clone(),
             None => {
-                let settings = connections::build_settings(blueprint, client);
-                job::job_context(region, service, &workload::deployment_context(blueprint, region, client, &settings))
-                    .name
+                let settings = connections::build_settings(blueprint, region, client);
+                job::job_context(
+                    blueprint,
+                    region,
+                    service,
+                    &workload::deployment_context(blueprint, region, client, &settings),
+                )
+                .name
             }
         };
         AwaitedJob { service: &service.name, name, deadline: service.job_deadline().secs() }

@@ -3,6 +3,8 @@
 use serde::Serialize;
 
 use super::adopted::{AdoptedObject, AdoptedWorkload};
+use super::block::merge_service_file;
+use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels};
 use super::composed::ComposedSecret;
 use super::connections::{self, ConnectionSettings};
@@ -103,6 +105,9 @@ pub(super) fn render_files(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, 
         };
         let file = (service.name.clone(), template);
         push_manifest(jobs, region, file, &build_context(blueprint, region, client), origins);
+        if let Some(merge) = PodMerge::new(blueprint, region, service) {
+            jobs.edit_last(|text| merge_service_file(merge, text));
+        }
     });
 }
 
@@ -111,7 +116,7 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
     let spec = &service.spec;
     let identity = ObjectIdentity::service(&service.name);
     let labels = common::object_labels(blueprint, region, identity);
-    let settings: ConnectionSettings = connections::build_settings(blueprint, client);
+    let settings: ConnectionSettings = connections::build_settings(blueprint, region, client);
     let workload = workload::deployment_context(blueprint, region, client, &settings);
     let release = Release { labels: labels.clone(), annotations: ObjectLabels::new() };
     let kept =
@@ -131,7 +136,7 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
         service_labels: mesh::service_labels(blueprint, service, &labels),
         selector: common::pod_selector(blueprint, identity),
         config: has_config.then_some(config),
-        job: spec.is_job().then(|| job::job_context(region, service, &workload)),
+        job: spec.is_job().then(|| job::job_context(blueprint, region, service, &workload)),
         workload,
         adopted,
         release,

@@ -9,7 +9,7 @@ use super::common::ObjectLabels;
 const KUBELET_PREFIX: &str = "KUBERNETES_";
 
 /// The names in `$(…)` references. `$$` is an escaped dollar sign.
-fn referenced_names(value: &str) -> Vec<&str> {
+pub(super) fn referenced_names(value: &str) -> Vec<&str> {
     let (mut names, mut rest) = (Vec::new(), value);
     while let Some((_, after)) = rest.split_once('$') {
         rest = after;

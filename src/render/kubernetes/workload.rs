@@ -1,11 +1,15 @@
 //! The Deployment of a service: how many, how it starts, stops, is probed, spread and confined.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use super::block_pod::PodMerge;
 use super::common::{self, ObjectIdentity, ObjectLabels, pre_stop};
-use super::connections::ConnectionSettings;
+use super::connections::{ConnectionSettings, build_settings};
 use super::{mesh, mounts};
+use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::service::{LIVENESS, PROBE_TIMEOUT, ProbeDefault, READINESS, STARTUP};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, Service, names, raw};
@@ -76,8 +80,11 @@ pub(super) fn deployment_context(
     let (mounts, volumes) = mounts::mounts_and_volumes(service, settings);
     let resources = &spec.resources;
     let mut limits = Map::new();
-    limits.extend(resources.memory_limit().map(|memory| ("memory".to_owned(), json!(memory.kubernetes()))));
+    let keeps_limits = service.block.is_some() && service.keeps(KeptPart::Limits);
+    let memory_limit = if keeps_limits { resources.limits.memory } else { resources.memory_limit() };
+    limits.extend(memory_limit.map(|memory| ("memory".to_owned(), json!(memory.kubernetes()))));
     limits.extend(resources.limits.cpu.map(|cpu| ("cpu".to_owned(), json!(cpu.to_string()))));
+    let (pod_security, container_security) = security_contexts(service);
     let ignored = ObjectLabels::new();
     DeploymentContext {
         replicas: (!service.autoscaled(region)).then_some(replicas),
@@ -96,8 +103,8 @@ pub(super) fn deployment_context(
             true,
         ),
         tolerations: common::node_loss_tolerations(service.toleration),
-        pod_security: common::pod_security(spec.security.run_as_user),
-        container_security: common::container_security(),
+        pod_security,
+        container_security,
         image: blueprint.required_image_in(region, spec.image.as_ref()),
         command: spec.command.clone(),
         args: spec.args.clone(),
@@ -114,6 +121,51 @@ pub(super) fn deployment_context(
         limits: Value::Object(limits),
         mounts,
         volumes,
+    }
+}
+
+/// The `securityContext` of the pod, and that of its container.
+fn security_contexts(service: &Service) -> (Value, Value) {
+    match service.block.as_ref().map(|block| &block.security).filter(|security| security.follows_image()) {
+        Some(security) => (security.run_as_user.map_or(json!({}), |user| json!({"runAsUser": user})), json!({})),
+        None => (common::pod_security(service.spec.security.run_as_user), common::container_security()),
+    }
+}
+
+/// What hagen gives the pod of a service before its block is laid over it.
+pub(crate) struct DerivedPod {
+    /// The pod template, without its placement and the timing of its probes.
+    pub template: Value,
+    pub selector: ObjectLabels,
+    /// The names of the main container's variables.
+    pub variables: BTreeSet<String>,
+    /// The keys of the service's ConfigMap, if it has one.
+    pub config_keys: Option<BTreeSet<String>>,
+}
+
+impl DerivedPod {
+    pub(crate) fn new(PodMerge { blueprint, region, service, .. }: PodMerge<'_>) -> Self {
+        // Nothing runs in a reserve, which will get the connections of the primary region.
+        let client =
+            ServiceClient::new(blueprint, blueprint.region(&region.name).unwrap_or(blueprint.primary()), service);
+        let settings = build_settings(blueprint, region, &client);
+        let context = deployment_context(blueprint, region, &client, &settings);
+        let mut template = context.job_pod(&service.name);
+        let container = &mut template["spec"]["containers"][0];
+        let ports = service.named_ports().into_iter();
+        container["ports"] = ports.map(|(name, number)| json!({"name": name, "containerPort": number})).collect();
+        for (key, probe) in PROBES.into_iter().zip([context.readiness, context.liveness, context.startup]) {
+            container[key] = probe.map(|probe| probe.action).into();
+        }
+        common::drop_empty(container);
+        let computed = settings.computed.iter().map(|(name, _)| name);
+        Self {
+            template,
+            selector: common::pod_selector(blueprint, ObjectIdentity::service(&service.name)),
+            variables: settings.data.keys().chain(settings.secrets.keys()).chain(computed).cloned().collect(),
+            config_keys: (context.has_config || !settings.notes.is_empty())
+                .then(|| settings.data.into_keys().collect()),
+        }
     }
 }
 
@@ -153,11 +205,16 @@ impl DeploymentContext {
 
 /// The labels of the pods: those of the object, and how they join the mesh. Pods join one by one, not by their
 /// namespace: the data stores stay outside, so that their failover is the one that was measured.
-fn pod_labels(blueprint: &Blueprint, region: &Region, service: &Service) -> ObjectLabels {
+pub(super) fn pod_labels(blueprint: &Blueprint, region: &Region, service: &Service) -> ObjectLabels {
     let mut labels = common::object_labels(blueprint, region, ObjectIdentity::service(&service.name));
     if service.azure_client_id().is_some() {
         labels.insert("azure.workload.identity/use".to_owned(), "true".to_owned());
     }
+    if service.block.is_some() && !service.is_confined() {
+        // `namespace.allow-dns` selects by this label, and would close all other egress.
+        labels.remove(names::MANAGED_BY);
+    }
+    labels.extend(common::pod_selector(blueprint, ObjectIdentity::service(&service.name)));
     match blueprint.spec.edge.mesh.as_ref().map(|mesh| mesh.data_plane) {
         Some(raw::DataPlane::Ambient) => {
             labels.insert("istio.io/dataplane-mode".to_owned(), "ambient".to_owned());

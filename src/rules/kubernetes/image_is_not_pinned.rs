@@ -3,7 +3,7 @@
 //! # What it finds
 //! A container or init container of a workload or CronJob uses an image with the tag `latest`, or with neither tag nor
 //! digest. The first use of an image in a file is a warning, and further uses are infos. In a blueprint, validation
-//! rejects such an image (BP019).
+//! rejects such an image for a data store and for a release's Job (BP646).
 //!
 //! The rule skips standalone Pods and Jobs, which run only once, and names with placeholders (`${TAG}`, `{{
 //! .Values.image }}`). It skips images that a Kustomization in the files lists under `images` or that Skaffold builds.

@@ -34,6 +34,7 @@ mod dead_pod_is_waited_for;
 mod drain_takes_all_pods;
 mod eviction_fails_the_job;
 mod fields_contradict_each_other;
+mod image_has_no_digest;
 mod image_is_not_pinned;
 mod ingress_nginx_is_retired;
 mod ingress_of_no_class;
@@ -50,6 +51,7 @@ mod object_breaks_its_schema;
 mod old_pods_count_in_the_spread;
 mod one_instance_on_the_way;
 mod pod_needs_what_is_not_there;
+mod pods_cannot_all_start;
 mod pods_do_not_fit_the_nodes;
 mod pods_share_a_node;
 mod policy_cuts_what_is_needed;
@@ -142,6 +144,8 @@ pub(crate) static RULES: &[&Rule] = &[
     &fields_contradict_each_other::RULE,
     &autoscaler_cannot_add_pods::RULE,
     &service_selects_foreign_pods::RULE,
+    &image_has_no_digest::RULE,
+    &pods_cannot_all_start::RULE,
 ];
 
 /// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.
@@ -150,16 +154,25 @@ pub(super) fn plan_check(rule: &Rule) -> Option<PlanCheckFn> {
 }
 
 /// Runs the rules on references between objects: selectors and named targets.
-pub(super) fn check_references(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let rules = [
+pub(super) fn check_references(
+    blueprint: &crate::blueprint::Blueprint,
+    view: &View<'_>,
+    findings: &mut Vec<Diagnostic>,
+) {
+    let mut rules = vec![
         &selector_misses_its_template::RULE,
-        &image_is_not_pinned::RULE,
-        &affinity_selects_nothing::RULE,
         &apply_resets_the_autoscaler::RULE,
         &service_selects_nobody::RULE,
         &scales_or_protects_nothing::RULE,
         &backend_is_not_there::RULE,
     ];
+    // What the user wrote is no fault of a template. `hagen check` reports it.
+    if blueprint.all_images().all(|(image, _)| image.contains('@')) {
+        rules.push(&image_is_not_pinned::RULE);
+    }
+    if blueprint.services.iter().chain(&blueprint.jobs).all(|service| service.block.is_none()) {
+        rules.push(&affinity_selects_nothing::RULE);
+    }
     for rule in rules {
         if let Check::Files(check) | Check::Both(_, check) = rule.check {
             check(view, findings);

@@ -5,7 +5,7 @@
 //! minimum pods of all services exceed the capacity that remains after the loss of one zone. The rule skips regions
 //! without `nodes`.
 //!
-//! It counts services, PostgreSQL members and pools, and Redis nodes on Kubernetes. It does not count routers, etcd,
+//! It counts services with their sidecars, PostgreSQL members and pools, and Redis nodes on Kubernetes. It does not count routers, etcd,
 //! exporters, mesh proxies or system pods, so the real demand is higher. Data store members are bound to their zone and
 //! do not move when it fails.
 //!
@@ -61,10 +61,11 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
         let Some(nodes) = region.spec.nodes else { continue };
         let (mut least, mut most) = (ResourceRequest::default(), ResourceRequest::default());
         for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-            let ((min, max), resources) = (service.replicas(region), &service.spec.resources);
+            let (min, max) = service.replicas(region);
+            let pod = ResourceRequest::for_service(service, region);
             let max = if service.autoscaled(region) { max } else { min };
-            least.add(min.into(), ResourceRequest::new(resources.cpu(), resources.memory()));
-            most.add(max.into(), ResourceRequest::new(resources.cpu(), resources.memory()));
+            least.add(min.into(), pod);
+            most.add(max.into(), pod);
         }
         let stores = store_requests(blueprint, region);
         let count = u64::from(nodes.count);

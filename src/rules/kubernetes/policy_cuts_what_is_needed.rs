@@ -111,8 +111,8 @@ pub(super) fn find_unmatched_policies(files: &View<'_>, findings: &mut Vec<Diagn
     for policy in network_policies(files) {
         let Some(entry) = node_at(policy.node, &["spec"]).and_then(|spec| spec.entry("podSelector")) else { continue };
         let (namespace, selector) = (policy.namespace(), Selector::Labels(&entry.value));
-        // An empty one is for all pods, however many there are.
-        if selector.is_empty() {
+        // An empty one is for all pods, however many there are. So is hagen's default for its own pods.
+        if selector.is_empty() || policy.name() == "namespace.allow-dns" {
             continue;
         }
         let finding = || {

@@ -62,7 +62,8 @@ const MIN_DRAIN: Duration = Duration::from_secs(5);
 fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let drain = service.spec.shutdown.drain;
-        if drain >= MIN_DRAIN {
+        let hooks = service.block_fields(None).map(|fields| fields.container.field("lifecycle"));
+        if drain >= MIN_DRAIN || hooks.is_some_and(|hooks| hooks["preStop"].is_object()) {
             continue;
         }
         let at = path!["services", service.name];

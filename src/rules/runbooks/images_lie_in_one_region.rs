@@ -42,8 +42,8 @@ pub(crate) static RULE: Rule = Rule {
 fn find_single_region_registries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let regions = pulling_regions(blueprint);
     let mut by_host = BTreeMap::new();
-    for (written, at) in blueprint.all_images() {
-        for puller in &regions {
+    for puller in &regions {
+        for (written, at) in blueprint.images_in(puller) {
             let image = blueprint.image_in(puller, written);
             let Some(place) = address_region(blueprint, &image).filter(|place| !puller.is_called(place)) else {
                 continue;

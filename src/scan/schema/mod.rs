@@ -57,6 +57,15 @@ impl Schemas {
         Some(validate::find_violations(self, self.definition(self.kinds.get(kind)?)?, node))
     }
 
+    /// Validates a part of an object, such as an `io.k8s.api.core.v1.Container`.
+    pub(crate) fn validate_definition<'t>(&'t self, name: &str, value: &'t Json) -> Vec<Violation<'t, Json>> {
+        self.definition(name).map(|schema| validate::find_violations(self, schema, value)).unwrap_or_default()
+    }
+
+    pub(crate) fn has_field(&self, definition: &str, key: &str) -> bool {
+        self.definitions.get(definition).is_some_and(|(schema, _)| schema["properties"].get(key).is_some())
+    }
+
     /// Writes the defaults of a kind into a value where nothing is written, as the API server does for custom
     /// resources.
     pub(crate) fn fill_defaults(&self, kind: &str, value: &mut Json) {

@@ -5,6 +5,7 @@ use serde_json::Value as Json;
 use super::Schemas;
 use super::compile::{Additional, CompiledSchema, type_names, types};
 use crate::diagnostics::nearest;
+use crate::document::Step;
 
 /// A tree that can be validated. Rendered and hand-written files have different ones.
 pub(crate) trait SchemaInput: Sized {
@@ -17,6 +18,27 @@ pub(crate) trait SchemaInput: Sized {
 
     /// The keys of a map, each with its position and its value.
     fn fields(&self) -> impl Iterator<Item = (&str, Self::Position, &Self)>;
+}
+
+impl SchemaInput for Json {
+    type Position = ();
+
+    fn position(&self) {}
+
+    fn input_value(&self) -> Option<InputValue<'_, Self>> {
+        Some(match self {
+            Self::Null => InputValue::Null,
+            Self::Bool(value) => InputValue::Bool(*value),
+            Self::Number(number) => number.as_i64().map(InputValue::Int).or(number.as_f64().map(InputValue::Float))?,
+            Self::String(text) => InputValue::Text(text),
+            Self::Array(items) => InputValue::List(items),
+            Self::Object(_) => InputValue::Map,
+        })
+    }
+
+    fn fields(&self) -> impl Iterator<Item = (&str, (), &Self)> {
+        self.as_object().into_iter().flatten().map(|(key, value)| (key.as_str(), (), value))
+    }
 }
 
 pub(crate) enum InputValue<'t, T> {
@@ -36,6 +58,8 @@ pub(crate) struct Violation<'t, T: SchemaInput> {
     pub position: T::Position,
     /// The way to the node: `spec.containers[0].name`.
     pub path: String,
+    /// The same as steps.
+    pub steps: Vec<Step>,
     /// The last key of the path and its position.
     pub key: Option<(&'t str, T::Position)>,
     pub breach: Breach<'t>,
@@ -99,7 +123,12 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
             WalkStep::Item(_) => None,
         });
         let position = key.filter(|_| matches!(breach, Breach::Unknown(_))).map_or(node.position(), |(_, at)| at);
-        self.violations.push(Violation { node, position, path: self.path_text(self.steps.len(), ""), key, breach });
+        let steps = self.steps.iter().map(|step| match step {
+            WalkStep::Key(key, ..) => Step::Key((*key).to_owned()),
+            WalkStep::Item(index) => Step::Index(*index),
+        });
+        let path = self.path_text(self.steps.len(), "");
+        self.violations.push(Violation { node, position, path, steps: steps.collect(), key, breach });
     }
 
     fn resolve(&self, schema: &'t CompiledSchema) -> &'t CompiledSchema {

@@ -7,12 +7,12 @@ use crate::document::Node;
 use crate::scan::objects::{Object, list_at, node_at, objects_of_kind, text_at};
 use crate::scan::services::Pods;
 
-/// Reports dangling references, except to the named Secrets and ConfigMaps, which are created outside hagen.
+/// Reports dangling references, except to the named objects, which are created outside hagen.
 pub(crate) fn find_missing_references(world: &RegionObjects<'_, '_>, external: &BTreeSet<&str>) -> Vec<FileFault> {
     let mut found = Vec::new();
     let secrets = index_secrets(world);
     for pods in world.cluster.all_pods() {
-        check_pod_spec(world, pods, &mut found);
+        check_pod_spec(world, pods, external, &mut found);
         for container in all_containers(pods) {
             check_container(pods.object, container, &mut found);
             check_mounts(pods, container, &mut found);
@@ -65,11 +65,19 @@ fn index_secrets<'a>(world: &RegionObjects<'_, 'a>) -> SecretKeyIndex<'a> {
     secrets
 }
 
-fn check_pod_spec(world: &RegionObjects<'_, '_>, pods: &Pods<'_>, found: &mut Vec<FileFault>) {
+fn check_pod_spec(
+    world: &RegionObjects<'_, '_>,
+    pods: &Pods<'_>,
+    external: &BTreeSet<&str>,
+    found: &mut Vec<FileFault>,
+) {
     let owner = pods.object;
     if let Some(account) = node_at(pods.template, &["spec", "serviceAccountName"]) {
         let name = scalar_text(account);
-        if name != "default" && world.get("ServiceAccount", owner.namespace(), name).is_none() {
+        if name != "default"
+            && !external.contains(name)
+            && world.get("ServiceAccount", owner.namespace(), name).is_none()
+        {
             found.push(object_fault(
                 owner,
                 account,
@@ -79,7 +87,10 @@ fn check_pod_spec(world: &RegionObjects<'_, '_>, pods: &Pods<'_>, found: &mut Ve
     }
     if let Some(class) = node_at(pods.template, &["spec", "priorityClassName"]) {
         let name = scalar_text(class);
-        if !name.starts_with("system-") && world.get("PriorityClass", WHOLE_CLUSTER, name).is_none() {
+        if !name.starts_with("system-")
+            && !external.contains(name)
+            && world.get("PriorityClass", WHOLE_CLUSTER, name).is_none()
+        {
             found.push(object_fault(owner, class, format!("there is no PriorityClass `{name}`: no pod would start")));
         }
     }

@@ -1,0 +1,122 @@
+//! The `kubernetes` block: fields in Kubernetes' own shape, which are laid over the objects of a service.
+
+pub(crate) mod layers;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::raw::{AbsolutePath, Fields};
+
+pub(crate) const PROBES: [&str; 3] = ["readinessProbe", "livenessProbe", "startupProbe"];
+
+/// Fields of Kubernetes objects. Maps merge with hagen's, and lists append.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schemars(deny_unknown_fields)]
+pub(crate) struct BlockFields {
+    /// Labels and annotations of the Deployment, CronJob or Job.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    metadata: Fields,
+    /// More fields of its `spec`, such as `timeZone` or `strategy: {type: Recreate}`.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    spec: Fields,
+    /// Labels and annotations of the pods.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    pod_metadata: Fields,
+    /// More fields of the pod's `spec`, such as `nodeSelector` or `initContainers`. Its `containers` are sidecars.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    pod: Fields,
+    /// More fields of the main container, such as `envFrom` or `volumeMounts`.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    container: Fields,
+    /// More fields of the Service's `spec`. An entry of `ports` replaces hagen's for the same port.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    service: Fields,
+    /// Labels and annotations of the Service.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    service_metadata: Fields,
+    /// Labels and annotations of the Ingress or HTTPRoute.
+    #[serde(skip_serializing_if = "Fields::is_empty")]
+    route_metadata: Fields,
+    /// The number of nodes that the pods may use, by zone. Without it, the loss of a node or a zone is unknown for
+    /// pods that select a node pool. Nothing is rendered from this field.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"us-east-1a": 2, "us-east-1b": 2}]))]
+    eligible_nodes: BTreeMap<String, u32>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(deny_unknown_fields, extend("examples" = [{"pod": {"nodeSelector": {"pool": "apps"}}}]))]
+pub(crate) struct RegionalBlock {
+    #[serde(flatten)]
+    common: BlockFields,
+    /// Values for one region, such as an ARN, by the region's name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub regions: BTreeMap<String, BlockFields>,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(deny_unknown_fields, extend("examples" = [{"container": {"workingDir": "/app"}}]))]
+pub(crate) struct ServiceBlock {
+    #[serde(flatten)]
+    pub fields: RegionalBlock,
+    /// What stays as it was before hagen managed the workload. `hagen import --managed` writes it.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(extend("examples" = [["limits"]]))]
+    pub keep: BTreeSet<KeptPart>,
+    /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
+    /// workload and its callers as not judged until this list is empty.
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "super::raw::prose::joined")]
+    #[schemars(extend("examples" = [["Secret web-env was not read, and may hold an address"]]))]
+    pub unread: Vec<String>,
+}
+
+/// A part of a service that hagen leaves to you.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum KeptPart {
+    /// hagen renders no NetworkPolicy for the pods, and the Service prefers no zone. It needs
+    /// `platform.sharedNamespace`.
+    Network,
+    /// A need for a service or an entry of `stores` sets no variables, unless the service asks for one.
+    Variables,
+    /// The block may name the main container, and set the `app.kubernetes.io` labels of the pods and the Service.
+    Names,
+    /// A memory request implies no limit.
+    Limits,
+    /// hagen renders no PodDisruptionBudget.
+    DisruptionBudget,
+    /// The block may set `priorityClassName`. `hagen assess` takes the lowest priority for it.
+    Priority,
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct SecurityExtensions {
+    /// The source of the container's user, capabilities and file system. Default: `hardened`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub profile: Option<SecurityProfile>,
+    // The released struct cannot tell these two from their defaults.
+    pub run_as_user: Option<u32>,
+    pub writable: Option<Vec<AbsolutePath>>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum SecurityProfile {
+    /// The container runs as `runAsUser`, without capabilities and with a read-only root file system.
+    Hardened,
+    /// It keeps the image's user, the default capabilities and a writable root. `runAsUser` and `writable` apply only
+    /// if you write them.
+    Image,
+}
+
+impl SecurityExtensions {
+    pub(crate) fn follows_image(&self) -> bool {
+        self.profile == Some(SecurityProfile::Image)
+    }
+}

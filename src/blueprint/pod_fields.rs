@@ -1,0 +1,213 @@
+//! One view of the Kubernetes fields that a service has beside hagen's own, from `kubernetes` or from `adopted`.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde_json::{Map, Value};
+
+use super::block::KeptPart;
+use super::block::layers::MergedBlock;
+use super::node_selection::json_items;
+use super::raw::WorkloadKind;
+use super::{Region, Service};
+use crate::document::Path;
+use crate::path;
+
+/// The fields of a pod that list containers.
+pub(crate) const CONTAINER_LISTS: [&str; 2] = ["initContainers", "containers"];
+
+/// A map of Kubernetes fields.
+#[derive(Clone, Copy)]
+pub(crate) struct FieldMap<'a>(pub &'a Map<String, Value>);
+
+impl<'a> FieldMap<'a> {
+    /// Anything but a map has no fields.
+    pub(crate) fn new(value: &'a Value) -> Self {
+        static EMPTY: LazyLock<Map<String, Value>> = LazyLock::new(Map::new);
+        Self(value.as_object().unwrap_or(&EMPTY))
+    }
+
+    /// A field, or null.
+    pub(crate) fn field(self, key: &str) -> &'a Value {
+        self.0.get(key).unwrap_or(&Value::Null)
+    }
+
+    pub(crate) fn list(self, key: &str) -> &'a [Value] {
+        json_items(self.field(key))
+    }
+}
+
+/// The fields of a workload in one region.
+#[derive(Clone, Copy)]
+pub(crate) struct PodFields<'a> {
+    pub kind: WorkloadKind,
+    pub spec: FieldMap<'a>,
+    pub pod_metadata: FieldMap<'a>,
+    pub pod: FieldMap<'a>,
+    pub container: FieldMap<'a>,
+    pub eligible_nodes: &'a BTreeMap<String, u32>,
+    service: &'a str,
+    block: Option<&'a MergedBlock>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ReferencedKind {
+    ConfigMap,
+    Secret,
+    PersistentVolumeClaim,
+    SecretProviderClass,
+    ServiceAccount,
+    PriorityClass,
+    RuntimeClass,
+}
+
+/// An object that a pod names.
+#[derive(Debug)]
+pub(crate) struct PodReference<'a> {
+    pub kind: ReferencedKind,
+    pub name: &'a str,
+    /// The keys that it reads. None means all.
+    pub keys: Vec<&'a str>,
+    pub is_optional: bool,
+    /// The field, relative to the block.
+    pub at: Path,
+}
+
+impl<'a> PodFields<'a> {
+    /// The place in the blueprint of a field such as `pod.nodeSelector`.
+    pub(crate) fn source(self, field: &Path) -> Path {
+        match self.block {
+            Some(block) => block.source(field),
+            None => path!["services", self.service, "adopted"].join(field.steps()),
+        }
+    }
+
+    /// The main container and then the added ones, each with its field.
+    pub(crate) fn containers(self) -> Vec<(FieldMap<'a>, Path)> {
+        let mut all = vec![(self.container, path!["container"])];
+        for list in CONTAINER_LISTS {
+            for (index, container) in self.pod.list(list).iter().enumerate() {
+                all.push((FieldMap::new(container), path!["pod", list].index(index)));
+            }
+        }
+        all
+    }
+
+    /// The containers that run beside the main one.
+    pub(crate) fn sidecars(self) -> impl Iterator<Item = &'a Value> {
+        let native = self.pod.list("initContainers").iter().filter(|it| it["restartPolicy"] == "Always");
+        self.pod.list("containers").iter().chain(native)
+    }
+
+    pub(crate) fn recreates_pods(self) -> bool {
+        self.spec.field("strategy")["type"] == "Recreate"
+    }
+
+    pub(crate) fn references(self) -> Vec<PodReference<'a>> {
+        use ReferencedKind as Kind;
+        let mut all = Vec::new();
+        let mut add = |kind, holder: FieldMap<'a>, key: &str, at: &Path| {
+            let Some(name) = holder.field(key).as_str() else { return };
+            let keys = holder.list("items").iter().map(|item| &item["key"]).chain([holder.field("key")]);
+            let keys = keys.filter_map(Value::as_str).collect();
+            all.push(PodReference { kind, name, keys, is_optional: holder.field("optional") == true, at: at.clone() });
+        };
+        for (container, at) in self.containers() {
+            for (index, source) in container.list("envFrom").iter().enumerate() {
+                let at = at.key("envFrom").index(index);
+                add(Kind::ConfigMap, FieldMap::new(&source["configMapRef"]), "name", &at);
+                add(Kind::Secret, FieldMap::new(&source["secretRef"]), "name", &at);
+            }
+            for (index, variable) in container.list("env").iter().enumerate() {
+                let at = at.key("env").index(index);
+                add(Kind::ConfigMap, FieldMap::new(&variable["valueFrom"]["configMapKeyRef"]), "name", &at);
+                add(Kind::Secret, FieldMap::new(&variable["valueFrom"]["secretKeyRef"]), "name", &at);
+            }
+        }
+        for (index, volume) in self.pod.list("volumes").iter().enumerate() {
+            let at = path!["pod", "volumes"].index(index);
+            for source in json_items(&volume["projected"]["sources"]) {
+                add(Kind::ConfigMap, FieldMap::new(&source["configMap"]), "name", &at);
+                add(Kind::Secret, FieldMap::new(&source["secret"]), "name", &at);
+            }
+            add(Kind::ConfigMap, FieldMap::new(&volume["configMap"]), "name", &at);
+            add(Kind::Secret, FieldMap::new(&volume["secret"]), "secretName", &at);
+            add(Kind::PersistentVolumeClaim, FieldMap::new(&volume["persistentVolumeClaim"]), "claimName", &at);
+            let attributes = FieldMap::new(&volume["csi"]["volumeAttributes"]);
+            add(Kind::SecretProviderClass, attributes, "secretProviderClass", &at);
+        }
+        for login in self.pod.list("imagePullSecrets") {
+            add(Kind::Secret, FieldMap::new(login), "name", &path!["pod", "imagePullSecrets"]);
+        }
+        for (kind, key) in [
+            (Kind::ServiceAccount, "serviceAccountName"),
+            (Kind::PriorityClass, "priorityClassName"),
+            (Kind::RuntimeClass, "runtimeClassName"),
+        ] {
+            add(kind, self.pod, key, &path!["pod", key]);
+        }
+        all
+    }
+}
+
+impl Service {
+    /// Its `kubernetes` block with the platform's defaults. `None` stands for a region without values of its own.
+    pub(crate) fn block_in(&self, region: Option<&Region>) -> Option<&MergedBlock> {
+        Some(self.block.as_ref()?.in_region(region.map(|region| region.name.as_str())))
+    }
+
+    /// The fields of that block.
+    pub(crate) fn block_fields(&self, region: Option<&Region>) -> Option<PodFields<'_>> {
+        let block = self.block_in(region)?;
+        Some(PodFields {
+            kind: WorkloadKind::Deployment,
+            spec: FieldMap::new(&block.value["spec"]),
+            pod_metadata: FieldMap::new(&block.value["podMetadata"]),
+            pod: FieldMap::new(&block.value["pod"]),
+            container: FieldMap::new(&block.value["container"]),
+            eligible_nodes: &block.eligible_nodes,
+            service: &self.name,
+            block: Some(block),
+        })
+    }
+
+    /// The fields of that block or of `adopted`.
+    pub(crate) fn pod_fields(&self, region: Option<&Region>) -> Option<PodFields<'_>> {
+        let Some(adopted) = &self.spec.adopted else { return self.block_fields(region) };
+        Some(PodFields {
+            kind: adopted.kind,
+            spec: FieldMap(&adopted.spec.0),
+            pod_metadata: FieldMap(&adopted.pod_metadata.0),
+            pod: FieldMap(&adopted.pod.0),
+            container: FieldMap(&adopted.container.0),
+            eligible_nodes: &adopted.eligible_nodes,
+            service: &self.name,
+            block: None,
+        })
+    }
+
+    /// The objects that its block names in a region.
+    pub(crate) fn block_references(&self, region: &Region) -> Vec<PodReference<'_>> {
+        self.block_fields(Some(region)).map(PodFields::references).unwrap_or_default()
+    }
+
+    /// Whether hagen leaves a part as it was. An adopted workload keeps everything.
+    pub(crate) fn keeps(&self, part: KeptPart) -> bool {
+        self.spec.adopted.is_some() || self.block.as_ref().is_some_and(|block| block.keep.contains(&part))
+    }
+
+    /// Whether hagen renders a NetworkPolicy for its pods.
+    pub(crate) fn is_confined(&self) -> bool {
+        self.on_kubernetes() && !self.keeps(KeptPart::Network)
+    }
+
+    /// Whether it is a job that only people start.
+    pub(crate) fn is_suspended(&self, region: &Region) -> bool {
+        self.pod_fields(Some(region)).is_some_and(|fields| fields.spec.field("suspend") == true)
+    }
+
+    /// Whether its block mounts a token for the API server.
+    pub(crate) fn calls_api_server(&self, region: &Region) -> bool {
+        self.block_fields(Some(region)).is_some_and(|fields| fields.pod.field("automountServiceAccountToken") == true)
+    }
+}

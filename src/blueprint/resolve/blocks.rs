@@ -1,0 +1,96 @@
+//! Gives each service its `kubernetes` block, and checks the block against the fields around it.
+
+use std::sync::Arc;
+
+use super::Resolver;
+use crate::blueprint::block::layers::{BlockLayers, ResolvedBlock};
+use crate::blueprint::block::{KeptPart, RegionalBlock};
+use crate::blueprint::extensions::Extensions;
+use crate::blueprint::{Service, raw};
+use crate::diagnostics::{Diagnostic, Place, nearest};
+use crate::document::Path;
+use crate::path;
+
+/// An `emptyDir` would hide the image's own `/tmp`.
+pub(super) fn remove_default_mounts(spec: &mut raw::Blueprint, extensions: &Extensions) {
+    for (name, own) in extensions.services.iter().filter(|(_, own)| own.security.follows_image()) {
+        if let Some(service) = spec.services.get_mut(name) {
+            service.security.writable = own.security.writable.clone().unwrap_or_default();
+        }
+    }
+}
+
+impl Resolver<'_> {
+    pub(super) fn resolve_blocks(&mut self, services: &mut [Service]) {
+        let extensions = self.extensions;
+        let mut defaults = None;
+        if let Some(block) = &extensions.platform.workloads {
+            let at = path!["platform", "workloads"];
+            self.check_block_regions(&at, block);
+            defaults = Some(BlockLayers::new(&at, block));
+        }
+        for service in services {
+            let own = extensions.services.get(service.name.as_str()).cloned().unwrap_or_default();
+            let is_written = own.kubernetes.is_some() || own.security.follows_image();
+            let is_managed = service.on_kubernetes() && service.spec.adopted.is_none();
+            if is_written && !is_managed {
+                self.report_unused_block(service, if own.kubernetes.is_some() { "kubernetes" } else { "security" });
+            } else if is_managed && (is_written || defaults.is_some()) {
+                let written = own.kubernetes.unwrap_or_default();
+                self.check_block_regions(&path!["services", service.name, "kubernetes"], &written.fields);
+                let block = ResolvedBlock::new(&service.name, &service.spec, defaults.as_ref(), written, own.security);
+                service.block = Some(Arc::new(block));
+                self.check_kept_parts(service);
+            }
+        }
+    }
+
+    /// [`Service::keeps`] for a service that is not resolved yet.
+    pub(super) fn service_keeps(&self, name: &str, part: KeptPart) -> bool {
+        let block = self.extensions.services.get(name).and_then(|own| own.kubernetes.as_ref());
+        block.is_some_and(|block| block.keep.contains(&part))
+            || self.spec.services.get(name).is_some_and(|service| service.adopted.is_some())
+    }
+
+    fn report_unused_block(&mut self, service: &Service, field: &str) {
+        let (place, fix) = match service.on_kubernetes() {
+            true => {
+                ("beside `adopted`", "move the fields of `adopted` to `kubernetes`, or write them all in `adopted`")
+            }
+            false => ("outside Kubernetes", "leave it out"),
+        };
+        let title = format!("`{field}` has no effect {place}");
+        self.report_workload_conflict(path!["services", service.name, field], title, fix);
+    }
+
+    fn check_block_regions(&mut self, at: &Path, block: &RegionalBlock) {
+        let spec = self.spec;
+        let known = spec.regions.keys().chain(spec.lost_regions.keys()).chain(spec.reserve_regions.keys());
+        let known: Vec<&str> = known.map(String::as_str).collect();
+        for name in block.regions.keys().filter(|name| !known.contains(&name.as_str())) {
+            let fix = match nearest(name, known.iter().copied()) {
+                Some(near) => format!("did you mean `{near}`?"),
+                None => format!("use one of: {}", known.join(", ")),
+            };
+            let title = format!("there is no region `{}`", name.escape_debug());
+            let problem = Diagnostic::error("BP013", Place::Key(at.key("regions").key(name)), title);
+            self.problems.push(problem.rests_on(path!["regions"]).fix(fix));
+        }
+    }
+
+    fn check_kept_parts(&mut self, service: &Service) {
+        let at = path!["services", service.name, "kubernetes", "keep"];
+        if service.keeps(KeptPart::Network) && !self.spec.platform.shared_namespace {
+            let title = "the namespace's default deny would cut off pods without a NetworkPolicy";
+            let fix = "complete `needs` and remove `network` here, or write `platform.sharedNamespace: true`";
+            self.report_workload_conflict(at.clone(), title, fix);
+        } else if service.keeps(KeptPart::Network) && self.spec.edge.mesh.is_some() {
+            let title = "the policies of the mesh would cut off pods without a NetworkPolicy";
+            self.report_workload_conflict(at.clone(), title, "complete `needs`, and remove `network` here");
+        }
+        if service.keeps(KeptPart::Priority) && service.spec.tier.is_some() {
+            let fix = "remove `priority` here, and `pod.priorityClassName`";
+            self.report_workload_conflict(at, "`tier` sets the priority of these pods", fix);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! An image has no digest.
+//!
+//! # What it finds
+//! A blueprint names an image without its digest. There is one finding for all such images. The rule skips adopted
+//! workloads, which keep the images that they run.
+//!
+//! # Why it matters
+//! A tag can move. A rollback, a new node or a rebuilt region may then start another image than the one that was tested.
+//!
+//! # Example
+//! ```yaml
+//! services:
+//!   api: {image: registry.example.com/shop/api:1.8.2}
+//! ```
+//!
+//! # Fix
+//! Append the digest that `crane digest IMAGE` prints. If your registry's tags are immutable, turn the rule off. To
+//! require digests, make it an error.
+//!
+//! # Source
+//! R-K8-02.
+
+use std::collections::BTreeSet;
+
+use crate::rules::prelude::*;
+
+pub(crate) static RULE: Rule = Rule {
+    id: "K8130",
+    name: "image-has-no-digest",
+    group: Group::Kubernetes,
+    level: Level::Warning,
+    security: false,
+    fields: &["services.*.image", "postgres.*.image", "redis.*.image"],
+    check: Check::Blueprint(find_images_without_digest),
+};
+
+fn find_images_without_digest(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
+    let is_adopted = |at: &crate::document::Path| at.steps().get(2..3) == Some(path!["adopted"].steps());
+    let loose = Vec::from_iter(blueprint.all_images().filter(|(image, at)| !image.contains('@') && !is_adopted(at)));
+    let Some((_, first)) = loose.first() else { return };
+    let count = BTreeSet::from_iter(loose.iter().map(|(image, _)| image)).len();
+    let label = if count == 1 { "only this image".to_owned() } else { format!("the first of {count} such images") };
+    findings.push(
+        RULE.finding(Place::Value(first.clone()), "an image has no digest")
+            .label(label)
+            .because("a tag can move, so a rollback or a recovery may start another image (R-K8-02)")
+            .fix("append the digest that `crane digest IMAGE` prints, or turn K8130 off if your tags are immutable"),
+    );
+}
