@@ -7,6 +7,9 @@ use serde_json::{Value, json};
 use super::{NamespaceObjects, is_name, is_workload, places, str_or_empty, writing};
 use crate::blueprint::names;
 
+pub(super) const ADOPTED_HEADER: [&str; 1] =
+    ["Each service is adopted: hagen renders it as it runs. Change one field at a time, and read `hagen diff`."];
+
 /// The one system that the workloads say they are part of. hagen finds its objects by that label, so the name should
 /// agree.
 fn system_name<'a>(objects: &NamespaceObjects<'a>) -> Option<&'a str> {
@@ -20,6 +23,7 @@ pub(super) fn render_header(
     regions: &Value,
     is_assumed: bool,
     conflicts: &[String],
+    introduction: &[&str],
 ) -> String {
     let namespace = &*super::naming::unique_name(objects.namespace, |_| false);
     let version = objects.of_kind("Node").find_map(|(_, node)| {
@@ -33,10 +37,7 @@ pub(super) fn render_header(
     });
     let mut out = writing::CommentedYaml::default();
     out.push_comment(0, "Written by `hagen import`. ASSUMED marks what the sources do not show.");
-    out.push_comment(
-        0,
-        "Each service is adopted: hagen renders it as it runs. Change one field at a time, and read `hagen diff`.",
-    );
+    introduction.iter().for_each(|line| out.push_comment(0, line));
     conflicts.iter().for_each(|conflict| out.push_comment(0, &format!("ASSUMED: {conflict}")));
     out.push_line("apiVersion: hagen.dev/v1\nkind: Blueprint");
     let (name, why) = match system_name(objects) {

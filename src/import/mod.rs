@@ -9,6 +9,7 @@ mod credentials;
 mod draft;
 mod header;
 pub(crate) mod kinds;
+pub(crate) mod managed;
 mod naming;
 mod needs;
 mod objects;
@@ -58,6 +59,17 @@ pub(crate) struct Imported {
     pub paths: Vec<String>,
     /// Whether it has only proposals.
     pub is_empty: bool,
+    /// The services that `--managed` leaves adopted, each with the reason.
+    pub misfits: BTreeMap<String, String>,
+}
+
+/// Returns the managed services of an imported text that validation refuses, each with the reason.
+pub(crate) type MisfitFinder = fn(&str, &LocatedOrigins) -> BTreeMap<String, String>;
+
+#[derive(Clone, Copy)]
+pub(crate) enum ImportMode {
+    Adopted,
+    Managed(MisfitFinder),
 }
 
 /// Adds everything else to the workloads, and returns the section `claims`.
@@ -105,7 +117,11 @@ fn render_unread(unread: &BTreeSet<String>) -> String {
 }
 
 /// Imports one namespace.
-pub(crate) fn import_blueprint(mut sources: RunningSources, wanted: Option<&str>) -> Result<Imported, ImportError> {
+pub(crate) fn import_blueprint(
+    mut sources: RunningSources,
+    wanted: Option<&str>,
+    mode: ImportMode,
+) -> Result<Imported, ImportError> {
     let counts = scope::count_by_namespace(&sources.objects);
     let named = wanted.or_else(|| scope::busiest_namespace(&counts));
     let namespace = named.unwrap_or("default");
@@ -131,6 +147,10 @@ pub(crate) fn import_blueprint(mut sources: RunningSources, wanted: Option<&str>
     }
     let claims = complete_draft(&objects, &mut draft);
     let regions = regions::import_regions(&objects, &mut draft);
+    let (mut conversions, introduction) = match mode {
+        ImportMode::Adopted => (managed::Conversions::new(), header::ADOPTED_HEADER.as_slice()),
+        ImportMode::Managed(_) => (managed::convert_workloads(&objects, &draft), managed::HEADER.as_slice()),
+    };
     let Draft { services, stores, origins, unread, .. } = draft;
     let proposals = proposals::render_proposals(&sources.others);
     let is_empty = services.is_empty() && stores.is_empty();
@@ -144,10 +164,8 @@ pub(crate) fn import_blueprint(mut sources: RunningSources, wanted: Option<&str>
         let reason = reason.map(|reason| format!(". It did not read {reason}")).unwrap_or_default();
         return Err(ImportError { why: format!("hagen found no workload and no store{place}{reason}"), hint });
     }
-    let head = header::render_header(&objects, &regions, named.is_none(), &conflicts);
-    let text = [
-        head,
-        writing::render_services(&services),
+    let head = header::render_header(&objects, &regions, named.is_none(), &conflicts, introduction);
+    let tail = [
         render_stores(&stores),
         claims,
         render_unread(&unread),
@@ -155,9 +173,19 @@ pub(crate) fn import_blueprint(mut sources: RunningSources, wanted: Option<&str>
         proposals,
     ]
     .concat();
+    let origins = origins.locate(&objects);
+    // Each round leaves at least one more service adopted.
+    let text = loop {
+        let text = format!("{head}{}{tail}", writing::render_services(&services, &conversions));
+        let ImportMode::Managed(find_misfits) = mode else { break text };
+        if !managed::reject_services(&mut conversions, &find_misfits(&text, &origins)) {
+            break text;
+        }
+    };
     Ok(Imported {
         text,
-        origins: origins.locate(&objects),
+        origins,
+        misfits: conversions.into_iter().filter_map(|(name, it)| Some((name.to_owned(), it.err()?.0))).collect(),
         workloads: services.len() + missed + controllers.left_out.len(),
         conflicts,
         gaps,

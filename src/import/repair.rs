@@ -68,6 +68,21 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
     (!edits.is_empty()).then(|| remove_empty_sections(&(repaired + &text[from..])))
 }
 
+/// The first error of each service with a `kubernetes` block. Such a service loses no value: it stays adopted.
+pub(crate) fn find_refused_services(document: &Document, problems: &[Diagnostic]) -> BTreeMap<String, String> {
+    let mut refused = BTreeMap::new();
+    for problem in problems.iter().filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED) {
+        if let [Step::Key(section), Step::Key(name), field @ ..] =
+            written_field(&document.root, &problem.primary.place).steps()
+            && document.root.locate(&path![section, name, "kubernetes"]).whole
+        {
+            let field = path![name].join(field);
+            refused.entry(name.clone()).or_insert_with(|| format!("{} ({} at `{field}`)", problem.title, problem.id));
+        }
+    }
+    refused
+}
+
 fn record_in_service(adopted: &mut Value, (steps, removed): (&[Step], Value), note: String, object: Option<&str>) {
     let mut keys = steps.iter().filter_map(|step| if let Step::Key(key) = step { Some(key.as_str()) } else { None });
     let field = keys.find(|key| *key != "adopted").unwrap_or_default();

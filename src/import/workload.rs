@@ -19,6 +19,9 @@ const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what y
     upgrade, and do not run `helm uninstall`, which ignores an annotation that the chart lacks. Follow \"Taking over \
     from Helm\" in hagen's docs/import.md.";
 
+pub(super) const KEPT_SCHEDULE: &str =
+    "`adopted.spec.schedule` keeps the original schedule and takes precedence. Remove it when you change the time.";
+
 /// A service of the blueprint.
 #[derive(Default)]
 pub(super) struct ImportedWorkload {
@@ -210,11 +213,7 @@ impl ImportedWorkload {
         if cron::job_schedule(&plain) == written {
             spec.shift_remove("schedule");
         } else {
-            self.notes.push(
-                "`adopted.spec.schedule` keeps the original schedule and takes precedence. Remove it when you change \
-                 the time."
-                    .to_owned(),
-            );
+            self.notes.push(KEPT_SCHEDULE.to_owned());
         }
         insert_nonempty(&mut self.fields, "schedule", plain);
         let mut settings = take_job_settings(job);

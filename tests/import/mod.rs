@@ -1,5 +1,7 @@
 //! `hagen import`. The consumer `shop` runs it against a real API server.
 
+mod managed;
+
 use crate::support::{RunResult, Shell};
 
 const LEDGER: &str = include_str!("ledger.yaml");

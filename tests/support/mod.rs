@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use hagen::blueprint::{Blueprint, load};
 use hagen::render::{ArtifactSet, Engine, Selection, render};
 
+mod objects;
 mod shell;
 
 pub use shell::{RunResult, Shell, hagen_command};

@@ -19,6 +19,7 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         live,
         namespace: args.namespace.as_deref(),
         output: None,
+        is_managed: args.managed,
     };
     let mut imported = running::import_sources(&selection, output)?;
     running::remove_refused_values(&mut imported)?;
@@ -52,6 +53,12 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
     }
     let services = loaded.blueprint.iter().flat_map(|it| it.services.iter().chain(&it.jobs));
     let (covered, all) = (services.clone().count(), imported.workloads);
+    for (name, reason) in &imported.misfits {
+        output.note(&report::one_line(&format!("note: {name} stays adopted: {reason}")));
+    }
+    if services.clone().any(|service| service.spec.adopted.is_none()) {
+        output.note("note: the pods of the managed services will restart when you apply this");
+    }
     for object in services.filter_map(|service| service.unmanaged_object()) {
         output.note(&report::one_line(&format!(
             "note: {object} is assessed, but not rendered; its comment in the blueprint gives the reason"

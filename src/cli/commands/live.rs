@@ -125,15 +125,20 @@ fn push_metrics(_: &str, _: &str, _: QueryOptions) -> Result<(), Failure> {
 pub(super) fn list_namespace(
     context: Option<&str>,
     name: Option<&str>,
+    kinds: &[(&str, &str)],
     options: QueryOptions,
 ) -> Result<ListedNamespace, Failure> {
-    let kinds: Vec<_> = crate::import::kinds::listed_kinds().collect();
-    crate::state::live::list_namespace(context, name, &kinds, options)
+    crate::state::live::list_namespace(context, name, kinds, options)
         .map_err(|problem| super::source_error::to_failure(&problem))
 }
 
 #[cfg(not(feature = "live"))]
-pub(super) fn list_namespace(_: Option<&str>, _: Option<&str>, _: QueryOptions) -> Result<ListedNamespace, Failure> {
+pub(super) fn list_namespace(
+    _: Option<&str>,
+    _: Option<&str>,
+    _: &[(&str, &str)],
+    _: QueryOptions,
+) -> Result<ListedNamespace, Failure> {
     Err(missing_feature("--live").hint(
         "build it with `--features live`, or pipe `kubectl get all,cm,netpol,pvc,pv,sc,nodes -n NAME -o json` into \
          `hagen assess --from -` or `hagen import -`",

@@ -1,5 +1,6 @@
 //! Loads a running system as a blueprint, for `assess`, `graph` and `import`.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::source_error::to_failure;
@@ -10,10 +11,14 @@ use crate::cli::args::running::RunningArgs;
 use crate::cli::output::Console;
 use crate::cli::{Failure, inputs};
 use crate::diff::Masks;
-use crate::import::{self, Imported, repair};
+use crate::import::origins::LocatedOrigins;
+use crate::import::{self, ImportMode, Imported, repair};
 use crate::loading;
 use crate::state::QueryOptions;
 use crate::state::running::RunningSources;
+
+/// Limits the repairs of an imported text. A round also ends at the limit on errors.
+const MAX_ROUNDS: usize = 32;
 
 /// The sources that the flags name.
 pub(super) struct SourceSelection<'a> {
@@ -25,6 +30,7 @@ pub(super) struct SourceSelection<'a> {
     pub namespace: Option<&'a str>,
     /// The file that the command will replace.
     pub output: Option<&'a Path>,
+    pub is_managed: bool,
 }
 
 pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Console) -> Result<Imported, Failure> {
@@ -33,14 +39,17 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
     selection.paths.iter().try_for_each(|path| sources.read(path)).map_err(|problem| to_failure(&problem))?;
     refuse_overwrite(selection.output, sources.texts.iter().map(|it| (&*it.name, &*it.text)))?;
     if let Some((context, options)) = selection.live {
-        let listed = live::list_namespace(context, selection.namespace, options)?;
+        let more = import::managed::MANAGED_KINDS.into_iter().filter(|_| selection.is_managed);
+        let kinds: Vec<_> = import::kinds::listed_kinds().chain(more).collect();
+        let listed = live::list_namespace(context, selection.namespace, &kinds, options)?;
         sources.add_listed(listed.objects).map_err(|problem| to_failure(&problem))?;
         sources.gaps.extend(listed.gaps);
         namespace = Some(listed.name);
     }
     sources.skipped.iter().for_each(|problem| output.detail(&format!("skipped {}", to_failure(problem))));
     sources.gaps.iter_mut().for_each(|gap| gap.why = Masks::default().text(&gap.why).to_string());
-    import::import_blueprint(sources, namespace.as_deref()).map_err(|error| {
+    let mode = if selection.is_managed { ImportMode::Managed(find_misfits) } else { ImportMode::Adopted };
+    import::import_blueprint(sources, namespace.as_deref(), mode).map_err(|error| {
         let usual = match selection.live {
             Some(_) => "select another `--namespace` or `--context`; `kubectl get namespaces` lists the namespaces",
             None => "name the output of `helm template`, or of `kubectl get all,cm,pvc,pv,nodes -n NAME -o yaml`",
@@ -91,16 +100,17 @@ pub(super) fn load_system(
         live,
         namespace: args.namespace.as_deref(),
         output: written,
+        is_managed: false,
     };
     let mut imported = import_sources(&selection, output)?;
     if imported.is_empty {
         return Err(Failure::new("the sources have no workload and no store")
             .hint("`hagen import` proposes a blueprint from the output of Patroni and Route 53"));
     }
-    let mut loaded = load_imported(&imported, &overlays, environment)?;
+    let mut loaded = load_imported(&imported.text, &overlays, environment)?;
     if loaded.blueprint.is_none() {
         remove_refused_values(&mut imported)?;
-        loaded = load_imported(&imported, &overlays, environment)?;
+        loaded = load_imported(&imported.text, &overlays, environment)?;
         // The user can act only on the errors, and on what the overlays say.
         let Loaded { document, problems, .. } = &mut loaded;
         problems.retain(|it| it.level == crate::diagnostics::Level::Error || document.span(&it.primary.place).file > 0);
@@ -108,9 +118,8 @@ pub(super) fn load_system(
     Ok((loaded, Some(imported)))
 }
 
-fn load_imported(imported: &Imported, overlays: &[Decoded], environment: Option<&str>) -> Result<Loaded, Failure> {
-    let base =
-        Input { name: "(the output of `hagen import`)".to_owned(), text: imported.text.clone(), directory: None };
+fn load_imported(text: &str, overlays: &[Decoded], environment: Option<&str>) -> Result<Loaded, Failure> {
+    let base = Input { name: "(the output of `hagen import`)".to_owned(), text: text.to_owned(), directory: None };
     let files = load::parse_generated(base, overlays);
     if files.bases() > 1 {
         return Err(Failure::new("`--overlay` names a blueprint").hint("write `kind: Overlay` in that file"));
@@ -121,12 +130,25 @@ fn load_imported(imported: &Imported, overlays: &[Decoded], environment: Option<
 
 /// Repeats the repair, because a removed value may leave others without their basis.
 pub(super) fn remove_refused_values(imported: &mut Imported) -> Result<(), Failure> {
-    // A round also ends at the limit on errors.
-    const MAX_ROUNDS: usize = 32;
     for _ in 0..MAX_ROUNDS {
-        let loaded = load_imported(imported, &[], None)?;
+        let loaded = load_imported(&imported.text, &[], None)?;
         let Some(text) = repair::remove_refused(&loaded.document, &loaded.problems, &imported.origins) else { break };
         imported.text = text;
     }
     Ok(())
+}
+
+/// Repairs the rest of a copy on the way, because its errors would hide those of the managed services.
+fn find_misfits(text: &str, origins: &LocatedOrigins) -> BTreeMap<String, String> {
+    let mut text = text.to_owned();
+    for _ in 0..MAX_ROUNDS {
+        let Ok(loaded) = load_imported(&text, &[], None) else { break };
+        let refused = repair::find_refused_services(&loaded.document, &loaded.problems);
+        if !refused.is_empty() {
+            return refused;
+        }
+        let Some(repaired) = repair::remove_refused(&loaded.document, &loaded.problems, origins) else { break };
+        text = repaired;
+    }
+    BTreeMap::new()
 }
