@@ -1,5 +1,6 @@
 //! `hagen render`: planning, rendering, verifying and writing a tree.
 
+mod blocks;
 mod combinations;
 mod connections;
 mod contexts;
@@ -16,6 +17,7 @@ mod platform;
 mod runbooks;
 mod safeguards;
 mod scripts;
+mod three_systems;
 mod verify;
 mod virtual_address;
 mod workloads;
