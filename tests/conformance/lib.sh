@@ -194,3 +194,14 @@ finish() {
     [ "$FAILURES" -eq 0 ] || exit 1
     exit 0
 }
+
+# Each block of the handover from Helm becomes a script, so a test runs the very text that users read.
+write_handover_scripts() {
+    awk 'BEGIN { split("protect whole part apply", names) }
+        /^## / { inside = ($0 == "## Taking over from Helm") }
+        /^```$/ { file = "" }
+        file { print > file }
+        inside && /^```sh$/ { file = names[++count] ".sh" }
+        END { exit count != 4 }' "$ROOT/docs/import.md" || die "the handover in docs/import.md no longer has four blocks"
+}
+documented() { local block; for block; do bash -euo pipefail "$block.sh" || return 1; done; }
