@@ -33,8 +33,8 @@ pub(crate) struct RecoverySite {
     pub cluster_id: Option<String>,
 }
 
-/// The zone of a node, in a JSONPath template.
 const READY: &str = r#"Ready={.status.conditions[?(@.type=="Ready")].status}"#;
+/// The zone of a node, in a JSONPath template.
 const ZONE: &str = r"{.metadata.labels.topology\.kubernetes\.io/zone}";
 
 /// The flag that prints one line for each item.

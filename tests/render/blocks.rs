@@ -123,3 +123,10 @@ services:
     assert_eq!(shell.object(HOME, "CronJob", "migrate")["spec"]["suspend"], false);
     assert_eq!(shell.object("out/away", "CronJob", "migrate")["spec"]["suspend"], true);
 }
+
+#[test]
+fn a_worker_needs_no_time_for_a_drain() {
+    let shell = render("services: {web: {port: null, shutdown: {grace: 5s}}}");
+    assert_eq!(shell.pod(HOME, "web")["terminationGracePeriodSeconds"], 5);
+    shell.run("check b.yaml o.yaml").lacks("grace");
+}

@@ -26,12 +26,11 @@ fn parse(text: &str) -> Vec<Value> {
 }
 
 fn objects(shell: &Shell, kind: &str) -> Vec<Value> {
-    let files = shell.files("out/home/kubernetes");
-    files.iter().flat_map(|file| parse(&shell.read(file))).filter(|object| object["kind"] == kind).collect()
+    shell.objects("out/home", kind)
 }
 
 fn object(shell: &Shell, kind: &str, name: &str) -> Value {
-    objects(shell, kind).into_iter().find(|object| object["metadata"]["name"] == name).expect(name)
+    shell.object("out/home", kind, name)
 }
 
 fn policy(shell: &Shell, direction: &str) -> String {

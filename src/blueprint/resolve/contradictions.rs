@@ -201,7 +201,9 @@ impl Resolver<'_> {
 
     fn check_service_timeouts(&mut self, at: &Path, service: &raw::Service) {
         let shutdown = &service.shutdown;
-        if let Some(grace) = shutdown.grace.filter(|grace| *grace <= shutdown.drain) {
+        // hagen renders no drain for a worker.
+        let drains = !service.has_no_port() || service.adopted.is_some();
+        if let Some(grace) = shutdown.grace.filter(|grace| drains && *grace <= shutdown.drain) {
             let at = at.key("shutdown");
             self.problems.push(
                 Diagnostic::error(
