@@ -19,6 +19,22 @@ const HANDLERS: [&str; 5] = ["exec", "grpc", "httpGet", "sleep", "tcpSocket"];
 /// The first minor version that runs an init container with `restartPolicy: Always` as a sidecar.
 const NATIVE_SIDECARS: u32 = 29;
 
+const POD_FIELDS: [&str; 9] = [
+    "metadata.name",
+    "metadata.namespace",
+    "metadata.uid",
+    "spec.nodeName",
+    "spec.serviceAccountName",
+    "status.hostIP",
+    "status.hostIPs",
+    "status.podIP",
+    "status.podIPs",
+];
+
+fn is_pod_field(field: &str) -> bool {
+    POD_FIELDS.contains(&field) || field.starts_with("metadata.labels['") || field.starts_with("metadata.annotations['")
+}
+
 fn item_names(list: &Value) -> BTreeSet<&str> {
     json_items(list).iter().map(|item| text_of(&item["name"])).collect()
 }
@@ -73,6 +89,9 @@ impl BlockReview<'_> {
                 self.refuse(&at, &title, "remove it here; write another value in the service's `env` or `secrets`");
             } else if variable["valueFrom"].is_object() && !text_of(&variable["value"]).is_empty() {
                 self.reject(&at, "this variable has two values", "keep `value` or `valueFrom`");
+            } else if variable["valueFrom"]["fieldRef"]["fieldPath"].as_str().is_some_and(|it| !is_pod_field(it)) {
+                let fix = format!("use a label, an annotation, or one of: {}", POD_FIELDS.join(", "));
+                self.reject(&at.key("valueFrom"), "a variable cannot read this field of the pod", &fix);
             }
         }
         for (index, source) in container.list("envFrom").iter().enumerate() {
@@ -117,8 +136,11 @@ impl BlockReview<'_> {
 
     fn check_resources(&mut self, at: &Path, resources: &Value) {
         for (key, request) in FieldMap::new(&resources["requests"]).0 {
-            if json_quantity(&resources["limits"][key]).is_some_and(|limit| json_quantity(request) > Some(limit)) {
-                let at = at.key("resources").key("requests").key(key);
+            let at = at.key("resources").key("requests").key(key);
+            let limit = json_quantity(&resources["limits"][key]);
+            if key.contains('/') && json_quantity(request) != limit {
+                self.reject(&at, "a device needs a limit that equals its request", "move it to `limits`");
+            } else if limit.is_some() && json_quantity(request) > limit {
                 self.reject(&at, "this request exceeds its limit", "lower the request, or raise the limit");
             }
         }
@@ -182,6 +204,11 @@ impl BlockReview<'_> {
                 self.reject(&at.key("name"), "the name of this volume is taken or invalid", fix);
             } else if FieldMap::new(volume).0.len() > 2 {
                 self.reject(&at, "this volume has several sources", "give each source a volume of its own");
+            }
+            for (source, _) in FieldMap::new(volume).0.iter().filter(|(_, it)| it["defaultMode"].as_u64() > Some(0o777))
+            {
+                let fix = "write an octal mode with a leading zero, as in `0644`";
+                self.reject(&at.key(source).key("defaultMode"), "this decimal number is no file mode", fix);
             }
         }
     }

@@ -54,7 +54,7 @@ fn review_block(merge: PodMerge<'_>, routes: &routes::RegionRoutes) -> Vec<Diagn
         merge.merge_template(&mut merged, 0);
         review.check_metadata(&derived);
         review.check_containers(&derived, &merged["spec"]);
-        review.check_service(&merged["spec"]);
+        review.check_service(&merged);
         review.check_security(&merged["spec"]);
     }
     review.problems

@@ -6,7 +6,7 @@ use crate::document::Path;
 use crate::path;
 
 /// Fields of a block, each with the field of a service that sets it.
-const DERIVED: [(&str, &str); 23] = [
+const DERIVED: [(&str, &str); 22] = [
     ("spec.replicas", "replicas"),
     ("spec.selector", "selector"),
     ("spec.strategy.rollingUpdate", "rollout"),
@@ -28,7 +28,6 @@ const DERIVED: [(&str, &str); 23] = [
     ("container.image", "image"),
     ("container.command", "command"),
     ("container.args", "args"),
-    ("service.selector", "selector"),
     ("service.externalIPs", "route"),
 ];
 
@@ -81,6 +80,9 @@ impl BlockReview<'_> {
         if service.spec.job.as_ref().is_some_and(|job| job.history.is_some()) {
             self.refuse_derived("spec.successfulJobsHistoryLimit", "job.history");
             self.refuse_derived("spec.failedJobsHistoryLimit", "job.history");
+        }
+        if !service.keeps(KeptPart::Names) {
+            self.refuse_derived("service.selector", "selector");
         }
         if !service.keeps(KeptPart::Priority) {
             self.refuse_derived("pod.priorityClassName", "tier");

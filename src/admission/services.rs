@@ -11,8 +11,8 @@ use crate::path;
 use crate::render::blocks::is_tcp;
 
 impl BlockReview<'_> {
-    /// `pod` is the merged pod's `spec`.
-    pub(super) fn check_service(&mut self, pod: &Value) {
+    /// `template` is the merged pod template.
+    pub(super) fn check_service(&mut self, template: &Value) {
         for at in [path!["service"], path!["serviceMetadata"]] {
             if self.is_written(&at) && self.merge.service.spec.port == 0 {
                 return self.refuse(&at, "a workload without a port has no Service", "remove it, or add a `port`");
@@ -22,8 +22,21 @@ impl BlockReview<'_> {
         if spec.get("type").is_some_and(|kind| kind != "ClusterIP") {
             let title = format!("hagen renders no Service of the type {}", text_of(&spec["type"]));
             self.refuse(&path!["service", "type"], &title, "use a `route`, or add a Service with Kustomize");
+        } else if spec["externalTrafficPolicy"].is_string() {
+            self.reject(&path!["service", "externalTrafficPolicy"], "this Service has no outside address", "remove it");
         }
-        let containers = CONTAINER_LISTS.into_iter().flat_map(|list| json_items(&pod[list]));
+        let labels = &template["metadata"]["labels"];
+        if spec["selector"]
+            .as_object()
+            .is_some_and(|all| all.is_empty() || all.iter().any(|(key, it)| labels[key] != *it))
+        {
+            self.reject(
+                &path!["service", "selector"],
+                "this does not select the service's pods",
+                "use labels that they have",
+            );
+        }
+        let containers = CONTAINER_LISTS.into_iter().flat_map(|list| json_items(&template["spec"][list]));
         let declared: Vec<&Value> = containers.flat_map(|container| json_items(&container["ports"])).collect();
         for (index, port) in json_items(&spec["ports"]).iter().enumerate() {
             self.check_service_port(&path!["service", "ports"].index(index), port, &declared);
@@ -51,7 +64,9 @@ impl BlockReview<'_> {
         let own = service.named_ports().into_iter().find(|(_, number)| is_tcp(port) && port["port"] == outer(*number));
         let Some((name, number)) = own else {
             if service.is_confined() {
-                self.refuse(at, "the NetworkPolicy would not open this port", "list it in the service's `ports`");
+                let fix =
+                    "remove it, and write `port` and `servicePort`, or `ports`; each may be the port of a sidecar";
+                self.refuse(at, "the service has no such port, so no NetworkPolicy would open it", fix);
             } else if target.is_none() || port["name"].is_null() {
                 let fix = "give it a `name`, and list its target in `container.ports`";
                 self.reject(at, "this port has no name, or no container declares its target", fix);

@@ -206,8 +206,9 @@ impl Service {
         self.pod_fields(Some(region)).is_some_and(|fields| fields.spec.field("suspend") == true)
     }
 
-    /// Whether its block mounts a token for the API server.
+    /// Whether its block may mount a token for the API server.
     pub(crate) fn calls_api_server(&self, region: &Region) -> bool {
-        self.block_fields(Some(region)).is_some_and(|fields| fields.pod.field("automountServiceAccountToken") == true)
+        let Some(fields) = self.block_fields(Some(region)) else { return false };
+        fields.pod.field("automountServiceAccountToken").as_bool().unwrap_or(self.keeps(KeptPart::Token))
     }
 }

@@ -8,6 +8,7 @@ use super::pod_volumes::{PodVolume, VolumeOrigin, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::node_selection::{NodeLabel, NodeSelection, REQUIRED, json_items};
 use crate::blueprint::pod_fields::PodFields;
+use crate::blueprint::quantities::json_quantity;
 use crate::blueprint::raw::{SpreadMode, WorkloadKind, anti_affinity_mode};
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
@@ -238,6 +239,15 @@ pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic
     blueprint.services.iter().filter_map(check).collect()
 }
 
+/// The limits that ask for a device such as a GPU, which only some nodes have.
+fn requested_device(fields: PodFields<'_>) -> Option<Path> {
+    fields.containers().into_iter().find_map(|(container, at)| {
+        let mut limits = container.field("resources")["limits"].as_object()?.iter();
+        let has_device = limits.any(|(key, amount)| key.contains('/') && json_quantity(amount) > Some(0));
+        has_device.then(|| at.key("resources").key("limits"))
+    })
+}
+
 fn selected_nodes(fields: PodFields<'_>, region: &Region) -> Option<NodeSubset> {
     let selection = NodeSelection::from_pod(fields.pod.0);
     let counts_field = || fields.source(&path!["eligibleNodes"]);
@@ -257,13 +267,15 @@ fn selected_nodes(fields: PodFields<'_>, region: &Region) -> Option<NodeSubset> 
     };
     let mut zones: BTreeMap<_, _> = all().filter(is_allowed).map(|zone| (zone.clone(), counted(zone))).collect();
     let picks = selection.conditions().find(|condition| condition.picks_nodes());
-    let mut missing = picks.filter(|_| !is_counted).map(|_| counts_field());
+    let device = requested_device(fields).filter(|_| !is_counted && picks.is_none());
+    let mut missing = ((picks.is_some() || device.is_some()) && !is_counted).then(counts_field);
     if zones.is_empty() && region.is_primary() {
         zones = all().map(|zone| (zone.clone(), None)).collect();
         missing = Some(path!["regions", &region.name, "zones"]);
     }
     let narrowest = picks.or_else(|| selection.conditions().find(|it| it.label() != NodeLabel::Machine));
-    let at = narrowest.map_or_else(counts_field, |condition| fields.source(&path!["pod", condition.field]));
+    let field = device.or_else(|| narrowest.map(|condition| path!["pod", condition.field]));
+    let at = field.map_or_else(counts_field, |field| fields.source(&field));
     (is_counted || missing.is_some() || zones.len() < all().len()).then_some(NodeSubset { at, zones, named, missing })
 }
 

@@ -82,3 +82,24 @@ fn the_network_policy_can_be_turned_on() {
     shell.run("render b.yaml -o out").exits(0);
     assert_eq!(shell.object(MAIN, "NetworkPolicy", "web")["spec"]["podSelector"]["matchLabels"]["app"], "web");
 }
+
+#[test]
+fn nothing_is_added_that_could_stop_a_pod_or_its_traffic() {
+    let scaler =
+        "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: web, namespace: shop}
+spec:
+  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}
+  maxReplicas: 9
+  metrics: [{type: Resource, resource: {name: memory, target: {type: Utilization, averageUtilization: 70}}}]";
+    let web = WEB.replace("abels: {app: web}", "abels: {app: web, track: stable}").replace("name: web, port", "port");
+    let shell = import(&format!("{web}{scaler}"));
+    let pod = shell.pod(MAIN, "web").to_string();
+    for part in ["Probe", "cpu", "automount"] {
+        assert!(!pod.contains(part), "{part} in {pod}");
+    }
+    let service = &shell.object(MAIN, "Service", "web")["spec"];
+    assert_eq!(service["selector"], json!({"app": "web"}));
+    assert_eq!(service["ports"], json!([{"port": 80, "targetPort": 3000}]));
+    assert_eq!(shell.object(MAIN, "HorizontalPodAutoscaler", "web")["spec"]["metrics"][0]["type"], "Resource");
+    shell.run("diff b.yaml --against in.yaml --max-risk rolling-restart").exits(0);
+}

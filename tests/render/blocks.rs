@@ -130,3 +130,22 @@ fn a_worker_needs_no_time_for_a_drain() {
     assert_eq!(shell.pod(HOME, "web")["terminationGracePeriodSeconds"], 5);
     shell.run("check b.yaml o.yaml").lacks("grace");
 }
+
+#[test]
+fn the_node_affinities_of_all_layers_apply() {
+    let has = |key: &str, value: &str| json!({"key": key, "operator": "In", "values": [value]});
+    let affinity = |conditions: &[Value]| {
+        let terms = json!({"nodeSelectorTerms": [{"matchExpressions": conditions}]});
+        json!({"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}})
+    };
+    let shared = json!({"pod": {"affinity": affinity(&[has("disk", "ssd"), has("pool", "apps")])}});
+    let own = json!({"pod": {"affinity": affinity(&[has("pool", "gpu")])}});
+    let shell = render(&format!("platform: {{workloads: {shared}}}\nservices: {{web: {{kubernetes: {own}}}}}"));
+    assert_eq!(shell.pod(HOME, "web")["affinity"], affinity(&[has("pool", "gpu"), has("disk", "ssd")]));
+}
+
+#[test]
+fn the_nodes_with_a_gpu_must_be_counted() {
+    let overlay = "objectives: {rto: 1h}\nplatform: {workloads: {container: {resources: {limits: {a.com/gpu: 1}}}}}";
+    Shell::with_overlay(SYSTEM, overlay).run("assess b.yaml o.yaml").prints("eligibleNodes");
+}

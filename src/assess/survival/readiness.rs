@@ -4,6 +4,7 @@ use crate::assess::derivation::Term;
 use crate::assess::requirement::{RecoveryResource, Requirement};
 use crate::assess::time::Time;
 use crate::blueprint::Service;
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::service::{LIVENESS, START, STARTUP};
 use crate::blueprint::units::Duration;
 use crate::path;
@@ -22,8 +23,7 @@ impl StartupLimit {
         let (spec, start) = (&service.spec, service.spec.start.filter(|_| service.on_kubernetes())?);
         let (probe, default) = match (&spec.probes.startup, &spec.probes.liveness) {
             (Some(startup), _) => (Some(startup), STARTUP),
-            // hagen adds no startup probe to an adopted workload.
-            (None, liveness) if spec.adopted.is_some() => (Some(liveness.as_ref()?), LIVENESS),
+            (None, liveness) if service.keeps(KeptPart::Probes) => (Some(liveness.as_ref()?), LIVENESS),
             (None, None) if spec.has_no_port() => return None,
             (None, _) => (None, STARTUP),
         };

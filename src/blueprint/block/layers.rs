@@ -29,6 +29,7 @@ pub(crate) fn merge_value(base: &mut Value, layer: &Value) {
         (Value::Object(base), Value::Object(layer)) => {
             for (key, value) in layer {
                 match base.get_mut(key) {
+                    Some(own) if key == "nodeSelectorTerms" => *own = intersect_terms(own, value),
                     // Two command lines do not make a third, and a hook has one handler.
                     Some(own) if !matches!(key.as_str(), "command" | "preStop" | "postStart") => {
                         merge_value(own, value)
@@ -48,6 +49,27 @@ pub(crate) fn merge_value(base: &mut Value, layer: &Value) {
         }
         (base, layer) => base.clone_from(layer),
     }
+}
+
+/// A node needs to match only one term, so appended terms would widen the selection. As in `nodeSelector`, the
+/// conditions of both layers apply, and the later one wins for the same label.
+fn intersect_terms(earlier: &Value, later: &Value) -> Value {
+    let mut terms = Vec::new();
+    for inherited in json_items(earlier) {
+        for mut term in json_items(later).iter().cloned() {
+            for list in ["matchExpressions", "matchFields"] {
+                let own = json_items(&term[list]);
+                let others =
+                    json_items(&inherited[list]).iter().filter(|it| own.iter().all(|own| own["key"] != it["key"]));
+                let all = Vec::from_iter(own.iter().chain(others).cloned());
+                if all.len() > own.len() && term.is_object() && term.get(list).is_none_or(Value::is_array) {
+                    term[list] = all.into();
+                }
+            }
+            terms.push(term);
+        }
+    }
+    if terms.is_empty() { later.clone() } else { terms.into() }
 }
 
 fn item_identity(item: &Value) -> &Value {
@@ -124,7 +146,7 @@ impl MergedBlock {
         self.own.join(steps)
     }
 
-    /// Items of lists are never merged, so an item's own layer has an equal one.
+    /// An item's own layer has an equal one. A merged term of a node affinity has none, so its list stands for it.
     fn locate(&self, layer: &BlockLayer, steps: &[Step]) -> Option<Path> {
         let mut merged = &self.value;
         let mut written = &layer.value;
@@ -152,7 +174,9 @@ fn child_value<'a>(parent: &'a Value, step: &Step) -> &'a Value {
 }
 
 fn node_pool(block: &Value) -> [Value; 2] {
-    [block["pod"]["nodeSelector"].clone(), block["pod"]["affinity"]["nodeAffinity"][REQUIRED].clone()]
+    let mut selector = block["pod"]["nodeSelector"].as_object().cloned().unwrap_or_default();
+    selector.retain(|key, value| key != "kubernetes.io/os" || value != "linux");
+    [selector.into(), block["pod"]["affinity"]["nodeAffinity"][REQUIRED].clone()]
 }
 
 /// One set of defaults serves services, workers and jobs, so each takes only the fields that it has.

@@ -66,7 +66,7 @@ pub(crate) struct ServiceBlock {
     pub fields: RegionalBlock,
     /// What stays as it was before hagen managed the workload. `hagen import --managed` writes it.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(extend("examples" = [["limits"]]))]
+    #[schemars(extend("examples" = [["probes"]]))]
     pub keep: BTreeSet<KeptPart>,
     /// The references that `hagen import` could not follow, so `needs` may be incomplete. `hagen assess` lists the
     /// workload and its callers as not judged until this list is empty.
@@ -84,10 +84,17 @@ pub(crate) enum KeptPart {
     Network,
     /// A need for a service or an entry of `stores` sets no variables, unless the service asks for one.
     Variables,
-    /// The block may name the main container, and set the `app.kubernetes.io` labels of the pods and the Service.
+    /// The block may name the main container and the Service, set their `app.kubernetes.io` labels, and set the
+    /// Service's selector.
     Names,
-    /// A memory request implies no limit.
-    Limits,
+    /// Containers get only the requests and limits that are written. `hagen assess` counts the default requests.
+    Resources,
+    /// The main container gets only the probes that are written.
+    Probes,
+    /// The autoscaler measures the whole pod, and scales at the speed of Kubernetes' defaults.
+    Scaling,
+    /// The ServiceAccount decides whether the pods mount its token.
+    Token,
     /// hagen renders no PodDisruptionBudget.
     DisruptionBudget,
     /// The block may set `priorityClassName`. `hagen assess` takes the lowest priority for it.

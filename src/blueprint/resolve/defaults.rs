@@ -15,8 +15,11 @@ impl Resolver<'_> {
         for (name, service) in spec.services.iter().filter(|(_, service)| on_kubernetes(service)) {
             let at = path!["services", name];
             self.record_service_defaults(&at, service);
-            if self.service_keeps(name.as_str(), KeptPart::Limits) {
+            if self.service_keeps(name.as_str(), KeptPart::Resources) {
                 self.derived.remove(&format!("{at}.resources.limits.memory"));
+            }
+            if service.port != 0 && !self.service_keeps(name.as_str(), KeptPart::Probes) {
+                self.record_probe_defaults(&at, service);
             }
         }
         for (name, cluster) in spec.postgres.iter().filter(|(_, cluster)| cluster.uses_patroni()) {
@@ -81,9 +84,9 @@ impl Resolver<'_> {
             self.record_derived(&at.key("replicas").key("max"), service.replicas.min, "replicas.min");
         }
         // Default probes need a port, and an adopted workload keeps its own probes.
-        if service.port == 0 || service.adopted.is_some() {
-            return;
-        }
+    }
+
+    fn record_probe_defaults(&mut self, at: &Path, service: &raw::Service) {
         let probes = &service.probes;
         let liveness = probes.liveness.as_ref();
         let all = [

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use super::conversion::Conversion;
 use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::images::follows_latest;
+use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::quantities::json_quantity;
-use crate::blueprint::service::STARTUP;
 use crate::blueprint::units::{Bytes, Cpu};
 use crate::import::container::import_probes;
 use crate::import::objects::{array_or_empty, str_or_empty};
@@ -61,8 +61,10 @@ impl Conversion<'_> {
                 }
             }
         }
-        let is_unlimited = converted["requests"]["memory"].is_string() && converted["limits"]["memory"].is_null();
-        self.keep_if(is_unlimited, KeptPart::Limits);
+        // A default request could exceed a LimitRange or a quota of the namespace.
+        let is_complete = converted["requests"]["cpu"].is_string() && converted["limits"]["memory"].is_string();
+        let has_others = CONTAINER_LISTS.iter().any(|list| self.pod.contains_key(*list));
+        self.keep_if(has_others || !is_complete, KeptPart::Resources);
         self.fields.shift_remove("resources");
         insert_nonempty(&mut self.fields, "resources", converted);
         let mut others = take_map(&mut self.container, "resources");
@@ -93,7 +95,9 @@ impl Conversion<'_> {
             }
             insert_nonempty(&mut self.container, key, left);
         }
-        self.keep_start_time(&mut probes);
+        // Nothing shows that a port listens, or how long a start takes. An added probe could kill a healthy pod.
+        let gets_defaults = self.fields.contains_key("port") || probes.contains_key("liveness");
+        self.keep_if(gets_defaults && probes.len() < PROBES.len(), KeptPart::Probes);
         insert_nonempty(&mut self.fields, "probes", probes);
     }
 
@@ -111,22 +115,5 @@ impl Conversion<'_> {
         let mut probe = found.get("probes")?[kind].clone();
         probe["http"] = format!("/{}", str_or_empty(&path).trim_start_matches('/')).into();
         Some(probe)
-    }
-
-    /// hagen's default startup probe must not end a start that the container's own probes allowed.
-    fn keep_start_time(&mut self, probes: &mut JsonFields) {
-        let written = &self.workload.pod["containers"][0];
-        let kind = if probes.contains_key("liveness") { "liveness" } else { "readiness" };
-        let key = format!("{kind}Probe");
-        let number = |field: &str, default| written[&key][field].as_u64().unwrap_or(default);
-        let tries = number("periodSeconds", 10).saturating_mul(number("failureThreshold", 3));
-        let is_slow =
-            number("initialDelaySeconds", 0).saturating_add(tries) > u64::from(STARTUP.period * STARTUP.failures);
-        if let Some(probe) = probes.get(kind).filter(|_| is_slow && !probes.contains_key("startup")).cloned() {
-            probes.insert("startup".to_owned(), probe);
-            let mut more = self.container.get(&key).and_then(Value::as_object).cloned().unwrap_or_default();
-            more.shift_remove("successThreshold");
-            insert_nonempty(&mut self.container, "startupProbe", more);
-        }
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::draft::Draft;
-use super::objects::{NamespaceObjects, str_or_empty};
+use super::objects::NamespaceObjects;
 use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
 use super::workload::ImportedWorkload;
 use crate::blueprint::block::KeptPart;
@@ -22,14 +22,14 @@ use conversion::Conversion;
 pub(super) use conversion::{ManagedService, Misfit};
 
 /// The kinds that only this import reads.
-pub(crate) const MANAGED_KINDS: [(&str, &str); 2] = [("policy", "PodDisruptionBudget"), ("", "ServiceAccount")];
+pub(crate) const MANAGED_KINDS: [(&str, &str); 1] = [("policy", "PodDisruptionBudget")];
 
 /// The comments at the top of the blueprint.
 pub(super) const HEADER: [&str; 7] = [
     "Pods will restart when you apply this. Services without `adopted` gain a spread, a disruption budget, short",
-    "tolerations for lost nodes, requests, and with a port also probes and a drain. Read `hagen diff` first.",
-    "`kubernetes.keep` lists what stays as it runs. To turn a service's NetworkPolicy on, complete its `needs` and those",
-    "of its callers, add its `route`, and remove `network` there. Then remove `sharedNamespace` for the default deny.",
+    "tolerations for lost nodes, and with a port also a drain. Read `hagen diff` first.",
+    "`kubernetes.keep` lists what stays as it runs. To turn a service's NetworkPolicy on, complete its `needs` and",
+    "its callers', add its `route`, and remove `network` there. Then remove `sharedNamespace` for the default deny.",
     "ASSUMED: the sources hold every PodDisruptionBudget. A pod under two of them cannot be evicted.",
     "ASSUMED: the cluster runs Kubernetes 1.30 or later, unless `platform.kubernetes.version` says otherwise.",
     "ASSUMED: no service has metrics. Remove `metrics: {enabled: false}` from those that serve them.",
@@ -87,13 +87,14 @@ fn convert_workload(
     conversion.convert_image();
     conversion.convert_variables();
     conversion.convert_resources();
-    conversion.keep_identity(objects);
+    conversion.keep_identity();
     if workload.fields.contains_key("schedule") {
         conversion.convert_cron_job();
     } else {
         conversion.convert_service(objects, draft)?;
         conversion.convert_probes();
         conversion.convert_placement(objects)?;
+        conversion.convert_rollout();
         conversion.convert_shutdown();
         conversion.keep_disruption_budget(objects);
     }
@@ -103,12 +104,11 @@ fn convert_workload(
 
 impl Conversion<'_> {
     /// Writes Kubernetes' defaults where hagen's would take something from the pods.
-    fn keep_identity(&mut self, objects: &NamespaceObjects<'_>) {
+    fn keep_identity(&mut self) {
         self.pod.retain(|_, value| value != "");
         let former = self.pod.shift_remove("serviceAccount");
-        let name = self.pod.entry("serviceAccountName").or_insert(former.unwrap_or(json!("default")));
-        let has_token = objects.find("ServiceAccount", str_or_empty(name))["automountServiceAccountToken"] != false;
-        self.pod.entry("automountServiceAccountToken").or_insert(has_token.into());
+        self.pod.entry("serviceAccountName").or_insert(former.unwrap_or(json!("default")));
+        self.keep_if(!self.pod.contains_key("automountServiceAccountToken"), KeptPart::Token);
         self.pod.entry("enableServiceLinks").or_insert(true.into());
         remove_defaults(&mut self.pod, &json!({"automountServiceAccountToken": false, "enableServiceLinks": false}));
         self.fields.insert("security".to_owned(), json!({"profile": "image"}));
@@ -118,6 +118,7 @@ impl Conversion<'_> {
 
     fn convert_cron_job(&mut self) {
         self.spec.shift_remove("schedule");
+        self.spec.entry("failedJobsHistoryLimit").or_insert(json!(1));
         remove_defaults(&mut self.pod, &json!({"restartPolicy": "Never"}));
         let mut job = take_map(&mut self.fields, "job");
         job.entry("retries").or_insert(json!(6));

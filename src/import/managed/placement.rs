@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::conversion::{Conversion, Misfit};
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::names;
 use crate::blueprint::node_selection::NODE_LOSS_TAINTS;
 use crate::blueprint::raw::{Shutdown, selects_labels};
@@ -33,11 +34,20 @@ impl Conversion<'_> {
             *mode = json!("soft");
         }
         self.convert_tolerations();
-        if take_map(&mut self.spec, "strategy").get("type").is_some_and(|kind| kind == "Recreate") {
+        Ok(())
+    }
+
+    pub(super) fn convert_rollout(&mut self) {
+        self.keep_if(self.fields.contains_key("autoscale"), KeptPart::Scaling);
+        self.spec.entry("revisionHistoryLimit").or_insert(json!(10));
+        let strategy = Value::from(take_map(&mut self.spec, "strategy"));
+        let is_share = |key: &&str| !strategy["rollingUpdate"][*key].is_number();
+        if strategy["type"] == "Recreate" {
             self.spec.insert("strategy".to_owned(), json!({"type": "Recreate"}));
             self.fields.shift_remove("rollout");
+        } else if self.fields.contains_key("autoscale") && ["maxSurge", "maxUnavailable"].iter().any(is_share) {
+            self.note("`rollout` takes its percentages of `replicas.min`. Raise `maxSurge` if many more pods run.");
         }
-        Ok(())
     }
 
     /// `toleration` takes the place of the two tolerations that it renders. Validation refuses any other of their kind.

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::conversion::{Conversion, Misfit};
+use crate::blueprint::block::KeptPart;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::raw::selects_labels;
 use crate::import::draft::Draft;
@@ -16,7 +17,8 @@ impl Conversion<'_> {
         }
         let name = self.rest.get("serviceName").map_or(self.workload.name.as_str(), str_or_empty).to_owned();
         let mut spec = take_map(&mut self.rest, "service");
-        if let Some(selector) = spec.shift_remove("selector") {
+        if let Some(selector) = spec.get("selector") {
+            self.keep.insert(KeptPart::Names);
             let of_service = json!({"matchLabels": selector});
             let of_workload = json!({"matchLabels": self.fields.get("selector")});
             let mut all_labels = draft.services.values().map(|workload| &workload.labels);

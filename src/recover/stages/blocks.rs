@@ -33,7 +33,7 @@ pub(super) fn copy_regional_blocks(edit: &mut StageEditor<'_>, change: RegionMov
         let is_new = values != *written && values != json!({});
         for key in take_foreign_annotations(&mut values, change) {
             edit.notes.add_guessed(format!(
-                "`{target}.routeMetadata` lacks the annotation `{key}`, whose value belongs to {}: add it with `--with`.",
+                "`{target}.routeMetadata` lacks `{key}`, whose value belongs to {}: add it with `--with`.",
                 change.from.name
             ));
         }

@@ -33,6 +33,7 @@ pub(super) fn merge_service_file(merge: PodMerge<'_>, text: &str) -> String {
         match object.kind() {
             "CronJob" | "Deployment" | "Job" | "Rollout" | "StatefulSet" => object.edit(|it| merge_workload(merge, it)),
             "Service" => object.edit(|it| merge_service(merge, it)),
+            "HorizontalPodAutoscaler" if merge.service.keeps(KeptPart::Scaling) => object.edit(remove_scaling_policies),
             "HorizontalPodAutoscaler" => object.edit(|it| scale_on_main_container(merge, it)),
             _ => {}
         }
@@ -88,6 +89,9 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     }
     let mut spec = merge.block.value["service"].clone();
     let written = spec.as_object_mut().and_then(|spec| spec.shift_remove("ports")).unwrap_or_default();
+    if spec["selector"].is_object() {
+        object["spec"]["selector"] = json!({});
+    }
     merge_part(object, "spec", &spec);
     let Some(Value::Array(ports)) = object.pointer_mut("/spec/ports") else { return };
     for target in ports.iter_mut().filter_map(|port| port.get_mut("targetPort")) {
@@ -102,6 +106,22 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
             }
             None => ports.push(port.clone()),
         }
+    }
+    // A mesh takes a name for the protocol. A single port needs one only for hagen's routes and monitors.
+    let service = merge.service;
+    let needs_name = service.is_confined() || service.is_public() || service.scraped_port().is_some();
+    if let ([Value::Object(own)], [port]) = (&mut ports[..], json_items(&written))
+        && port["name"].is_null()
+        && !needs_name
+    {
+        own.shift_remove("name");
+    }
+}
+
+fn remove_scaling_policies(autoscaler: &mut Value) {
+    let Some(Value::Object(behavior)) = autoscaler.pointer_mut("/spec/behavior") else { return };
+    for rules in behavior.values_mut().filter_map(Value::as_object_mut) {
+        rules.retain(|key, _| key == "stabilizationWindowSeconds");
     }
 }
 

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::common::{self, drop_empty};
 use super::variables::referenced_names;
-use crate::blueprint::block::PROBES;
 use crate::blueprint::block::layers::{MergedBlock, merge_value};
+use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::{CONTAINER_LISTS, PodFields};
 use crate::blueprint::{Blueprint, Region, Service, raw};
@@ -34,6 +34,7 @@ impl<'a> PodMerge<'a> {
 
     /// `main` is the position of the service's own container, which must exist.
     pub(crate) fn merge_template(self, template: &mut Value, main: usize) {
+        self.remove_kept_defaults(&mut template["spec"], main);
         let container = &mut template["spec"]["containers"][main];
         let security = container["securityContext"].clone();
         self.merge_main_container(container);
@@ -56,6 +57,26 @@ impl<'a> PodMerge<'a> {
         }
         merge_value(template, &json!({"metadata": self.fields.pod_metadata.0, "spec": pod}));
         drop_empty(&mut template["spec"]);
+    }
+
+    fn remove_kept_defaults(self, pod: &mut Value, main: usize) {
+        let spec = &self.service.spec;
+        let container = format!("/containers/{main}");
+        let requests = format!("{container}/resources/requests");
+        let mut remove = |part, parent: &str, key: &str, is_default: bool| {
+            if let Some(Value::Object(fields)) =
+                pod.pointer_mut(parent).filter(|_| is_default && self.service.keeps(part))
+            {
+                fields.shift_remove(key);
+            }
+        };
+        remove(KeptPart::Token, "", "automountServiceAccountToken", true);
+        remove(KeptPart::Probes, &container, "startupProbe", spec.probes.startup.is_none());
+        remove(KeptPart::Probes, &container, "livenessProbe", spec.probes.liveness.is_none());
+        remove(KeptPart::Probes, &container, "readinessProbe", spec.probes.readiness.is_none());
+        remove(KeptPart::Resources, &requests, "cpu", spec.resources.requests.cpu.is_none());
+        remove(KeptPart::Resources, &requests, "memory", spec.resources.requests.memory.is_none());
+        drop_empty(&mut pod["containers"][main]["resources"]);
     }
 
     fn merge_main_container(self, container: &mut Value) {
@@ -90,7 +111,7 @@ impl<'a> PodMerge<'a> {
         let usual = raw::Resources::default();
         for (key, amount) in [("cpu", usual.cpu().to_string()), ("memory", usual.memory().kubernetes())] {
             // Kubernetes takes a limit as the request.
-            if added["resources"]["limits"][key].is_null() {
+            if added["resources"]["limits"][key].is_null() && !self.service.keeps(KeptPart::Resources) {
                 defaults["resources"]["requests"][key] = amount.into();
             }
         }

@@ -80,7 +80,7 @@ pub(super) fn deployment_context(
     let (mounts, volumes) = mounts::mounts_and_volumes(service, settings);
     let resources = &spec.resources;
     let mut limits = Map::new();
-    let keeps_limits = service.block.is_some() && service.keeps(KeptPart::Limits);
+    let keeps_limits = service.block.is_some() && service.keeps(KeptPart::Resources);
     let memory_limit = if keeps_limits { resources.limits.memory } else { resources.memory_limit() };
     limits.extend(memory_limit.map(|memory| ("memory".to_owned(), json!(memory.kubernetes()))));
     limits.extend(resources.limits.cpu.map(|cpu| ("cpu".to_owned(), json!(cpu.to_string()))));

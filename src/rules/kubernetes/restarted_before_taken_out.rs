@@ -33,6 +33,7 @@
 use super::probes::ProbeEntry;
 use super::times::ProbeTimings;
 use super::workloads::{ManifestWorkload, container_label, containers, long_running_pods, workloads};
+use crate::blueprint::block::KeptPart;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -51,9 +52,8 @@ const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readi
 
 fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
-        // An adopted workload has only the probes that are written.
         let probes = &service.spec.probes;
-        if service.spec.adopted.is_some() && (probes.readiness.is_none() || probes.liveness.is_none()) {
+        if service.keeps(KeptPart::Probes) && (probes.readiness.is_none() || probes.liveness.is_none()) {
             continue;
         }
         let (ready, live) = (ProbeTimings::readiness(service), ProbeTimings::liveness(service));
