@@ -36,12 +36,16 @@ fn a_copy_that_cannot_be_written_stops_neither_an_abort_nor_a_failover() {
     assert_eq!(night.changes(), "promote west\n");
 }
 
-/// The simulation runs these files, because their witnesses wait for two minutes.
+/// The simulation runs the files of 0.2.0, because their witnesses wait for two minutes.
 #[test]
-fn a_half_done_recovery_of_0_2_0_has_a_status_and_a_report() {
+fn a_half_done_recovery_of_a_release_has_a_status_and_a_report() {
     let night = Outage::new();
-    night.0.write("old/plan.json", include_str!("../released/recoveries/0.2.0/plan.json"));
-    night.0.write("old/journal.jsonl", include_str!("../released/recoveries/0.2.0/journal.jsonl"));
-    night.run("status old").exits(1).prints(" NOW  pg.clients");
-    night.run("report old").prints("the provider confirms it");
+    for version in ["0.2.0", "0.3.0"] {
+        for name in ["plan.json", "journal.jsonl"] {
+            let sample = format!("{}/tests/released/recoveries/{version}/{name}", env!("CARGO_MANIFEST_DIR"));
+            night.0.write(&format!("{version}/{name}"), &std::fs::read_to_string(sample).unwrap());
+        }
+        night.run(&format!("status {version}")).exits(1).prints(" NOW  pg.clients");
+        night.run(&format!("report {version}")).prints("the provider confirms it");
+    }
 }
