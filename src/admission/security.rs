@@ -45,7 +45,7 @@ impl BlockReview<'_> {
                 (self.place(&field), "this setting", "remove it")
             } else {
                 let profile = path!["services", self.merge.service.name, "security", "profile"];
-                (Place::Key(profile), "the image's own user and capabilities", "remove `profile`")
+                (Place::Key(profile), "the image's own user and capabilities", "use the profile `hardened`")
             };
             let title = format!("the Pod Security level `{}` does not admit {subject}", level.name());
             let problem = Diagnostic::error("BP643", place, title)

@@ -166,9 +166,7 @@ pub(crate) fn resolve_extended(
         dropped: dropped.iter().collect(),
         comparisons: 0,
     };
-    if let Some(wanted) = &spec.metadata.hagen_version {
-        resolver.problems.extend(version::problem(wanted, Place::Value(crate::path!["metadata", "hagenVersion"])));
-    }
+    resolver.problems.extend(check_hagen_version(&spec));
     resolver.resolve_regions();
     resolver.check_zones_present();
     resolver.check_platform();
@@ -247,4 +245,8 @@ pub(crate) fn resolve_extended(
         problems.extend(registries::find_unused_registries(&blueprint));
     }
     (Some(blueprint), problems)
+}
+
+fn check_hagen_version(spec: &raw::Blueprint) -> Option<Diagnostic> {
+    version::problem(spec.metadata.hagen_version.as_ref()?, Place::Value(crate::path!["metadata", "hagenVersion"]))
 }

@@ -20,6 +20,7 @@ mod regions;
 pub(crate) mod repair;
 mod rest;
 mod scope;
+mod services;
 mod stores;
 mod workload;
 mod workload_origins;
@@ -176,7 +177,7 @@ pub(crate) fn import_blueprint(
     let origins = origins.locate(&objects);
     // Each round leaves at least one more service adopted.
     let text = loop {
-        let text = format!("{head}{}{tail}", writing::render_services(&services, &conversions));
+        let text = format!("{head}{}{tail}", services::render_services(&services, &conversions));
         let ImportMode::Managed(find_misfits) = mode else { break text };
         if !managed::reject_services(&mut conversions, &find_misfits(&text, &origins)) {
             break text;

@@ -1,11 +1,7 @@
 //! Writes YAML with comments: a short value on one line, a longer one as a block.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
-use super::managed::{Conversions, Misfit};
-use super::workload::ImportedWorkload;
 use crate::document::quote::yaml_string;
 
 const WIDTH: usize = 120;
@@ -58,24 +54,4 @@ impl CommentedYaml {
             _ => self.push_line(&short),
         }
     }
-}
-
-/// The section `services`.
-pub(super) fn render_services(all: &BTreeMap<&str, ImportedWorkload>, conversions: &Conversions<'_>) -> String {
-    let mut out = CommentedYaml::default();
-    for (at, (name, service)) in all.iter().enumerate() {
-        out.push_line(if at == 0 { "\nservices:" } else { "" });
-        let conversion = conversions.get(name);
-        if let Some(Err(Misfit(reason))) = conversion {
-            out.push_comment(2, &format!("It stays adopted: {reason}."));
-        }
-        let managed = conversion.and_then(|conversion| conversion.as_ref().ok());
-        managed.map_or(&service.notes, |it| &it.notes).iter().for_each(|note| out.push_comment(2, note));
-        out.push_line(&format!("  {}:", yaml_string(name)));
-        managed.map_or(&service.fields, |it| &it.fields).iter().for_each(|(key, value)| out.push_entry(4, key, value));
-        if managed.is_none() {
-            out.push_entry(4, "adopted", &Value::Object(service.rest.clone()));
-        }
-    }
-    out.into_text()
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::calls::kubernetes_workloads;
-use crate::blueprint::pod_fields::{FieldMap, PodReference, ReferencedKind};
+use crate::blueprint::pod_fields::{FieldMap, PodFields, PodReference, ReferencedKind};
 use crate::blueprint::{Blueprint, Region, Service};
 use crate::document::Path;
 use crate::path;
@@ -24,6 +24,12 @@ pub(super) fn outside_secrets<'a>(blueprint: &'a Blueprint, region: &Region) -> 
     all.filter(|it| it.kind == ReferencedKind::Secret).collect()
 }
 
+/// The key of the block that gives a field, such as `platform.workloads.pod`. `hagen explain` knows none below it.
+fn origin(fields: PodFields<'_>, field: &Path) -> Path {
+    let source = fields.source(field);
+    Path::root().join(&source.steps()[..=source.steps().len() - field.steps().len()])
+}
+
 /// One prerequisite for each object and node pool: its first field, its regions and its text.
 pub(super) fn block_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
     let mut all: BTreeMap<String, (Path, BTreeSet<&str>)> = BTreeMap::new();
@@ -31,7 +37,7 @@ pub(super) fn block_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<Strin
         for region in &blueprint.regions {
             let Some(fields) = service.block_fields(Some(region)) else { continue };
             let mut add = |text: String, field: &Path| {
-                all.entry(text).or_insert_with(|| (fields.source(field), BTreeSet::new())).1.insert(&region.name);
+                all.entry(text).or_insert_with(|| (origin(fields, field), BTreeSet::new())).1.insert(&region.name);
             };
             for PodReference { kind, name, at, .. } in outside_references(blueprint, service, region) {
                 add(format!("The {kind:?} {name}, without which pods do not start."), &at);

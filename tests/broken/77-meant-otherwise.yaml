@@ -31,6 +31,6 @@ postgres:
       to: [postgres.main]  # expect: BP010
   half:  # expect: BP041
     storage: {size: 10Gi}
-    image: registry.example.com/a/b:1.0  # expect: BP019
+    image: registry.example.com/a/b  # expect: BP019
 redis:
   cache: {}  # expect: BP008 BP041

@@ -196,7 +196,7 @@ fn what_kubernetes_would_refuse_is_reported_by_import() {
     assert!(shell.read("b.yaml").contains("Deployment web, but does not render it: its port is the text `PORT`"));
     shell.run("render b.yaml -o out").exits(0);
     shell.write("odd.yaml", &LEDGER.replace("serviceName: queue", "serviceName: queue\n  minReadySeconds: soon"));
-    shell.run("import odd.yaml -o odd-b.yaml").exits(1).prints("minReadySeconds").prints("does not render yet");
+    shell.run("import odd.yaml -o odd-b.yaml").exits(1).prints("minReadySeconds").prints("is not valid yet");
 }
 
 #[test]

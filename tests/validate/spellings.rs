@@ -140,10 +140,14 @@ fn quotes_are_read_as_each_program_reads_them() {
 
 #[test]
 fn a_refused_spelling_gets_the_right_one() {
-    for (fields, fix) in [("backup: {full: @daily}", r#"`"@daily"`"#), ("data: {size: 19.9Gi}", "`20378Mi`")] {
-        let shell = Shell::with_overlay(MINIMAL, &format!("postgres: {{main: {{{fields}}}}}"));
-        shell.run("validate b.yaml o.yaml").exits(1).prints(fix);
-    }
+    let shell = Shell::with_overlay(MINIMAL, "postgres: {main: {backup: {full: @daily}}}");
+    shell.run("validate b.yaml o.yaml").exits(1).prints(r#"`"@daily"`"#);
+}
+
+#[test]
+fn a_fraction_of_a_size_is_rounded_up() {
+    let shell = Shell::with_overlay(MINIMAL, "postgres: {main: {data: {size: 19.9Gi}}}");
+    shell.run("validate b.yaml o.yaml --resolved").exits(0).prints("20378Mi");
 }
 
 #[test]

@@ -55,6 +55,7 @@ pub(crate) struct RegionalBlock {
     common: BlockFields,
     /// Values for one region, such as an ARN, by the region's name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("examples" = [{"us-east-1": {"pod": {"nodeSelector": {"pool": "apps"}}}}]))]
     pub regions: BTreeMap<String, BlockFields>,
 }
 

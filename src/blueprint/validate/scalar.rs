@@ -230,7 +230,7 @@ impl Walker {
         let image = pattern.contains("@sha256:");
         if image {
             what = if text.contains('@') {
-                "an image needs a tag and a digest of 64 hexadecimal digits".to_owned()
+                "a digest has 64 hexadecimal digits, and a data store's image also needs a tag".to_owned()
             } else {
                 "an image needs a lower-case name, and a tag of letters, digits, `-`, `_` and `.`".to_owned()
             };

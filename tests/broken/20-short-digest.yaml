@@ -4,5 +4,5 @@ metadata: {name: broken}
 regions: {home: {role: primary, zones: [za, zb, zc]}}
 services:
   api:
-    image: app:latest  # expect: BP019
+    image: app:1.0@sha256:4f4f  # expect: BP019
     port: 8080
