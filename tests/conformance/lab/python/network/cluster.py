@@ -70,11 +70,12 @@ class Cluster:
     def host(self, address, is_node=False):
         return self.hosts.setdefault(address, Endpoint(address, ip_address(address), is_node=is_node))
 
-    def neighbour(self, namespace, ports=(), labels=None):
+    def neighbour(self, namespace, ports=(), labels=None, role="neighbour"):
         """A pod that hagen does not render, with a Service for these ports."""
-        if namespace not in self.neighbours:
-            self.neighbours[namespace] = self.add_pod(f"neighbour.{namespace}", labels or {"app": "neighbour"}, namespace=namespace)
-        pod = self.neighbours[namespace]
+        name = f"{role}.{namespace}"
+        if name not in self.neighbours:
+            self.neighbours[name] = self.add_pod(name, labels or {"app": "neighbour"}, namespace=namespace)
+        pod = self.neighbours[name]
         for port in ports:
             if not any(pod in service.backends and service.port_for(port) for service in self.services):
                 self.add_service(pod.name, pod.labels, [(port, port)], namespace, [pod])

@@ -170,8 +170,8 @@ class Expected:
 
     def add_dns(self):
         cluster = self.cluster
-        servers = [(cluster.neighbour("kube-system", [53], {"k8s-app": "kube-dns"}), 53), (cluster.neighbour("openshift-dns", [5353]), 5353),
-                   (cluster.host("169.254.20.10"), 53)]
+        servers = [(cluster.neighbour("kube-system", [53], {"k8s-app": "kube-dns"}, role="dns"), 53),
+                   (cluster.neighbour("openshift-dns", [5353]), 5353), (cluster.host("169.254.20.10"), 53)]
         self.open |= {(pod, server, protocol, port) for pod in self.confined for server, port in servers for protocol in ("UDP", "TCP")}
 
     def closed(self):
