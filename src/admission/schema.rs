@@ -96,8 +96,11 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
         }
         Breach::Missing(name) => (format!("`{name}` is missing in {at}"), format!("add `{name}`")),
         Breach::Type { found, expected } => {
-            let is_scalar = !violation.node.is_object() && !violation.node.is_array();
-            let hint = if is_scalar { "quotes make a value a text" } else { "check the indentation and each `-`" };
+            let hint = match violation.node {
+                Value::Null => "if you need none, remove it",
+                Value::Bool(_) | Value::Number(_) => "a text needs quotes",
+                Value::String(_) | Value::Array(_) | Value::Object(_) => "check the quotes, indentation and each `-`",
+            };
             (format!("`{at}` must be {expected}, not {found}"), format!("write {expected}; {hint}"))
         }
         Breach::Choice(choices) => {

@@ -28,14 +28,14 @@ pub(crate) struct CnpgFields {
     pub(crate) affinity: CnpgPlacement,
     /// Settings of the server.
     pub(crate) postgresql: CnpgServer,
-    /// What the operator keeps in the database.
+    /// The database roles that the operator manages.
     pub(crate) managed: CnpgManaged,
     /// Whether `postgres` may log in with a password, from the operator's Secret `postgres-NAME-superuser`.
     #[serde(skip_serializing_if = "Option::is_none")]
     enable_superuser_access: Option<bool>,
     /// Metadata for everything that the operator creates for the Cluster.
     pub(crate) inherited_metadata: CnpgMetadata,
-    /// What the cluster's own `resources` cannot say.
+    /// The CPU limit of the members.
     pub(crate) resources: CnpgResources,
     /// The first start of an empty cluster.
     bootstrap: CnpgBootstrap,

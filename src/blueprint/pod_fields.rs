@@ -151,7 +151,7 @@ impl<'a> PodFields<'a> {
 }
 
 impl Service {
-    /// Its `kubernetes` block with the platform's defaults. `None` stands for a region without values of its own.
+    /// The `kubernetes` block with the platform's defaults. `None` stands for a region without values of its own.
     pub(crate) fn block_in(&self, region: Option<&Region>) -> Option<&MergedBlock> {
         Some(self.block.as_ref()?.in_region(region.map(|region| region.name.as_str())))
     }

@@ -107,7 +107,7 @@ enum TemplateMergePolicy {
     Merge,
 }
 
-/// Where the value of a Secret's key comes from.
+/// The source of one key of a Secret.
 pub(crate) enum SecretKeySource {
     Store(RemoteRef),
     /// A template, a nested property or one of several entries. No other ExternalSecret can fetch it alone.

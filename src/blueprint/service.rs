@@ -57,7 +57,7 @@ pub struct Service {
     pub(crate) is_scraped: bool,
     /// The secondary regions in which its strategy keeps it at zero.
     pub(crate) cold_regions: Vec<String>,
-    /// Its `kubernetes` block, if it has one, inherits one, or has a `security.profile` that needs one.
+    /// The `kubernetes` block, if the service has one, inherits one, or has a `security.profile` that needs one.
     pub(crate) block: Option<Arc<ResolvedBlock>>,
 }
 

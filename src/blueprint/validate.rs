@@ -358,7 +358,7 @@ impl Walker {
                     Place::Span(node.span),
                     format!("`{path}` must be a map, not {}", node.describe()),
                 )
-                .fix("write the fields that differ: `objectives: {rto: 1h}`"),
+                .fix("indent its fields below it, or leave the key out"),
             );
             return;
         }

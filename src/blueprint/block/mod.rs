@@ -65,7 +65,7 @@ pub(crate) struct RegionalBlock {
 pub(crate) struct ServiceBlock {
     #[serde(flatten)]
     pub fields: RegionalBlock,
-    /// What stays as it was before hagen managed the workload. `hagen import --managed` writes it.
+    /// The parts of the workload that hagen leaves unchanged. `hagen import --managed` writes it.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[schemars(extend("examples" = [["probes"]]))]
     pub keep: BTreeSet<KeptPart>,

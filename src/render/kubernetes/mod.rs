@@ -39,7 +39,7 @@ use crate::plan::Plan;
 
 pub(crate) use edge::NETWORK_BALANCER;
 
-/// What `admission` needs to judge a `kubernetes` block as it will be rendered.
+/// The items with which `admission` validates a `kubernetes` block as it will be rendered.
 pub(crate) mod blocks {
     pub(crate) use super::block::{ALB_ATTRIBUTES, parse_attributes};
     pub(crate) use super::block_pod::{PodMerge, is_tcp};

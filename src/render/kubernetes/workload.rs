@@ -132,7 +132,7 @@ fn security_contexts(service: &Service) -> (Value, Value) {
     }
 }
 
-/// What hagen gives the pod of a service before its block is laid over it.
+/// The pod of a service before its block is merged.
 pub(crate) struct DerivedPod {
     /// The pod template, without its placement and the timing of its probes.
     pub template: Value,
