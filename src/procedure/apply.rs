@@ -50,7 +50,9 @@ impl StageObjects<'_> {
     /// The objects that the region runs before the stage.
     fn former_directory(self) -> Option<String> {
         (self.site.part != SiteRole::New).then(|| match self.stage {
-            RecoveryStage::Alone | RecoveryStage::Moved => format!("{FORMER}/{}/kubernetes", self.site.region),
+            RecoveryStage::Alone | RecoveryStage::Moved | RecoveryStage::Settled => {
+                format!("{FORMER}/{}/kubernetes", self.site.region)
+            }
             RecoveryStage::Joining | RecoveryStage::Share(_) | RecoveryStage::Serving => {
                 self.site.objects_directory(RecoveryStage::Alone)
             }
@@ -68,6 +70,11 @@ impl StageObjects<'_> {
 
     pub(super) fn change_command(self, flags: &[&str]) -> CommandCall {
         self.difference_command(self.former_directory(), &self.site.objects_directory(self.stage)).with_args(flags)
+    }
+
+    /// The change from another stage.
+    pub(super) fn change_since(self, before: RecoveryStage) -> CommandCall {
+        self.difference_command(Some(self.site.objects_directory(before)), &self.site.objects_directory(self.stage))
     }
 
     /// Takes back a change that was made with `--keep-epoch`.

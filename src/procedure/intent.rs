@@ -96,6 +96,8 @@ pub(crate) enum RecoveryStage {
     Serving,
     /// A planned move has exchanged the roles.
     Moved,
+    /// A restored database has backups of its own, and no field names the former ones.
+    Settled,
 }
 
 impl RecoveryStage {
@@ -107,13 +109,14 @@ impl RecoveryStage {
             Self::Share(percent) => format!("serving-{percent}"),
             Self::Serving => "serving".to_owned(),
             Self::Moved => "moved".to_owned(),
+            Self::Settled => "settled".to_owned(),
         }
     }
 
     /// The stage's `metadata.epoch`, given the epoch before the recovery.
     pub(crate) const fn epoch(self, before: u32) -> u32 {
         match self {
-            Self::Alone | Self::Moved => before + 1,
+            Self::Alone | Self::Moved | Self::Settled => before + 1,
             Self::Joining | Self::Share(_) | Self::Serving => before + 2,
         }
     }

@@ -1,14 +1,15 @@
 //! The steps that bring data stores into a region from their backups alone.
 
+use super::call::Expect;
 use super::database::SiteDatabase;
-use super::intent::RecoveryStage;
+use super::intent::{Intent, RecoveryStage};
 use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{RecoveryStep, RepeatPolicy};
 use super::step_id::StepKind;
 use super::waves;
 use crate::assess::{Estimate, region as times, restore};
-use crate::blueprint::{Postgres, PostgresRuntime};
+use crate::blueprint::{Blueprint, Postgres, PostgresRuntime};
 use crate::plan::Maker;
 
 /// Whether a cluster can start from its backups without people.
@@ -95,4 +96,41 @@ pub(super) fn restore_step(
         .with_apply(step, here.site, stage, Some(&waves::database_selector(here.cluster)))
         .after([here.check_writer()]);
     RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step }
+}
+
+/// The clusters that a recovery from the loss of a region starts from their backups.
+fn restored_clusters<'a>(blueprint: &'a Blueprint, intent: &Intent) -> impl Iterator<Item = &'a Postgres> {
+    let survivor = intent.to.as_ref().and_then(|name| blueprint.region(name));
+    let has_no_copy = move |cluster: &Postgres| survivor.and_then(|region| cluster.role(region)).is_none();
+    blueprint.postgres.iter().filter(move |cluster| restores_itself(cluster) && has_no_copy(cluster))
+}
+
+/// The stage that people commit. It never starts a database from a former archive.
+pub(crate) fn last_stage(blueprint: &Blueprint, intent: &Intent) -> RecoveryStage {
+    match (&intent.lost, &intent.new) {
+        (None, _) => RecoveryStage::Moved,
+        (Some(_), Some(_)) => RecoveryStage::Serving,
+        (Some(_), None) if restored_clusters(blueprint, intent).next().is_some() => RecoveryStage::Settled,
+        (Some(_), None) => RecoveryStage::Alone,
+    }
+}
+
+/// Takes the former archive out of each restored cluster, once it has a backup of its own.
+pub(super) fn forget_archives(script: &mut ProcedureBuilder<'_>, site: &RecoverySite, last: RecoveryStage) {
+    let before = if last == RecoveryStage::Serving { RecoveryStage::Joining } else { RecoveryStage::Alone };
+    for cluster in restored_clusters(script.blueprint, script.intent) {
+        let here = script.database(cluster, site);
+        let labels = waves::database_selector(cluster);
+        let change = script.stage_objects(site, last, Some(&labels)).change_since(before);
+        let applied = change.clone().with_args(&["--check"]).into_check(Expect::Applied, "the command prints nothing");
+        let title = format!("Remove the former archive from the settings of {}", here.title());
+        let mut step = RecoveryStep::new(here.step_id(StepKind::PgForget), title)
+            .at_site(site)
+            .note("With restoreGeneration, a cluster that loses its volumes would go back to that archive.")
+            .with_command(change)
+            .after([applied.check_once().overrulable()]);
+        let saved = here.step_id(StepKind::PgSaved);
+        step.needs.extend(script.steps.iter().any(|earlier| earlier.id == saved).then_some(saved));
+        script.add_step(step);
+    }
 }

@@ -82,6 +82,7 @@ step_kinds! {
     PgFar = "pg.far",
     PgFetch = "pg.fetch",
     PgFollow = "pg.follow",
+    PgForget = "pg.forget",
     PgHealthy = "pg.healthy",
     PgKeep = "pg.keep",
     PgMembers = "pg.members",

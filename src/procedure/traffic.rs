@@ -6,7 +6,7 @@ use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, Phase, RecoveryStep, StepAction};
 use super::step_id::{StepId, StepKind};
-use super::{clients, declared, edge, gitops, own, takeover};
+use super::{clients, declared, edge, gitops, own, restore, takeover};
 use crate::assess::{Estimate, region as times};
 use crate::blueprint::raw::{Ingress, OwnPhase};
 use crate::path;
@@ -47,8 +47,11 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     }
     declared::add_protection(script);
     super::archive::add_resume_steps(script);
-    let last = if new.is_some() { RecoveryStage::Serving } else { script.first_stage() };
+    let last = restore::last_stage(script.blueprint, script.intent);
     retire_lost_region(script, last);
+    if let Some(site) = primary.as_ref().or(new.as_ref()) {
+        restore::forget_archives(script, site, last);
+    }
     gitops::add_resume_steps(script, last);
     if let (Some(new), Some(primary)) = (new, primary) {
         let step = script.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));

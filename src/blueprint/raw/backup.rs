@@ -189,7 +189,7 @@ pub struct PostgresBackup {
     #[schemars(range(max = 1_000_000))]
     pub generation: u32,
     /// The generation of backups from which a cluster without data starts, on Kubernetes.
-    /// `hagen recover` sets it for a region that has no copy. Remove it after the first new backup.
+    /// `hagen recover` sets it for a region that has no copy, and removes it after the first new backup (BK106).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = [0]))]
     #[schemars(range(max = 1_000_000))]

@@ -136,7 +136,9 @@ impl Rehearsal<'_> {
         let mut results: Vec<ReadyResult> = results.into_iter().flatten().collect();
         // The objects of a new region need their namespace first.
         let mut sites = self.store.saved.procedure.sites.iter();
-        if is_open && !sites.any(|site| site.part == SiteRole::New && Some(site.key()) == step.site) {
+        // A cluster that is not restored yet has no archive to forget.
+        let can_try = is_open && step.id.kind() != Some(StepKind::PgForget);
+        if can_try && !sites.any(|site| site.part == SiteRole::New && Some(site.key()) == step.site) {
             results.extend(step.actions.iter().flat_map(|action| self.try_action(topic, action)));
         }
         results

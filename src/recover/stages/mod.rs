@@ -22,6 +22,7 @@ use crate::blueprint::Blueprint;
 use crate::blueprint::load::{self, Input, Loaded};
 use crate::document::plain;
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, SHARES, shares_traffic};
+use crate::procedure::restore::last_stage;
 use edit::{Notes, StageEditor};
 
 /// The stages of a recovery, and where their values come from.
@@ -79,8 +80,9 @@ fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {
         if shares_traffic(blueprint, intent) {
             stages.extend(SHARES.map(RecoveryStage::Share));
         }
-        stages.push(RecoveryStage::Serving);
     }
+    stages.push(last_stage(blueprint, intent));
+    stages.dedup();
     stages
 }
 
@@ -129,11 +131,15 @@ fn stage_environment(
 /// The fields of a blueprint in a stage.
 fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mut Notes) -> Result<Value, String> {
     let blueprint = view.blueprint.as_ref().ok_or("the blueprint is not valid")?;
+    let has_settled = matches!(stage, RecoveryStage::Share(_) | RecoveryStage::Serving | RecoveryStage::Settled);
+    let stage = if stage == RecoveryStage::Settled { RecoveryStage::Alone } else { stage };
     let find =
         |name: &String| blueprint.region(name).ok_or_else(|| format!("there is no region `{}`", name.escape_debug()));
     let (lost, to) = (intent.lost.as_ref().map(find).transpose()?, intent.to.as_ref().map(find).transpose()?);
     let mut edit = StageEditor { blueprint, fields: plain::json(&view.document.root), notes };
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
+    // An earlier recovery may have left them.
+    stores::remove_restore_fields(&mut edit);
     if let Some(to) = to.filter(|to| !to.is_primary()) {
         region::promote_region(&mut edit, to);
         if lost.is_none() || intent.rebuilds_in_place() {
@@ -155,6 +161,9 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     if to.is_none_or(|to| !to.is_primary()) {
         declared::forget_places(&mut edit);
     }
+    if has_settled {
+        stores::remove_restore_fields(&mut edit);
+    }
     Ok(edit.fields)
 }
 
@@ -163,7 +172,7 @@ fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
     let (lost, to) = (intent.lost.as_deref().unwrap_or_default(), intent.to.as_deref().unwrap_or_default());
     let new = intent.new.as_ref().map_or("", |new| &new.name).escape_debug();
     match stage {
-        RecoveryStage::Alone => format!("{lost} is lost, and {to} is primary."),
+        RecoveryStage::Alone | RecoveryStage::Settled => format!("{lost} is lost, and {to} is primary."),
         RecoveryStage::Joining => format!("{new} replaces the lost {lost}. DNS sends it no clients yet."),
         RecoveryStage::Share(percent) => format!("{new} replaces the lost {lost} and gets {percent}% of its clients."),
         RecoveryStage::Serving => format!("{new} has replaced the lost {lost}."),

@@ -56,7 +56,6 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
             cluster.primary_region.as_str(),
             "each region has its own archive",
         );
-        edit.remove(&format!("{at}.restoreUntil"));
     }
     edit.set_derived(
         &format!("{at}.restoreGeneration"),
@@ -69,6 +68,15 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
         "new backups go to a new path; the old backups are kept",
     );
     true
+}
+
+pub(super) fn remove_restore_fields(edit: &mut StageEditor<'_>) {
+    let blueprint = edit.blueprint;
+    for cluster in &blueprint.postgres {
+        for field in ["restoreGeneration", "restoreRegion", "restoreUntil"] {
+            edit.remove(&format!("postgres.{}.backup.{field}", cluster.name));
+        }
+    }
 }
 
 /// Gives promoted standbys an archive of their own. A lost primary that starts again opens a newer timeline in the old

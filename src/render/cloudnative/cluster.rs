@@ -182,6 +182,10 @@ fn bootstrap_spec(site: &CnpgSite<'_>, restores: bool) -> Value {
     }
     let mut start = application_database(cluster);
     if site.region.is_primary() {
+        // A move compares the schema with that of the cluster that it follows.
+        if cluster.spec.backup.is_some() && cluster.spec.follows.is_none() {
+            start["postInitApplicationSQL"] = json!(super::guard::guard_statements());
+        }
         return json!({"initdb": start});
     }
     start["source"] = json!(cluster.primary_region);

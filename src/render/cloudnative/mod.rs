@@ -2,6 +2,7 @@
 
 mod archive;
 mod cluster;
+mod guard;
 mod migration;
 mod objects;
 mod pages;

@@ -24,6 +24,7 @@ mod one_shard_of_several_is_saved;
 mod percent_ends_the_command_of_cron;
 mod provider_forgets_before_the_notice;
 mod restore_does_not_fit_the_dump;
+mod restore_field_left_behind;
 mod restore_reads_another_archive;
 mod restore_time_unknown;
 mod restores_never_tried;
@@ -74,6 +75,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &percent_ends_the_command_of_cron::RULE,
     &snapshot_is_copied_too_early::RULE,
     &retention_shorter_than_the_interval::RULE,
+    &restore_field_left_behind::RULE,
     &backup_never_runs::RULE,
     &backups_are_weeks_apart::RULE,
     &backup_schedule_is_misread::RULE,

@@ -102,3 +102,19 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
         new: Some(NewRegion::from_name(blueprint, reserve)),
     }))
 }
+
+/// The plan for a lost region would neither show nor prove the writes that such a stage discards.
+pub(super) fn refuse_restore_time(stage: &Blueprint) -> Result<(), Failure> {
+    for cluster in &stage.postgres {
+        if let Some(time) = cluster.spec.backup.as_ref().and_then(|backup| backup.restore_until.as_ref()) {
+            return Err(Failure::new(format!("`restoreUntil` would discard every write after {time} unseen")).hint(
+                format!(
+                    "remove it, and go back in time with `--restore postgres.{} --at {time}`; if the region is lost, \
+                     recover it first",
+                    cluster.name
+                ),
+            ));
+        }
+    }
+    Ok(())
+}

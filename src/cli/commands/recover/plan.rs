@@ -101,6 +101,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
             ));
             return Ok(status);
         };
+        intent::refuse_restore_time(&blueprint)?;
         blueprints.insert(stage.0, blueprint);
     }
     let (inputs, corrections) =

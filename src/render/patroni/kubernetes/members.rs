@@ -89,6 +89,8 @@ struct PatroniClientService {
 #[derive(Serialize)]
 struct MemberStartScript {
     versions: Vec<MinVersion>,
+    /// The program that creates an empty database, if an archive must be asked first.
+    initdb: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -165,7 +167,8 @@ pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     // Members are read through their TLS server, the primary as well.
     // The jobs check the needs of the repositories, which must not keep a database from starting.
     needed.extend(versions::min_pgbackrest(site.cluster, true, Vec::new()));
-    jobs.part("start.sh", "patroni/kubernetes/start.sh.tera", &MemberStartScript { versions: needed });
+    let initdb = spec.backup.as_ref().map(|_| format!("{}/initdb", site.bin_dir()));
+    jobs.part("start.sh", "patroni/kubernetes/start.sh.tera", &MemberStartScript { versions: needed, initdb });
     let login = LoginScript::new(site.cluster, &site.bin_dir(), SOCKET_DIR, spec.ports.postgres);
     jobs.part("login.sh", LoginScript::TEMPLATE, &login);
     if let Some(scripts) = scripts {

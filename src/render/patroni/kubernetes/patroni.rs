@@ -60,7 +60,9 @@ fn config_document(site: &PatroniPodSite<'_>) -> Map<String, Value> {
     if let Some(generation) = restored_generation(site) {
         let paths = site.cluster.repository_options(site.blueprint, generation).join(" ");
         let mut restore = bootstrap["pgbackrest"].clone();
-        restore["command"] = format!("{} {paths} --delta restore", dcs::pgbackrest_command(site.cluster, None)).into();
+        let program = dcs::pgbackrest_command(site.cluster, None);
+        // start.sh names the guard, which refuses these backups once the current generation has data.
+        restore["command"] = format!("sh -c 'exec $ARCHIVE_GUARD \"$@\"' sh {program} {paths} --delta restore").into();
         bootstrap[bootstrap_method(site)] = restore;
     }
     set("bootstrap", bootstrap);

@@ -217,6 +217,13 @@ def spared(key, text):
     return re.sub(r"^max_prepared_statements.*$", "", text, flags=re.M) if version < (1, 21) else text
 
 
+def without_store(key, text):
+    """A new database reads its archive first. Where the lab has no object store, each repository is an empty directory."""
+    if key != "pgbackrest.conf":
+        return spared(key, text)
+    return re.sub(r"^(repo\d)-type=.*$", r"\1-type=posix", re.sub(r"^(repo\d)-path=.*$", r"\1-path=/tmp/\1", text, flags=re.M), flags=re.M)
+
+
 @contextlib.contextmanager
 def lab(manifest, *more):
     """A control plane for what is rendered, and what makes kubelets in it."""

@@ -1,0 +1,17 @@
+apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions:
+  north: {role: primary, zones: [a, b, c]}
+backup:
+  store: {kind: s3, bucket: shop-backups, region: eu-west-1}
+postgres:
+  main:
+    manager: cloudnative-pg
+    storage: {size: 10Gi}
+    backup:
+      full: "0 2 * * *"
+      to: [backup.store]
+      generation: 1
+      restoreGeneration: 0  # expect: BK106
+      restoreRegion: north
