@@ -7,6 +7,7 @@ pub(crate) mod callers;
 pub(crate) mod constants;
 pub(crate) mod derivation;
 pub(crate) mod dump;
+pub(crate) mod guided;
 pub(crate) mod levels;
 pub(crate) mod people;
 pub(crate) mod region;

@@ -26,6 +26,15 @@ pub(crate) fn dry_run_of(call: &CommandCall) -> Option<CommandCall> {
     is_difference(call).then(|| call.clone().with_args(&["--dry-run"]))
 }
 
+/// Whoever applies the tree on other days owns the fields, so that it can remove them later.
+pub(crate) fn field_manager(gitops: Option<&GitOps>) -> &'static str {
+    match gitops.map(|gitops| gitops.tool) {
+        Some(GitOpsTool::Flux) => "kustomize-controller",
+        Some(GitOpsTool::ArgoCd) => "argocd-controller",
+        None => "hagen",
+    }
+}
+
 /// The objects of a stage in one region, or those with some labels.
 #[derive(Clone, Copy)]
 pub(super) struct StageObjects<'a> {
@@ -36,13 +45,8 @@ pub(super) struct StageObjects<'a> {
 }
 
 impl StageObjects<'_> {
-    /// Whoever applies the tree on other days owns the fields, so that it can remove them later.
     fn common_flags(self) -> Vec<String> {
-        let manager = match self.gitops.map(|gitops| gitops.tool) {
-            Some(GitOpsTool::Flux) => "kustomize-controller",
-            Some(GitOpsTool::ArgoCd) => "argocd-controller",
-            None => "hagen",
-        };
+        let manager = field_manager(self.gitops);
         let selector = self.labels.map(|labels| format!("--selector={labels}"));
         [format!("--field-manager={manager}")].into_iter().chain(selector).collect()
     }
@@ -70,6 +74,11 @@ impl StageObjects<'_> {
 
     pub(super) fn change_command(self, flags: &[&str]) -> CommandCall {
         self.difference_command(self.former_directory(), &self.site.objects_directory(self.stage)).with_args(flags)
+    }
+
+    /// Creates the objects that the cluster lacks, as the tree `top` of the plan has them.
+    pub(super) fn creation_command(self, top: &str) -> CommandCall {
+        self.difference_command(None, &format!("{top}/{}/kubernetes", self.site.region)).with_args(&["--missing"])
     }
 
     /// The change from another stage.

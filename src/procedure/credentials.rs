@@ -27,6 +27,10 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
         for (verb, resource) in own.into_iter().filter(|(_, it)| site.part == SiteRole::Primary || *it == "leases") {
             works(site.kubectl(&["auth", "can-i", verb, resource]), format!("{} may {verb} {resource}", site.context));
         }
+        // The database of a restore may be gone.
+        if script.intent.restore.is_some() {
+            continue;
+        }
         for cluster in
             script.blueprint.postgres_on_kubernetes().filter(|cluster| script.initial_role(cluster, site).is_some())
         {
@@ -41,7 +45,8 @@ pub(crate) fn credential_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck>
             }
         }
     }
-    if let Some(dns) = script.blueprint.spec.route53().filter(|_| !script.dns_records().is_empty()) {
+    let moves_records = script.intent.restore.is_none() && !script.dns_records().is_empty();
+    if let Some(dns) = script.blueprint.spec.route53().filter(|_| moves_records) {
         // Without a survivor, every stage has a placeholder for its load balancer, which the script refuses.
         let read = match script.intent.to {
             Some(_) => ProcedureBuilder::dns_script(script.first_stage(), &["--dry-run"]),

@@ -9,6 +9,8 @@ use crate::blueprint::names;
 
 /// The name of this drill in `operations.drills` and in metrics.
 pub(crate) const NAME: &str = "region-failover";
+/// The same for a restore that ends after its copy.
+pub(crate) const RESTORE: &str = "restore";
 
 const UNTIL: &str = "hagen_drill_until_timestamp_seconds";
 
@@ -21,7 +23,8 @@ fn push_metrics(
 ) -> Option<RecoveryStep> {
     let address = script.blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?;
     let ((host, port), namespace) = (address.rsplit_once(':')?, script.blueprint.namespace.as_str());
-    let path = format!("metrics/job/hagen_drill/namespace/{namespace}/drill/{NAME}");
+    let name = if script.intent.restore.is_some() { RESTORE } else { NAME };
+    let path = format!("metrics/job/hagen_drill/namespace/{namespace}/drill/{name}");
     let service = match host.split('.').collect::<Vec<_>>()[..] {
         [name] if name != "localhost" => Some((name, namespace)),
         [name, space] | [name, space, "svc", ..] => Some((name, space)),

@@ -26,7 +26,10 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
         .note("A GitOps tool would apply the previous tree again and undo the next steps.");
         let step = match script.gitops_hold(&site) {
             Some(hold) => {
-                let advice = "If the tool ran in the lost region, make sure that it stays off, and approve.";
+                let advice = match script.intent.restore {
+                    Some(_) => "If the tool's object is gone, create it suspended.",
+                    None => "If the tool ran in the lost region, make sure that it stays off, and approve.",
+                };
                 let mut step = step.with_command(hold.command(true)).after([hold.check_held()]).cause(advice);
                 if script.find_site(SiteRole::Lost).is_some_and(|lost| lost.context == hold.hub.context) {
                     step = step.note("The tool runs in the lost region, so expect this step to need your approval.");

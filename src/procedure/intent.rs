@@ -14,9 +14,16 @@ pub(crate) struct Intent {
     pub to: Option<String>,
     /// The region that replaces the lost one.
     pub new: Option<NewRegion>,
+    /// A database that goes back in time. No region is lost then, and `to` is the primary one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<RestoreTarget>,
 }
 
 impl Intent {
+    pub(crate) fn for_restore(blueprint: &Blueprint, target: RestoreTarget) -> Self {
+        Self { lost: None, to: Some(blueprint.primary().name.clone()), new: None, restore: Some(target) }
+    }
+
     /// Whether the lost region is built again under its own name.
     pub(crate) fn rebuilds_in_place(&self) -> bool {
         self.new.as_ref().is_some_and(|new| self.lost.as_ref() == Some(&new.name))
@@ -33,6 +40,29 @@ impl Intent {
         let living = blueprint.regions.iter().filter(|region| region.name != lost);
         let best = living.min_by_key(|region| blueprint.postgres.iter().filter(|p| p.role(region).is_none()).count());
         best.map(|region| region.name.clone())
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RestoreTarget {
+    /// The key in `postgres`.
+    pub cluster: String,
+    /// The last moment that is kept. Without one, the restore goes to the end of the archive.
+    pub at: Option<RestoreMoment>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RestoreMoment {
+    /// RFC 3339, in UTC.
+    pub text: String,
+    /// The whole seconds since 1970.
+    pub seconds: u64,
+}
+
+impl RestoreTarget {
+    /// The value of `--at`.
+    pub(crate) fn moment(&self) -> &str {
+        self.at.as_ref().map_or("latest", |moment| &moment.text)
     }
 }
 

@@ -1,4 +1,4 @@
-//! The steps of a region's recovery, as values. `hagen recover` runs them, and the runbooks print them.
+//! The steps of a recovery, as values. `hagen recover` runs them, and the runbooks print them.
 //!
 //! Every check and every action is a command that a person can paste, so the page and the run cannot differ.
 
@@ -9,6 +9,7 @@ pub(crate) mod declared;
 pub(crate) mod drill;
 pub(crate) mod forecast;
 pub(crate) mod gitops;
+pub(crate) mod guided;
 pub(crate) mod hosted;
 pub(crate) mod intent;
 pub(crate) mod managed;
@@ -92,26 +93,14 @@ impl Procedure {
     pub(crate) fn new(plan: &Plan<'_>, intent: &Intent, inputs: &Inputs<'_>) -> Self {
         let blueprint = plan.blueprint;
         let mut script = ProcedureBuilder::new(plan, intent, inputs);
-        drill::add_announcement(&mut script);
-        briefing::add_tell_step(&mut script);
-        if blueprint.spec.is_serverless() {
-            serverless::add_steps(&mut script);
-        } else if blueprint.is_all_hosted() {
-            hosted::add_steps(&mut script);
-        } else {
-            if intent.lost.is_some() {
-                failover::add_steps(&mut script);
-            } else {
-                planned::add_steps(&mut script);
-            }
-            drill::add_result(&mut script);
-            rebuild::add_steps(&mut script);
-            traffic::add_steps(&mut script);
+        match &intent.restore {
+            Some(target) => guided::add_steps(&mut script, target),
+            None => add_region_steps(&mut script),
         }
-        drill::add_end(&mut script);
         let targets = assess::region::region_loss_targets(blueprint);
         let notice = match &intent.lost {
             Some(lost) => assess::region::notice_time(blueprint, lost, intent.to.is_some()),
+            None if intent.restore.is_some() => Estimate::up_to(0, "the times count from the start of the run"),
             None => Estimate::up_to(0, "a planned move needs no alert"),
         };
         Self {
@@ -123,7 +112,7 @@ impl Procedure {
             rpo: targets.rpo.map(|time| time.secs()),
             notice,
             heals_itself: cloud_run::heals_itself(&script) && !declared::awaits_people(&script),
-            missing: Vec::from_iter(briefing::project_warning(&script)),
+            missing: briefing::project_warning(&script).into_iter().chain(guided::context_warning(&script)).collect(),
             forecast: None,
             gitops: blueprint.spec.operations.gitops.clone(),
             credentials: [credentials::credential_checks(&script), own::program_checks(&script)].concat(),
@@ -179,7 +168,8 @@ impl Procedure {
         let steps: Vec<&RecoveryStep> = self.steps_of(is_drill).filter(|step| step.blocks || is_needed(step)).collect();
         let last = steps.iter().rposition(|step| step.mark.is_some_and(|mark| marks.contains(&mark)))?;
         let stops = steps.iter().position(|step| step.mark == Some(Mark::Stops));
-        let (first, before) = match stops.filter(|_| is_drill || self.intent.lost.is_none()) {
+        let stops_itself = self.intent.restore.is_none() && (is_drill || self.intent.lost.is_none());
+        let (first, before) = match stops.filter(|_| stops_itself) {
             Some(first) => (first, Estimate::up_to(0, "the run itself stops the writes")),
             None => (0, self.notice.clone()),
         };
@@ -187,9 +177,32 @@ impl Procedure {
     }
 
     pub(crate) fn title(&self) -> String {
+        if let Some(target) = &self.intent.restore {
+            return format!("Restore PostgreSQL {} to {}", target.cluster, target.moment());
+        }
         match (&self.intent.lost, &self.intent.to) {
             (Some(lost), _) => format!("{lost} is lost"),
             (None, to) => format!("Move the primary to {}", to.as_deref().unwrap_or_default()),
         }
     }
+}
+
+fn add_region_steps(script: &mut ProcedureBuilder<'_>) {
+    drill::add_announcement(script);
+    briefing::add_tell_step(script);
+    if script.blueprint.spec.is_serverless() {
+        serverless::add_steps(script);
+    } else if script.blueprint.is_all_hosted() {
+        hosted::add_steps(script);
+    } else {
+        if script.intent.lost.is_some() {
+            failover::add_steps(script);
+        } else {
+            planned::add_steps(script);
+        }
+        drill::add_result(script);
+        rebuild::add_steps(script);
+        traffic::add_steps(script);
+    }
+    drill::add_end(script);
 }

@@ -53,7 +53,7 @@ pub(crate) fn copy_probes(blueprint: &Blueprint, procedure: &Procedure) -> Vec<C
     let site = |name: &str| procedure.sites.iter().find(|site| site.region == name && site.part != SiteRole::New);
     let survives = |region: &&Region| !region.is_primary() && procedure.intent.lost.as_ref() != Some(&region.name);
     let mut probes = Vec::new();
-    for region in blueprint.regions.iter().filter(survives) {
+    for region in blueprint.regions.iter().filter(survives).filter(|_| procedure.intent.restore.is_none()) {
         let mut add = |item: String, source| {
             let target = Item::from_reference(blueprint, &item)
                 .and_then(|found| targets::rpo(blueprint, &found, Some(Scenario::RegionLoss)));

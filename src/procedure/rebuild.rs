@@ -1,6 +1,6 @@
 //! The second phase: people provide a cluster, and the machine builds the region in it, wave by wave.
 
-use super::call::{CommandCall, Expect, StepCheck};
+use super::call::{Expect, StepCheck};
 use super::cnpg;
 use super::database::SiteDatabase;
 use super::database::cnpg::CnpgDatabase;
@@ -148,11 +148,6 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         infra
     };
     let infra = listed(infra, Layer::Infrastructure).after([site.has_nodes()]);
-    let objects =
-        CommandCall::new(&["kubectl", "kustomize", &site.objects_directory(RecoveryStage::Joining)]).with_timeout(300);
-    let apis = site
-        .kubectl(&["api-versions"])
-        .into_check(Expect::ServesApis, "the cluster serves the apiVersion of every object");
     let is_autoscaled = script.blueprint.services.iter().any(|s| s.on_kubernetes() && s.autoscaled(model.region));
     let metrics = site
         .kubectl(&["get", "--raw=/apis/metrics.k8s.io/v1beta1"])
@@ -161,7 +156,7 @@ fn add_prerequisite_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite
         script.manual_step(StepKind::NewOperators, format!("Install the operators in {}", site.region)),
         Layer::Cluster,
     )
-    .after([apis.compared_with(objects).check_once()])
+    .after([waves::check_apis(site, RecoveryStage::Joining)])
     .after(storage_classes(script, site))
     .after(is_autoscaled.then(|| metrics.check_once().overrulable()));
     let operators = match script.suspend_command(site, true) {

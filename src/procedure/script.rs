@@ -60,7 +60,9 @@ impl<'a> ProcedureBuilder<'a> {
             name if name == intent.to.as_ref() => SiteRole::Primary,
             _ => SiteRole::Living,
         };
-        let regions = plan.regions.iter().map(|here| site(here, part(&here.region.name))).collect();
+        let is_concerned = |here: &&RegionPlan<'_>| intent.restore.is_none() || here.region.is_primary();
+        let regions =
+            plan.regions.iter().filter(is_concerned).map(|here| site(here, part(&here.region.name))).collect();
         let mut script = Self { plan, blueprint, intent, inputs, phase: Phase::Failover, steps: Vec::new(), regions };
         if let (Some(new), Some(model)) = (&intent.new, script.new_region()) {
             let mut new_site = RecoverySite { region: new.name.clone(), ..site(model, SiteRole::New) };
@@ -331,7 +333,7 @@ impl<'a> ProcedureBuilder<'a> {
 fn required_credential(call: &CommandCall) -> Option<String> {
     match call.words.first().filter(|_| !call.beside_blueprint)?.as_str() {
         "kubectl" if call.words.get(1)? == "--context" => Some(format!("kubeconfig context {}", call.words.get(2)?)),
-        "bash" => Some("AWS, for Route 53".to_owned()),
+        "bash" if call.words.get(1)?.ends_with("/dns/apply.sh") => Some("AWS, for Route 53".to_owned()),
         "aws" => Some("AWS, for the data stores".to_owned()),
         "sh" if call.words.get(2)?.starts_with("aws ") => Some("AWS, for the data stores".to_owned()),
         "gcloud" => Some("Google Cloud".to_owned()),

@@ -14,16 +14,22 @@ use crate::blueprint::raw::Basis;
 /// Introduces [`RecoveryStep::by_hand`].
 pub(crate) const BY_HAND: &str = "Run this in the root of the deployed tree, with any words in CAPITALS replaced:";
 
-/// A part of a recovery.
+/// A part of a recovery. Once a phase that sorts after `Failover` has begun, the attempt cannot be aborted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
+    /// In a restore: a copy proves the target.
+    Copy,
+    /// In a restore: the writes stop. The database is still there.
+    Stop,
     /// The surviving region takes over.
     Failover,
     /// A new region is built.
     Rebuild,
     /// Clients move, and the rest is cleaned up.
     Traffic,
+    /// In a restore: the database is replaced.
+    Replace,
 }
 
 impl Phase {
@@ -33,6 +39,9 @@ impl Phase {
             Self::Failover => "failover",
             Self::Rebuild => "rebuild",
             Self::Traffic => "traffic",
+            Self::Copy => "copy",
+            Self::Stop => "stop",
+            Self::Replace => "replace",
         }
     }
 }
@@ -78,6 +87,8 @@ pub(crate) enum Mark {
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum StepAction {
     Run(CommandCall),
+    /// A step of the plan's restore script. The run prints its log as it grows, and journals what it has recorded.
+    Restore(CommandCall),
     /// The step goes on if this fails.
     Try(CommandCall),
     /// The same, and each line that it prints is a warning for the run and the report.
@@ -105,7 +116,7 @@ impl StepAction {
     pub(crate) const fn call(&self) -> Option<&CommandCall> {
         match self {
             Self::Run(call) | Self::Try(call) | Self::Apply { call, .. } | Self::Note(_, call) => Some(call),
-            Self::NameBalancer(call) | Self::Push(call) | Self::Warn(call) => Some(call),
+            Self::NameBalancer(call) | Self::Push(call) | Self::Warn(call) | Self::Restore(call) => Some(call),
             Self::Publish(_) => None,
         }
     }
@@ -146,6 +157,9 @@ pub(crate) struct RecoveryStep {
     pub approval: bool,
     /// The text that must be typed to approve the step.
     pub confirm: Option<String>,
+    /// The step is not needed if this holds before it begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unless: Option<Box<StepCheck>>,
     pub before: Vec<StepCheck>,
     #[serde(rename = "do")]
     pub actions: Vec<StepAction>,
@@ -214,6 +228,7 @@ impl RecoveryStep {
             people: None,
             approval: false,
             confirm: None,
+            unless: None,
             before: Vec::new(),
             actions: Vec::new(),
             after: Vec::new(),
@@ -273,6 +288,15 @@ impl RecoveryStep {
     pub(super) fn cause_with_command(mut self, text: impl Into<String>, call: CommandCall) -> Self {
         self.causes.push(FailureCause { description: text.into(), look: Some(call) });
         self
+    }
+
+    pub(super) fn unless(self, check: StepCheck) -> Self {
+        Self { unless: Some(Box::new(check)), ..self }
+    }
+
+    #[cfg(feature = "live")]
+    pub(crate) fn runs_restore_script(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, StepAction::Restore(_)))
     }
 
     pub(super) fn before(mut self, checks: impl IntoIterator<Item = StepCheck>) -> Self {

@@ -5,8 +5,10 @@ use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
+use crate::assess::guided::RestoreWork;
+
 macro_rules! step_kinds {
-    ($($variant:ident = $name:literal,)*) => {
+    ($($variant:ident = $name:expr,)*) => {
         /// A built-in step, regardless of the store or region that it acts on.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum StepKind {
@@ -39,6 +41,8 @@ step_kinds! {
     DecideHome = "decide.home",
     DecideLost = "decide.lost",
     DecideMove = "decide.move",
+    DecideOpen = "decide.open",
+    DecideReplace = "decide.replace",
     DecideTraffic = "decide.traffic",
     DnsShare = "dns",
     DnsApply = "dns.apply",
@@ -46,6 +50,7 @@ step_kinds! {
     DnsName = "dns.name",
     DnsOut = "dns.out",
     DrillAnnounce = "drill.announce",
+    DrillCopy = "drill.copy",
     DrillEnd = "drill.end",
     DrillRecord = "drill.record",
     EdgeAnswers = "edge.answers",
@@ -108,7 +113,23 @@ step_kinds! {
     RedisForm = "redis.form",
     RedisPromote = "redis.promote",
     RestoreBase = "restore.base",
+    RestoreCheck = "restore.check",
+    RestoreCopy = RestoreWork::Copy.id(),
+    RestoreEnd = "restore.end",
+    RestoreEpoch = "restore.epoch",
+    RestoreFlush = RestoreWork::Flush.id(),
+    RestoreKeep = RestoreWork::Keep.id(),
+    RestoreLook = RestoreWork::Look.id(),
+    RestoreObjects = "restore.objects",
+    RestoreOpen = RestoreWork::Open.id(),
+    RestorePool = RestoreWork::Pool.id(),
+    RestoreRead = "restore.read",
     RestoreReady = "restore.ready",
+    RestoreReplace = RestoreWork::Replace.id(),
+    RestoreSeal = RestoreWork::Seal.id(),
+    RestoreSettle = RestoreWork::Settle.id(),
+    RestoreStop = RestoreWork::Stop.id(),
+    RestoreVerify = "restore.verify",
     RunAnswers = "run.answers",
     RunClients = "run.clients",
     RunCreate = "run.create",
@@ -153,6 +174,8 @@ impl StepKind {
             Self::DecideHome
                 | Self::DecideLost
                 | Self::DecideMove
+                | Self::DecideOpen
+                | Self::DecideReplace
                 | Self::DecideTraffic
                 | Self::RedisData
                 | Self::StoreLost

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::call::{Expect, StepCheck};
+use super::call::{CommandCall, Expect, StepCheck};
 use super::intent::RecoveryStage;
 use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
@@ -104,10 +104,23 @@ pub(crate) fn base_wave(
     stage: RecoveryStage,
 ) -> RecoveryStep {
     let step = RecoveryStep::new(kind, format!("Create the namespace, policies and Secrets in {}", site.region));
-    let labels = format!("{} notin ({LATER})", names::COMPONENT);
+    let labels = base_selector();
     let step =
         script.with_apply(step, site, stage, Some(&labels)).after(check_secrets(site, model, Maker::ExternalSecrets));
     step.with_estimate(times::pod_start_time(1)).cause("The secret store of the region may lack an entry.")
+}
+
+pub(super) fn base_selector() -> String {
+    format!("{} notin ({LATER})", names::COMPONENT)
+}
+
+/// The APIs that the objects of a stage need.
+pub(super) fn check_apis(site: &RecoverySite, stage: RecoveryStage) -> StepCheck {
+    let objects = CommandCall::new(&["kubectl", "kustomize", &site.objects_directory(stage)]).with_timeout(300);
+    site.kubectl(&["api-versions"])
+        .into_check(Expect::ServesApis, "the cluster serves the apiVersion of every object")
+        .compared_with(objects)
+        .check_once()
 }
 
 /// The labels of a cluster's wave. It has nothing that clients connect to.

@@ -77,8 +77,14 @@ impl RecoveryHistory {
         now: u64,
     ) -> Self {
         let run = |report: &RecoveryReport| {
-            let (took, target) = (report.rto.achieved, report.rto.target);
-            let drill = (report.kind == RunKind::Drill && took.is_some()).then(|| drill::NAME.to_owned());
+            let took = report.duration();
+            let target = report.rto.target.filter(|_| report.kind != RunKind::RestoreDrill);
+            let drill = match report.kind {
+                RunKind::Drill => Some(drill::NAME),
+                RunKind::RestoreDrill => Some(drill::RESTORE),
+                RunKind::Incident | RunKind::PlannedMove | RunKind::Restore => None,
+            };
+            let drill = drill.filter(|_| took.is_some()).map(str::to_owned);
             let bounds: Option<Vec<u64>> = report.losses.iter().map(|loss| loss.at_most).collect();
             let lost = bounds.and_then(|all| all.into_iter().max());
             Some(HistoryEvent {

@@ -10,13 +10,16 @@ use crate::procedure::step::{Mark, Phase, RecoveryStep};
 /// The name of the file.
 pub(crate) const JOURNAL: &str = "journal.jsonl";
 
+/// The text of the entry for a step whose condition made it needless.
+pub(super) const NOT_NEEDED: &str = "not needed";
+
 /// The milliseconds of silence after which an attempt that can still be undone is over. Its decisions end with it.
 pub(super) const DORMANT: u64 = 4 * 3600 * 1000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum JournalEvent {
-    /// The first run began. The text is `drill` or empty.
+    /// The first run began. The text is `drill` or empty. A restore that ends as a drill gets a second one.
     Started,
     TookOver,
     /// A value was seen.
@@ -142,6 +145,9 @@ impl RecoveryJournal {
                 "skipped"
             }
             (Some(JournalEvent::Done), _) => "done",
+            (Some(JournalEvent::Found), _) if self.step_entries(&step.id).any(|entry| entry.text == NOT_NEEDED) => {
+                NOT_NEEDED
+            }
             (Some(JournalEvent::Found), _) => "found done",
             (Some(JournalEvent::Failed), _) => "failed",
             _ if step.approval && self.has_event(&step.id, JournalEvent::Approved) => "approved",
@@ -153,6 +159,6 @@ impl RecoveryJournal {
     }
 
     pub(crate) fn is_drill(&self) -> bool {
-        self.first_entry("", &[JournalEvent::Started]).is_some_and(|entry| entry.text == "drill")
+        self.step_entries("").any(|entry| entry.event == JournalEvent::Started && entry.text == "drill")
     }
 }

@@ -15,3 +15,4 @@ pub(crate) mod status;
 mod answers;
 mod loss;
 mod observed;
+mod restored;

@@ -5,14 +5,16 @@ use std::fmt::Write as _;
 use serde::Serialize;
 
 use super::answers;
-use super::journal::{JournalEntry, JournalEvent, RecoveryJournal};
+use super::journal::{JournalEntry, JournalEvent, NOT_NEEDED, RecoveryJournal};
 use super::loss::{DatabaseLoss, database_losses, last_commit, position_entries};
 use super::observed::{Observations, Sighting};
+use super::restored::RestoreFacts;
 use crate::assess::constants::STEP;
 use crate::blueprint::units::Duration;
 use crate::env::clock;
 use crate::procedure::Procedure;
 use crate::procedure::step::{Mark, RecoveryStep};
+use crate::procedure::step_id::{StepId, StepKind};
 use crate::render::quote;
 
 /// The report of one run. All times are milliseconds; `None` is unknown or not reached.
@@ -20,7 +22,7 @@ use crate::render::quote;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RecoveryReport {
     pub title: String,
-    /// `incident`, `drill` or `planned move`.
+    /// `incident`, `drill`, `planned move`, `restore` or `restore drill`.
     pub kind: RunKind,
     pub started: Option<u64>,
     pub finished: bool,
@@ -33,6 +35,8 @@ pub(crate) struct RecoveryReport {
     pub losses: Vec<DatabaseLoss>,
     pub signs_of_life: Vec<Sighting>,
     pub steps: Vec<StepTiming>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore: Option<RestoreFacts>,
 }
 
 #[derive(Serialize)]
@@ -84,6 +88,9 @@ pub(crate) enum RunKind {
     Drill,
     Incident,
     PlannedMove,
+    Restore,
+    /// A restore that has not gone beyond its copy.
+    RestoreDrill,
 }
 
 impl RunKind {
@@ -92,6 +99,8 @@ impl RunKind {
             Self::Drill => "drill",
             Self::Incident => "incident",
             Self::PlannedMove => "planned move",
+            Self::Restore => "restore",
+            Self::RestoreDrill => "restore drill",
         }
     }
 }
@@ -131,6 +140,10 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
             .map(|entry| (entry.at, OutageStart::PrimaryStopped))
             .min()
     };
+    if procedure.intent.restore.is_some() {
+        let started = journal.first_entry("", &[JournalEvent::Started]).filter(|_| !journal.is_drill())?;
+        return Some((started.at, OutageStart::RunStarted));
+    }
     if procedure.intent.lost.is_none() || journal.is_drill() && stopped().is_some() {
         return stopped();
     }
@@ -196,6 +209,7 @@ impl RecoveryReport {
         let timed = |step: &RecoveryStep| {
             let measured = journal
                 .completion_entry(&step.id)
+                .filter(|entry| entry.text != NOT_NEEDED)
                 .map(|_| active_periods(step, journal).iter().map(|(from, to)| to - from).sum::<u64>());
             let expected = step.expected.seconds.map(|seconds| seconds * 1000);
             let message = |entry: &JournalEntry| match entry.event {
@@ -217,10 +231,19 @@ impl RecoveryReport {
                 messages,
             }
         };
-        let real = if procedure.intent.lost.is_some() { RunKind::Incident } else { RunKind::PlannedMove };
+        let restore = procedure.intent.restore.as_ref().map(|target| RestoreFacts::new(target, journal));
+        let is_decided = journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Approved);
+        let kind = match &restore {
+            Some(facts) if journal.is_drill() || facts.copied && !is_decided => RunKind::RestoreDrill,
+            Some(_) => RunKind::Restore,
+            None if journal.is_drill() => RunKind::Drill,
+            None if procedure.intent.lost.is_some() => RunKind::Incident,
+            None => RunKind::PlannedMove,
+        };
         Self {
             title: format!("{}: {}", procedure.system, procedure.title()),
-            kind: if journal.is_drill() { RunKind::Drill } else { real },
+            kind,
+            restore,
             started: journal.first_entry("", &[JournalEvent::Started]).map(|entry| entry.at),
             finished: journal.has_event("", JournalEvent::Finished),
             from: outage_began(procedure, journal).map(|(_, start)| start.description()),
@@ -234,6 +257,17 @@ impl RecoveryReport {
         }
     }
 
+    /// The outage, or the time that a successful restore drill needed for its copy.
+    pub(crate) fn duration(&self) -> Option<u64> {
+        let Some(facts) = self.restore.as_ref().filter(|_| self.kind == RunKind::RestoreDrill) else {
+            return self.rto.achieved;
+        };
+        let of_kind = |kind| self.steps.iter().filter(move |step| StepKind::from_id(&step.id) == Some(kind));
+        let is_proved = facts.copied && (facts.checked || of_kind(StepKind::RestoreCheck).next().is_none());
+        let copying = of_kind(StepKind::RestoreCopy).chain(of_kind(StepKind::DrillCopy));
+        is_proved.then(|| copying.filter_map(|step| step.measured).sum())
+    }
+
     pub(crate) fn to_markdown(&self) -> String {
         let mut text = format!("# {}\n\n", escape_cell(&self.title));
         let Some(started) = self.started else { return text + "This plan has not been run.\n" };
@@ -244,6 +278,39 @@ impl RecoveryReport {
             self.kind.name(),
             clock::format_timestamp(started)
         );
+        if self.kind != RunKind::RestoreDrill {
+            text.push_str(&self.describe_milestones());
+        }
+        match &self.restore {
+            Some(facts) => {
+                let lines = facts.summary().into_iter().map(|line| format!("\n- {}", escape_cell(&line)));
+                text.extend(lines.chain(["\n".to_owned()]));
+            }
+            None => text.push_str(&self.describe_losses()),
+        }
+        text.push_str("\n| step | who | state | expected | measured | notes |\n|---|---|---|---|---|---|\n");
+        for step in &self.steps {
+            let who = step.people.as_deref().unwrap_or("hagen");
+            let measured = step.measured.map(format_millis).unwrap_or_default();
+            let cells = [
+                &step.id,
+                who,
+                &step.state,
+                &format_optional_millis(step.expected),
+                &measured,
+                &step.messages.join("; "),
+            ];
+            let _ = writeln!(text, "| {} |", cells.map(escape_cell).join(" | "));
+        }
+        let slow: Vec<&str> = self.steps.iter().filter(|step| step.slow).map(|step| step.id.as_str()).collect();
+        if !slow.is_empty() {
+            let _ = writeln!(text, "\nThese steps took more than twice the expected time: {}.", slow.join(", "));
+        }
+        text + &self.measured_overrides()
+    }
+
+    fn describe_milestones(&self) -> String {
+        let mut text = String::new();
         let _ = writeln!(text, "Times count from: {}.\n", self.from.unwrap_or("no outage has begun"));
         text.push_str(
             "| | target | expected | achieved | spent on people and alerting | spent confirming the loss \
@@ -268,26 +335,7 @@ impl RecoveryReport {
             ];
             let _ = writeln!(text, "| {name} | {} |", cells.join(" | "));
         }
-        text.push_str(&self.describe_losses());
-        text.push_str("\n| step | who | state | expected | measured | notes |\n|---|---|---|---|---|---|\n");
-        for step in &self.steps {
-            let who = step.people.as_deref().unwrap_or("hagen");
-            let measured = step.measured.map(format_millis).unwrap_or_default();
-            let cells = [
-                &step.id,
-                who,
-                &step.state,
-                &format_optional_millis(step.expected),
-                &measured,
-                &step.messages.join("; "),
-            ];
-            let _ = writeln!(text, "| {} |", cells.map(escape_cell).join(" | "));
-        }
-        let slow: Vec<&str> = self.steps.iter().filter(|step| step.slow).map(|step| step.id.as_str()).collect();
-        if !slow.is_empty() {
-            let _ = writeln!(text, "\nThese steps took more than twice the expected time: {}.", slow.join(", "));
-        }
-        text + &self.measured_overrides()
+        text
     }
 
     /// The last rows of the table of targets, and what qualifies them.

@@ -60,7 +60,10 @@ impl SavedPlan {
     /// Identifies the recovery. It does not depend on the new region, so planning again keeps what is done.
     pub(crate) fn run_id(&self) -> String {
         let Procedure { system, environment, epoch, intent, .. } = &self.procedure;
-        let identity = serde_json::json!([system, environment, epoch, intent.lost, intent.to]);
+        let identity = match &intent.restore {
+            Some(target) => serde_json::json!([system, environment, epoch, target.cluster, target.moment()]),
+            None => serde_json::json!([system, environment, epoch, intent.lost, intent.to]),
+        };
         digest(identity.to_string().as_bytes())[..12].to_owned()
     }
 

@@ -29,6 +29,7 @@ mod patch;
 mod patroni;
 pub(crate) mod recovery;
 mod redis;
+pub(crate) mod restore;
 mod runbooks;
 mod selection;
 mod setup;

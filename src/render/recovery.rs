@@ -10,13 +10,15 @@ use crate::path;
 use crate::plan::Plan;
 use crate::procedure::call::{CommandCall, StepCheck};
 use crate::procedure::forecast::ForecastFigure;
-use crate::procedure::intent::{Intent, NewRegion, RecoveryStage};
+use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RestoreTarget};
+use crate::procedure::restore::restores_itself;
 use crate::procedure::step::{BY_HAND, FailureCause, Mark, RecoveryStep, RepeatPolicy, StepAction, plan_again};
 use crate::procedure::step_id::{StepId, StepKind};
 use crate::procedure::{Inputs, Procedure};
 use crate::verdict::assessed_procedure;
 
 const TEMPLATE: &str = "runbooks/region.md.tera";
+const RESTORE_TEMPLATE: &str = "runbooks/restore.md.tera";
 
 /// So many known losses leave room for the steps on the first screen.
 const MISSING_SHOWN: usize = 6;
@@ -91,6 +93,7 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         [vec!["/PATH/TO/BLUEPRINT".to_owned(), format!("overlays/{}.yaml", stage.name())], environment.clone()].concat()
     };
     let inputs = Inputs { arguments: &arguments, joining: None, guessed: &[] };
+    render_restores(plan, &inputs, jobs);
     let command = |flags: &[&str]| plan_command(plan, flags);
     for region in &blueprint.regions {
         let name = &region.name;
@@ -115,14 +118,33 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             flags.extend(["--zones", "ZONES"]);
         }
         let commands = first.into_iter().chain([command(&flags)]).collect();
-        push("region", Intent { lost: Some(name.clone()), to, new: Some(new) }, commands);
+        push("region", Intent { lost: Some(name.clone()), to, new: Some(new), restore: None }, commands);
         if !region.is_primary() {
             push(
                 "move-to",
-                Intent { lost: None, to: Some(name.clone()), new: None },
+                Intent { lost: None, to: Some(name.clone()), new: None, restore: None },
                 vec![command(&["--planned", "--to", name])],
             );
         }
+    }
+}
+
+fn render_restores(plan: &Plan<'_>, inputs: &Inputs<'_>, jobs: &mut Jobs<'_>) {
+    for cluster in plan.blueprint.postgres.iter().filter(|cluster| restores_itself(cluster)) {
+        let name = &cluster.name;
+        let intent = Intent::for_restore(plan.blueprint, RestoreTarget { cluster: name.clone(), at: None });
+        let page = RecoveryPage {
+            title: format!("Restore PostgreSQL {name}"),
+            plan: vec![plan_command(plan, &["--restore", &format!("postgres.{name}"), "--at", "TIME"])],
+            directory: format!("dr/restore-{name}"),
+            ..build_page(&assessed_procedure(plan, &intent, inputs))
+        };
+        let path = format!("runbooks/restore-postgres-{name}.md");
+        let origins = vec![path!["postgres", name]];
+        jobs.push(
+            File { path, kind: ArtifactKind::Markdown, region: None, template: RESTORE_TEMPLATE, origins },
+            &page,
+        );
     }
 }
 
@@ -147,12 +169,18 @@ pub(super) fn outline_loss(plan: &Plan<'_>, lost: &str) -> RecoveryPage {
     let to = Intent::choose_survivor(plan.blueprint, lost);
     let name = plan.blueprint.spec.reserve_regions.keys().next().map_or(lost, String::as_str);
     let new = to.is_none().then(|| NewRegion::from_name(plan.blueprint, name));
-    outline_plan(plan, &format!("region-{lost}"), &Intent { lost: Some(lost.to_owned()), to, new }, &["--lost", lost])
+    outline_plan(
+        plan,
+        &format!("region-{lost}"),
+        &Intent { lost: Some(lost.to_owned()), to, new, restore: None },
+        &["--lost", lost],
+    )
 }
 
 /// The page inside a plan's directory.
 pub(crate) fn render_readme(engine: &Engine, procedure: &Procedure) -> Result<String, TemplateError> {
-    engine.render(TEMPLATE, &build_page(procedure))
+    let template = if procedure.intent.restore.is_some() { RESTORE_TEMPLATE } else { TEMPLATE };
+    engine.render(template, &build_page(procedure))
 }
 
 fn build_page(procedure: &Procedure) -> RecoveryPage {
@@ -216,7 +244,8 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
         StepAction::Warn(call) => Some(format!("{} || true", line(call))),
         other => other.call().map(line),
     };
-    let mut blocks: Vec<CommandBlock> = step.before.iter().map(|before| check("Continue only if", before)).collect();
+    let mut blocks: Vec<CommandBlock> = step.unless.iter().map(|unless| check("Skip this step if", unless)).collect();
+    blocks.extend(step.before.iter().map(|before| check("Continue only if", before)));
     blocks.push(CommandBlock {
         description: "Run:".to_owned(),
         commands: step.actions.iter().filter_map(action).collect(),

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::judge::case_rows;
 use super::model::{Figure, Row, Verdict};
-use super::recovery::{derive_recovery, plan_rebuild};
+use super::recovery::{derive_recovery, plan_rebuild, plan_recovery};
 use crate::assess::requirement::{Requirement, RequirementStatus};
-use crate::assess::scenarios::{System, all_regions_case, region_case};
+use crate::assess::scenarios::{System, all_regions_case, damage_case, region_case};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::ItemRef;
 use crate::blueprint::raw::Scenario;
@@ -33,11 +33,22 @@ pub(crate) fn assessed_procedure(plan: &Plan<'_>, intent: &Intent, inputs: &Inpu
         loss: worst_figure(rows.iter().filter_map(|row| row.loss.as_ref())),
         assumptions: rows.iter().filter_map(describe_lag_limit).chain(assumed.into_iter().cloned()).collect(),
     });
+    if intent.restore.is_some() {
+        procedure.rto = procedure.forecast.as_ref().and_then(|forecast| forecast.outage.target);
+        procedure.rpo = None;
+    }
     procedure
 }
 
 fn loss_rows(plan: &Plan<'_>, intent: &Intent) -> Vec<Row> {
     let blueprint = plan.blueprint;
+    if let Some(target) = &intent.restore {
+        let recovery = |lost: &str| plan_recovery(plan, lost);
+        let system = System::new(blueprint, &recovery).sharing(plan);
+        let rows = case_rows(&system, Scenario::DataCorruption, &damage_case(&system, &target.cluster));
+        // The loss depends on when the writes stop, so only the run can state it.
+        return rows.into_iter().map(|row| Row { loss: None, ..row }).collect();
+    }
     let Some(lost) = intent.lost.as_deref().and_then(|name| blueprint.region(name)) else { return Vec::new() };
     // The name of the new region matters only as a choice between reserves.
     let new = intent.new.clone().filter(|_| !blueprint.spec.reserve_regions.is_empty());

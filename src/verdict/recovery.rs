@@ -14,13 +14,16 @@ use crate::procedure::{Inputs, Procedure};
 pub(super) fn plan_recovery(plan: &Plan<'_>, lost: &str) -> RegionRecovery {
     let to = Intent::choose_survivor(plan.blueprint, lost);
     let new = to.is_none().then(|| NewRegion::default_for(plan.blueprint));
-    derive_recovery(plan, Intent { lost: Some(lost.to_owned()), to, new })
+    derive_recovery(plan, Intent { lost: Some(lost.to_owned()), to, new, restore: None })
 }
 
 /// The steps that build a region after the loss of all that run.
 pub(super) fn plan_rebuild(blueprint: &Blueprint, new: NewRegion) -> RegionRecovery {
     let alone = Blueprint { regions: vec![blueprint.primary().clone()], ..blueprint.clone() };
-    derive_recovery(&Plan::new(&alone), Intent { lost: Some(alone.primary().name.clone()), to: None, new: Some(new) })
+    derive_recovery(
+        &Plan::new(&alone),
+        Intent { lost: Some(alone.primary().name.clone()), to: None, new: Some(new), restore: None },
+    )
 }
 
 pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery {

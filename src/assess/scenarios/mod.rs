@@ -44,6 +44,7 @@ pub(crate) use case::FaultCase;
 pub(crate) use chosen::{ChosenCase, chosen_cases};
 pub(crate) use region::region_case;
 pub(crate) use reserve::all_regions_case;
+pub(crate) use restores::damage_case;
 pub(crate) use spread::{Impact, propagate_impacts, transitive_callers};
 pub(crate) use system::{EVERY_REGION, PlanSource, RegionRecovery, StepWork, System};
 

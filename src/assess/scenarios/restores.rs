@@ -11,11 +11,12 @@ use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
 use crate::assess::requirement::{RecoveryResource, Requirement, RequirementStatus};
 use crate::assess::survival::backup::{self, provider_retention, retention_requirement};
-use crate::assess::{dump, restore};
+use crate::assess::{dump, guided};
 use crate::blueprint::offer::Days;
 use crate::blueprint::raw::Reference;
 use crate::blueprint::{Postgres, Redis, Region};
 
+const DAMAGE: &str = "data is damaged or deleted";
 const UNNOTICED: &str = "The outage is measured from the first failing request, and the data loss up to the time of \
     the damage. A restore in place also drops all later writes.";
 
@@ -40,7 +41,7 @@ pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad
             }
         }
         None if cluster.is_self_hosted() => {
-            (restore::restore_time(blueprint, cluster, newest_is_bad).unwrap_or_else(|| loss.clone()), loss, own)
+            (guided::guided_time(blueprint, cluster, newest_is_bad).unwrap_or_else(|| loss.clone()), loss, own)
         }
         None => (managed::restore_time(cluster), loss, own),
     };
@@ -83,7 +84,7 @@ pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
     let cases = |item: &str, effect: &dyn Fn(bool) -> Effect| {
         let effect = |newest_is_bad| [(item.to_owned(), effect(newest_is_bad))];
         [
-            FaultCase::new("data is damaged or deleted", effect(false)),
+            FaultCase::new(DAMAGE, effect(false)),
             FaultCase::second_failure("the newest full backup is bad", effect(true)),
         ]
         .map(|case| case.with_subject(item))
@@ -97,6 +98,12 @@ pub(crate) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
                 .flat_map(|store| cases(&store.item, &|bad| redis_restore(&store, bad))),
         )
         .collect()
+}
+
+/// Damaged data in one database.
+pub(crate) fn damage_case(system: &System<'_>, name: &str) -> FaultCase {
+    let damaged = system.postgres().filter(|cluster| cluster.name == name);
+    FaultCase::new(DAMAGE, damaged.map(|cluster| (cluster.item.clone(), postgres_restore(&cluster, false))))
 }
 
 /// The needs of a restore after the machines of a self-hosted store are lost. `None` if no zone is left for it.
@@ -117,7 +124,7 @@ pub(super) fn replacement_needs<T>(
 pub(super) fn memberless_effect(cluster: &SystemPart<'_, Postgres>, hit: Hit<'_>, repair: Term) -> Effect {
     let to = cluster.spec.backup.as_ref().map_or(&[][..], |backup| &backup.to);
     let loss = archive_loss(cluster).requiring(backup::outlives_machines(cluster.blueprint, to));
-    let work = restore::restore_time(cluster.blueprint, cluster, false)
+    let work = guided::guided_time(cluster.blueprint, cluster, false)
         .zip(replacement_needs(cluster, cluster.region, hit, to))
         .map(|(work, needs)| work.requiring(loss.requirements().cloned().chain(needs)));
     let outage = cluster.time_to_respond(leaderless_alarm(cluster)).then(restore_or_repair(cluster, work, repair));

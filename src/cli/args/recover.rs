@@ -17,7 +17,7 @@ pub enum Recover {
     ///
     /// The plan has one rendered tree for each stage. A stage is the state of the system at one point of the recovery:
     /// `alone` (without the lost region), `joining` (the new region runs but gets no clients), `serving` (it has
-    /// replaced the lost one) or `moved` (after a planned move).
+    /// replaced the lost one), `moved` (after a planned move) or `settled` (after a restore).
     Plan(Plan),
     /// Check whether the plan would work right now. This changes nothing, and exits with 0 only if every check passes.
     Ready(Ready),
@@ -27,7 +27,7 @@ pub enum Recover {
     Approve(Decide),
     /// Skip the commands of a step, because you did it another way. The checks of its result must still pass.
     Skip(Decide),
-    /// End an attempt that has promoted nothing, discard its approvals, and print the commands that undo it.
+    /// End an attempt that has promoted and replaced nothing, discard its approvals, and print the commands that undo it.
     Abort(Abort),
     /// Apply only the differences between two rendered trees to one cluster. The steps of a plan run this.
     Apply(ApplyStage),
@@ -38,7 +38,7 @@ pub enum Recover {
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("what").required(true).args(["lost", "planned", "again"]))]
+#[command(group = ArgGroup::new("what").required(true).args(["lost", "planned", "restore", "again"]))]
 pub struct Plan {
     #[command(flatten)]
     pub blueprint: Blueprint,
@@ -48,6 +48,12 @@ pub struct Plan {
     /// Move a healthy primary to the region of `--to`, without losing a write.
     #[arg(long, requires = "to")]
     pub planned: bool,
+    /// Restore a database from its backups, such as 'postgres.main'. A copy proves the target before you decide.
+    #[arg(long, value_name = "STORE", requires = "at", conflicts_with_all = ["to", "new", "balancer", "with"])]
+    pub restore: Option<String>,
+    /// The last moment that the restore keeps, with its zone: '2026-03-02T14:05:00Z'. Or 'latest', for all that is archived.
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["lost", "planned", "again"])]
+    pub at: Option<String>,
     /// Make the plan in the output directory again, from its own copy of the blueprint.
     #[arg(long, conflicts_with_all = ["files", "environment", "to", "new", "templates", "with"])]
     pub again: bool,
@@ -83,7 +89,7 @@ pub struct ApplyStage {
     #[arg(long, value_name = "NAME")]
     pub namespace: String,
     /// The rendered `REGION/kubernetes` that the cluster runs. Without it, every object counts as new.
-    #[arg(long, value_name = "DIR", required_unless_present = "check")]
+    #[arg(long, value_name = "DIR", required_unless_present_any = ["check", "missing"])]
     pub from: Option<PathBuf>,
     /// The rendered `REGION/kubernetes` to change the cluster to.
     #[arg(long, value_name = "DIR")]
@@ -91,6 +97,12 @@ pub struct ApplyStage {
     /// Only the objects with these labels: `KEY=VALUE`, `KEY in (A,B)` or `KEY notin (A,B)`, with commas between.
     #[arg(long, value_name = "LABELS")]
     pub selector: Option<String>,
+    /// Leave out the objects of these kinds.
+    #[arg(long, value_name = "KINDS", value_delimiter = ',')]
+    pub skip_kind: Vec<String>,
+    /// Only create the objects that the cluster lacks, and give the Namespace its labels.
+    #[arg(long, conflicts_with = "from")]
+    pub missing: bool,
     /// The field manager that applies your tree, for objects that name several or none. It gets the changed fields.
     #[arg(long, value_name = "NAME", default_value = "hagen")]
     pub field_manager: String,
@@ -160,6 +172,7 @@ pub struct Run {
     #[arg(long, conflicts_with_all = ["take_over", "wait", "until", "phase"])]
     pub dry_run: bool,
     /// Run the plan as an exercise. This really stops the region, so the blueprint must set `operations.recovery.allowDrills`.
+    /// A restore ends after its copy instead, and needs no permission.
     #[arg(long)]
     pub drill: bool,
     /// Take the recovery over from somebody who is running it now.
@@ -195,8 +208,8 @@ pub struct Decide {
     /// The reason, for the journal and the report.
     #[arg(long, value_name = "TEXT")]
     pub because: String,
-    /// The region's name, for a decision that cannot be undone. Default: hagen asks for it.
-    #[arg(long, value_name = "REGION")]
+    /// The name of the region that you give up, or of the database that you replace. Default: hagen asks for it.
+    #[arg(long, value_name = "NAME")]
     pub confirm: Option<String>,
     /// The id in the command that the run printed. hagen refuses an approval if the evidence has changed since.
     #[arg(long, value_name = "ID")]

@@ -18,11 +18,11 @@ fn record_end(store: &JournalStore<'_>) -> Result<Arc<RecoveryJournal>, Denied> 
     store.pull().map_err(Denied::Unreachable)?;
     let journal = store.read_journal();
     if journal.is_final(store.saved) {
-        return Err(Denied::Held(
+        let way = if store.saved.procedure.intent.restore.is_some() { "another restore" } else { "a planned move" };
+        return Err(Denied::Held(format!(
             "it is too late to abort, because a step that cannot be undone has begun; finish the recovery, then go \
-             back with a planned move"
-                .to_owned(),
-        ));
+             back with {way}"
+        )));
     }
     lease::check_unclaimed(store)?;
     store.log("", JournalEvent::Aborted, "").map_err(Denied::Unreachable)?;

@@ -42,6 +42,11 @@ pub(crate) fn prepare_answer(
     if step.approval && step.mark.is_some() && !is_objected && !journal.has_event(&step.id, JournalEvent::Waits) {
         return Err(AnswerRefusal::NotReached);
     }
+    // Nobody decides on a restore before seeing what it discards.
+    let is_restore = matches!(step.id.kind(), Some(StepKind::DecideReplace | StepKind::DecideOpen));
+    if is_restore && !journal.has_event(&StepId::from(StepKind::DecideReplace), JournalEvent::Waits) {
+        return Err(AnswerRefusal::NotReached);
+    }
     let id = if is_objected { StepId::from(StepKind::SeeLost) } else { step.id.clone() };
     Ok(JournalEntry { checks, ..store.new_entry(&id, event, because) })
 }

@@ -60,9 +60,11 @@ pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
         return CheckResult::Yes;
     };
     let last = if procedure.intent.new.is_some() { RecoveryStage::Serving } else { RecoveryStage::Alone };
+    // A namespace that was deleted has lost its epoch.
+    let first = if procedure.intent.restore.is_some() { 0 } else { procedure.epoch };
     match store
         .executor
-        .run_check(&site.epoch_query().into_check(Expect::Epoch(procedure.epoch, last.epoch(procedure.epoch)), ""))
+        .run_check(&site.epoch_query().into_check(Expect::Epoch(first, last.epoch(procedure.epoch)), ""))
     {
         CheckResult::No(seen) => CheckResult::No(format!(
             "the plan is stale: it starts from epoch {}, but in {} {seen}; plan again from the blueprint that is \

@@ -112,7 +112,9 @@ fn changed_lease(
     if let Some(rival) = found.as_ref().filter(|claim| claim.to != own.to) {
         return Err(rival.refusal(site));
     }
-    if !is_own {
+    // A restore can take its Lease only when the namespace is back.
+    let is_first = lease.is_null() && store.saved.procedure.intent.restore.is_some();
+    if !is_own && !is_first {
         match (change, active_holder(store, lease)) {
             (Change::TakeOver, _) | (Change::Take, None) => {}
             (Change::Claim, None) if site.part != SiteRole::Primary => {}
@@ -157,6 +159,12 @@ fn is_dispensable(store: &JournalStore<'_>, site: &RecoverySite, lease: &Value, 
         && may_have_promoted(store)
 }
 
+fn awaits_namespace(store: &JournalStore<'_>, site: &RecoverySite) -> bool {
+    let phase =
+        site.kubectl(&["get", "namespace", &site.namespace, "--ignore-not-found", "--output=jsonpath={.status.phase}"]);
+    store.saved.procedure.intent.restore.is_some() && store.executor.output(&phase).is_ok_and(|phase| phase != "Active")
+}
+
 /// Replaces the version that was read, and returns it. The heartbeat or another run may come in between.
 fn update_lease(store: &JournalStore<'_>, site: &RecoverySite, change: Change<'_>) -> Result<Value, Denied> {
     let mut retries = 2;
@@ -167,6 +175,7 @@ fn update_lease(store: &JournalStore<'_>, site: &RecoverySite, change: Change<'_
         }
         match store.put_object(site, changed_lease(store, site, &lease, change)?, &lease) {
             Ok(()) => return Ok(lease),
+            Err(_) if awaits_namespace(store, site) => return Ok(lease),
             Err(why) if retries == 0 => return Err(Denied::Unreachable(why)),
             Err(_) => retries -= 1,
         }

@@ -12,7 +12,7 @@ use crate::procedure::call::{CommandCall, Expect, StepCheck};
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::probes::{CopyProbe, LagSource};
 use crate::procedure::site::SiteRole;
-use crate::procedure::step::{Mark, RecoveryStep, StepAction};
+use crate::procedure::step::{Mark, Phase, RecoveryStep, StepAction};
 use crate::procedure::step_id::{StepId, StepKind};
 use crate::recover::journal::JournalEvent;
 
@@ -136,8 +136,9 @@ impl Rehearsal<'_> {
         let mut results: Vec<ReadyResult> = results.into_iter().flatten().collect();
         // The objects of a new region need their namespace first.
         let mut sites = self.store.saved.procedure.sites.iter();
-        // A cluster that is not restored yet has no archive to forget.
-        let can_try = is_open && step.id.kind() != Some(StepKind::PgForget);
+        // These steps change a database that is not restored yet.
+        let is_early = step.id.kind() == Some(StepKind::PgForget) || step.phase == Phase::Replace;
+        let can_try = is_open && !is_early && step.unless.is_none();
         if can_try && !sites.any(|site| site.part == SiteRole::New && Some(site.key()) == step.site) {
             results.extend(step.actions.iter().flat_map(|action| self.try_action(topic, action)));
         }

@@ -12,7 +12,7 @@ use super::journal_store::JournalStore;
 use super::lease::{self, Denied};
 use super::stepper::{Halt, Stepper};
 use super::watcher::{active_fences, keep_fenced};
-use crate::procedure::step::{Phase, RecoveryStep};
+use crate::procedure::step::{Mode, Phase, RecoveryStep};
 use crate::procedure::step_id::{StepId, StepKind};
 use crate::recover::journal::JournalEvent;
 use crate::recover::report::RecoveryReport;
@@ -110,6 +110,18 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
     let journal = store.read_journal();
     if !journal.has_event("", JournalEvent::Started) {
         return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
+    }
+    if store.saved.procedure.intent.restore.is_some() {
+        // A drill leaves the epoch as it is, so the next restore to the same target has the same id.
+        if journal.has_event("", JournalEvent::Finished) && !journal.is_final(store.saved) {
+            store.log("", JournalEvent::Aborted, "")?;
+            return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
+        }
+        let mut real = store.saved.procedure.steps.iter().filter(|step| step.mode == Mode::Incident);
+        if options.is_drill && !journal.is_drill() && !real.any(|step| journal.has_event(&step.id, JournalEvent::Acts))
+        {
+            return Ok(store.log("", JournalEvent::Started, "drill")?);
+        }
     }
     let why = match (journal.is_drill(), options.is_drill) {
         (true, false) => "this recovery began as a drill; pass --drill to continue",

@@ -71,6 +71,9 @@ pub(crate) fn build_overlays(loaded: &Loaded, intent: &Intent) -> Result<Overlay
 }
 
 fn list_stages(blueprint: &Blueprint, intent: &Intent) -> Vec<RecoveryStage> {
+    if intent.restore.is_some() {
+        return vec![RecoveryStage::Settled];
+    }
     if intent.lost.is_none() {
         return vec![RecoveryStage::Moved];
     }
@@ -108,6 +111,10 @@ fn stage_environment(
     stage: RecoveryStage,
     notes: &mut Notes,
 ) -> Result<Value, String> {
+    // Every environment has its own data.
+    if intent.restore.is_some() {
+        return Ok(plain::json(&view.document.root));
+    }
     let name = view.environment.as_deref().unwrap_or_default();
     let regions =
         |blueprint: &Blueprint| blueprint.regions.iter().map(|region| region.name.clone()).collect::<Vec<_>>();
@@ -140,6 +147,10 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
     // An earlier recovery may have left them.
     stores::remove_restore_fields(&mut edit);
+    if let Some(target) = &intent.restore {
+        stores::begin_generation(&mut edit, &target.cluster);
+        return Ok(edit.fields);
+    }
     if let Some(to) = to.filter(|to| !to.is_primary()) {
         region::promote_region(&mut edit, to);
         if lost.is_none() || intent.rebuilds_in_place() {
@@ -169,6 +180,9 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
 
 /// The first line of an overlay.
 fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
+    if let Some(target) = &intent.restore {
+        return format!("PostgreSQL {} was restored to {}.", target.cluster, target.moment());
+    }
     let (lost, to) = (intent.lost.as_deref().unwrap_or_default(), intent.to.as_deref().unwrap_or_default());
     let new = intent.new.as_ref().map_or("", |new| &new.name).escape_debug();
     match stage {

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::edit::StageEditor;
 use super::names::RegionMove;
+use crate::assess::guided::is_replaceable;
 use crate::blueprint::raw::CrossRegionMode;
 use crate::blueprint::region_names::replace_word;
 use crate::blueprint::{ItemRef, Postgres, PostgresRole, Region};
@@ -68,6 +69,16 @@ fn start_from_backups(edit: &mut StageEditor<'_>, cluster: &Postgres) -> bool {
         "new backups go to a new path; the old backups are kept",
     );
     true
+}
+
+/// The operator's plugin gives a restored cluster only an empty archive. pgBackRest keeps all timelines in one.
+pub(super) fn begin_generation(edit: &mut StageEditor<'_>, name: &str) {
+    let blueprint = edit.blueprint;
+    let cluster = blueprint.postgres(name).filter(|cluster| cluster.uses_cnpg() && is_replaceable(blueprint, cluster));
+    if let Some(backup) = cluster.and_then(|cluster| cluster.spec.backup.as_ref()) {
+        let why = "after a replacement, new backups go to a new path; the old backups are kept";
+        edit.set_derived(&format!("postgres.{name}.backup.generation"), backup.generation + 1, why);
+    }
 }
 
 pub(super) fn remove_restore_fields(edit: &mut StageEditor<'_>) {

@@ -66,11 +66,16 @@ fn read_patched(path: &str, fields: &str) -> Vec<String> {
 
 fn loss_intent(blueprint: &Blueprint, lost: &str, new: &str) -> Intent {
     let to = blueprint.regions.iter().map(|region| region.name.clone()).find(|name| name != lost);
-    Intent { lost: Some(lost.into()), to, new: Some(NewRegion { name: new.into(), zones: Vec::new(), balancer: None }) }
+    Intent {
+        lost: Some(lost.into()),
+        to,
+        new: Some(NewRegion { name: new.into(), zones: Vec::new(), balancer: None }),
+        restore: None,
+    }
 }
 
 fn planned_intent(to: &str) -> Intent {
-    Intent { lost: None, to: Some(to.into()), new: None }
+    Intent { lost: None, to: Some(to.into()), new: None, restore: None }
 }
 
 /// The inputs of each stage of the base.

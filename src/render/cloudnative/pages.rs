@@ -22,6 +22,8 @@ struct CnpgPage<'a> {
     region: &'a str,
     primary_region: &'a str,
     standby: bool,
+    /// Whether `hagen recover` can replace it.
+    guided: bool,
     directory: String,
     /// The options that lead kubectl and its plugin to the namespace.
     options: String,
@@ -126,6 +128,7 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
         region: &region.name,
         primary_region: &cluster.primary_region,
         standby: !region.is_primary(),
+        guided: crate::assess::guided::is_replaceable(blueprint, cluster),
         directory: cluster.operator_directory(&region.name),
         no_context: context.is_none(),
         options: format!("{}--namespace {}", context.unwrap_or_default(), blueprint.namespace),

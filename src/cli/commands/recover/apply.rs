@@ -8,7 +8,14 @@ use crate::report::sanitize_message;
 
 pub(crate) fn run(args: &ApplyStage, output: &mut Console) -> Result<ExitStatus, Failure> {
     let selector = args.selector.as_deref().unwrap_or_default();
-    let trees = StageTrees { from: args.from.as_deref(), to: &args.to, selector, keeps_epoch: args.keep_epoch };
+    let trees = StageTrees {
+        from: args.from.as_deref(),
+        to: &args.to,
+        selector,
+        keeps_epoch: args.keep_epoch,
+        skipped_kinds: &args.skip_kind,
+        only_missing: args.missing,
+    };
     let target = ApplyTarget { context: &args.context, namespace: &args.namespace, manager: &args.field_manager };
     let failure = |why| Failure::new(why).hint("correct that, and run the same command in the directory of the plan");
     let mut print = |line: &str| output.print_result(&format!("{}\n", sanitize_message(line)));

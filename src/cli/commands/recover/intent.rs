@@ -8,6 +8,9 @@ use crate::procedure::intent::{Intent, NewRegion};
 
 pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Failure> {
     let refuse = |what: String, hint: &str| Err(Failure::new(what).hint(hint));
+    if let Some((store, at)) = args.restore.as_ref().zip(args.at.as_ref()) {
+        return Ok(Intent::for_restore(blueprint, super::target::parse_target(blueprint, store, at)?));
+    }
     if blueprint.is_run_by_providers()
         && let Some(intent) = intent_at_providers(args, blueprint)?
     {
@@ -75,7 +78,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         args.zones.iter().map(|zone| zone.trim().to_owned()).filter(|zone| !zone.is_empty()).collect();
     let new = name.map(|name| NewRegion::from_name(blueprint, &name));
     let new = new.map(|new| if zones.is_empty() { new } else { NewRegion { zones, ..new } });
-    Ok(Intent { lost: args.lost.clone(), to, new })
+    Ok(Intent { lost: args.lost.clone(), to, new, restore: None })
 }
 
 /// Checks what no stage will, because such a system has none. Its reserve may take over from all running regions.
@@ -100,6 +103,7 @@ fn intent_at_providers(args: &Plan, blueprint: &Blueprint) -> Result<Option<Inte
         lost: Some(lost.clone()),
         to: None,
         new: Some(NewRegion::from_name(blueprint, reserve)),
+        restore: None,
     }))
 }
 

@@ -14,7 +14,8 @@ use crate::diagnostics::nearest;
 use crate::env::{Env, Os, clock};
 use crate::plan::address::shell_word;
 use crate::procedure::call::CommandCall;
-use crate::procedure::step::RecoveryStep;
+use crate::procedure::step::{Phase, RecoveryStep};
+use crate::procedure::step_id::StepKind;
 use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
 use crate::recover::live::abort::end_attempt;
 use crate::recover::live::approval::{AnswerRefusal, prepare_answer};
@@ -70,6 +71,11 @@ pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failur
         let saved = directory::read_plan(&args.directory)?;
         let steps: Vec<&RecoveryStep> = saved.procedure.steps_of(args.drill).collect();
         args.until.iter().try_for_each(|id| find_step(&steps, id).map(drop))?;
+        let is_restore = |phase| matches!(phase, Phase::Copy | Phase::Stop | Phase::Replace);
+        if let Some(phase) = args.phase.filter(|phase| is_restore(*phase) != saved.procedure.intent.restore.is_some()) {
+            return Err(Failure::new(format!("this plan has no phase `{}`", phase.name()))
+                .hint("a restore has copy, stop and replace; other plans have failover, rebuild and traffic"));
+        }
         if args.apply == Some(Apply::Git) && saved.procedure.gitops.is_none() {
             return Err(
                 Failure::new("`--apply git` needs `operations.gitops`").hint("add it to the blueprint, and plan again")
@@ -152,13 +158,14 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     let reached = identify_keeper(&book).and_then(|()| book.sync());
     let answer = prepare_answer(&book, step, event, because, args.evidence.as_deref());
     let answer = answer.map_err(|refusal| describe_refusal(refusal, id))?;
-    answer.checks.iter().for_each(|check| output.note(&format!("You overrule this check: {check}")));
+    let (verb, effect) = match id.kind() {
+        Some(StepKind::DecideReplace) => ("accept", "This stops the callers and discards those writes."),
+        _ => ("overrule this check", "What follows cannot be undone."),
+    };
+    answer.checks.iter().for_each(|check| output.note(&format!("You {verb}: {check}")));
     if let Some(region) = step.confirm.as_ref().filter(|_| event == JournalEvent::Approved) {
         let typed = args.confirm.clone().unwrap_or_else(|| {
-            output.print_stderr(&format!(
-                "{}\nWhat follows cannot be undone. Type {region} to confirm: ",
-                sanitize_message(&step.title)
-            ));
+            output.print_stderr(&format!("{}\n{effect} Type {region} to confirm: ", sanitize_message(&step.title)));
             std::io::stdin().lines().next().and_then(Result::ok).unwrap_or_default()
         });
         if typed.trim() != region {

@@ -12,6 +12,7 @@ mod ready;
 mod show;
 #[cfg(feature = "live")]
 mod stale;
+mod target;
 
 use crate::cli::args::recover::Recover;
 use crate::cli::output::Console;

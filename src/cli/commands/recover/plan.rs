@@ -19,12 +19,13 @@ use crate::plan::address::shell_word;
 use crate::procedure::apply::{FORMER, is_manifest};
 use crate::procedure::forecast::ForecastFigure;
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::{Inputs, Procedure, hosted};
+use crate::procedure::step::Phase;
+use crate::procedure::{Inputs, Procedure, guided, hosted};
 use crate::recover::journal::JournalEvent;
 use crate::recover::report::format_millis;
 use crate::recover::saved::{self, FORMAT, PLAN, SavedPlan};
 use crate::recover::stages::{self, Overlays};
-use crate::render::{Family, recovery};
+use crate::render::{Family, recovery, restore};
 use crate::verdict::assessed_procedure;
 use crate::write::{self, Request};
 
@@ -126,7 +127,9 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         inputs,
         corrections,
         parts: BTreeMap::new(),
-        allows_drills: operations.recovery.allow_drills || hosted::replaces_project(blueprint),
+        allows_drills: operations.recovery.allow_drills
+            || hosted::replaces_project(blueprint)
+            || intent.restore.is_some(),
         drills: operations.drills.iter().map(|(name, interval)| (name.to_string(), interval.days())).collect(),
         namespace: blueprint.namespace.clone(),
         procedure,
@@ -170,10 +173,12 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
         return if has_files { taken("is not empty and holds no plan") } else { Ok(()) };
     }
     let former = directory::read_plan(root).map_err(|failure| failure.hint("name another directory"))?;
-    let has_acted = directory::read_journal(root, &former, Some(clock::now_millis()))
-        .0
-        .iter()
-        .any(|entry| entry.event == JournalEvent::Acts);
+    let journal = directory::read_journal(root, &former, Some(clock::now_millis()));
+    // A restore to another time takes over the copy and the suspended backups.
+    let is_copy = |id: &str| former.procedure.step(id).is_some_and(|step| step.phase == Phase::Copy);
+    let restored = |plan: &SavedPlan| plan.procedure.intent.restore.as_ref().map(|target| target.cluster.clone());
+    let is_taken_over = |id: &str| is_copy(id) && restored(&former) == restored(saved);
+    let has_acted = journal.0.iter().any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step));
     if has_acted && former.run_id() != saved.run_id() { taken("holds the journal of another recovery") } else { Ok(()) }
 }
 
@@ -209,9 +214,13 @@ fn save_plan(
         )
     };
     let trees = stages.iter().map(render).collect::<Result<Vec<_>, _>>()?;
-    let page = recovery::render_readme(&templates::load_engine(plan_sources.templates.as_deref())?, &saved.procedure);
+    let engine = templates::load_engine(plan_sources.templates.as_deref())?;
+    let page = recovery::render_readme(&engine, &saved.procedure);
     let mut files =
         BTreeMap::from([("README.md".to_owned(), page.map_err(|error| templates::render_failure(&[error]))?)]);
+    if let Some(script) = restore::render_script(&engine, deployed, &saved.procedure, &saved.run_id()[..8]) {
+        files.insert(guided::SCRIPT.to_owned(), script.map_err(|error| templates::render_failure(&[error]))?);
+    }
     let texts = plan_sources.texts.iter().chain(&plan_sources.corrections).map(|text| text.input.text.clone());
     files.extend(saved.inputs.iter().chain(&saved.corrections).cloned().zip(texts));
     files.extend(overlays.stages.iter().map(|(stage, text)| (format!("overlays/{}.yaml", stage.name()), text.clone())));
@@ -284,6 +293,10 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     }
     if let Some(loss) = procedure.forecast.as_ref().and_then(|forecast| forecast.loss.as_ref()) {
         output.note(&format!("expected data loss: {}", describe_figure(loss)));
+    }
+    if procedure.intent.restore.is_some() {
+        output.note("the run restores a copy beside production, and then asks you");
+        return output.note(&format!("next: hagen recover run {}", shell_word(&named)));
     }
     output.note(&format!("next: hagen recover run {} --dry-run", shell_word(&named)));
 }

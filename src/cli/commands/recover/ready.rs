@@ -68,6 +68,9 @@ pub(super) fn dry_run(
             print(&format!("  {:8} {}", dry_run_word(&result), result.text()));
         },
     );
+    if store.saved.procedure.intent.restore.is_some() {
+        print("A dry run does not read the archive. To prove the target, use --drill.");
+    }
     print(&format!("Nothing was changed. Problems that would stop a run: {problems}."));
     Ok(if problems == 0 { ExitStatus::Ok } else { ExitStatus::DoesNotPass })
 }
@@ -87,6 +90,10 @@ fn dry_run_word(result: &ReadyResult) -> &'static str {
 pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Failure> {
     let (root, asked_at) = (paths::normalize(&args.directory), clock::seconds());
     let saved = directory::read_plan(&args.directory)?;
+    if saved.procedure.intent.restore.is_some() {
+        return Err(Failure::new("only a restored copy shows whether a restore works")
+            .hint("use `hagen recover run --drill`, which leaves production running"));
+    }
     let results = collect_results(args, &root, &JournalStore::new(&saved, &root))?;
     let readiness = Readiness { procedure: &saved.procedure, results, asked_at };
     output.print_result(&match args.format {

@@ -28,6 +28,8 @@ pub(crate) struct StageTrees<'a> {
     pub to: &'a Path,
     pub selector: &'a str,
     pub keeps_epoch: bool,
+    pub skipped_kinds: &'a [String],
+    pub only_missing: bool,
 }
 
 /// A difference with the live objects that it concerns.
@@ -43,11 +45,16 @@ impl<'a> StageApply<'a> {
         let former = trees.from.map(change::read_objects).transpose()?.unwrap_or_default();
         let mut changes = change::pair_objects(former, change::read_objects(trees.to)?);
         changes.retain(|change| terms.iter().all(|term| term.matches(&change.new)));
+        changes.retain(|change| trees.skipped_kinds.iter().all(|kind| change.new["kind"] != *kind));
         ensure!(!changes.is_empty(), "no object of {} matches --selector", trees.to.display());
         for change in changes.iter_mut().filter(|_| trees.keeps_epoch) {
             (change.old, change.new) = (without_epoch(&change.old), without_epoch(&change.new));
         }
         let live = target.read(&Vec::from_iter(changes.iter().map(|change| &change.new)))?;
+        if trees.only_missing {
+            // People create a bare namespace for their Secrets.
+            changes.retain(|change| !live.contains_key(&change.name) || change.order() == WriteOrder::Namespace);
+        }
         Ok(Self { target, changes, live })
     }
 

@@ -82,7 +82,7 @@ fn plan_system(number: usize) -> Plans {
     let plan = Plan::new(loaded.blueprint.as_ref().unwrap_or_else(|| panic!("{:?}", loaded.problems)));
     let save = |goal: RecoveryGoal| {
         let name = |region: usize| regions[region].to_owned();
-        let intent = Intent { lost: goal.lost.map(name), to: Some(name(goal.to)), new: None };
+        let intent = Intent { lost: goal.lost.map(name), to: Some(name(goal.to)), new: None, restore: None };
         let procedure = Procedure::new(&plan, &intent, &Inputs { arguments: &|_| vec![], joining: None, guessed: &[] });
         let saved = json!({
             "format": FORMAT, "hagen": "", "sources": {}, "home": "", "inputs": [], "corrections": [], "parts": {},

@@ -143,6 +143,7 @@ impl Stepper<'_> {
                     self.record_warnings(step, Ok(warnings))?;
                 }
                 (StepAction::Run(call) | StepAction::Apply { call, .. }, _) => run(call)?,
+                (StepAction::Restore(call), _) => self.run_restore_script(step, call)?,
                 (StepAction::Try(call), _) => executor
                     .output(call)
                     .err()
@@ -156,7 +157,7 @@ impl Stepper<'_> {
                     self.print_status(step, "pushed", &self.publish_stage(*stage).map_err(step_failure)?)
                 }
                 (StepAction::Push(call), _) => {
-                    let outage = RecoveryReport::new(&store.saved.procedure, &store.read_journal()).rto.achieved;
+                    let outage = RecoveryReport::new(&store.saved.procedure, &store.read_journal()).duration();
                     let outage = outage.map_or_else(|| "NaN".to_owned(), |millis| millis.div_ceil(1000).to_string());
                     let text = call.input.clone().unwrap_or_default().replace("{outage}", &outage);
                     let now = store.host().now_millis() / 1000;

@@ -3,6 +3,7 @@
 pub(super) mod guard;
 
 mod actions;
+mod restore;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -20,7 +21,7 @@ use crate::procedure::call::{Expect, StepCheck};
 use crate::procedure::site::{RecoverySite, SiteRole};
 use crate::procedure::step::{Phase, RecoveryStep, RepeatPolicy, StepAction};
 use crate::procedure::step_id::StepKind;
-use crate::recover::journal::{JournalEntry, JournalEvent};
+use crate::recover::journal::{JournalEntry, JournalEvent, NOT_NEEDED};
 use crate::recover::report::format_millis;
 use crate::recover::status::approve_command;
 
@@ -244,6 +245,9 @@ impl<'a> Stepper<'a> {
         }
         let site = self.step_site(step);
         site.filter(|site| site.part != SiteRole::Lost).map_or(Ok(()), |site| self.identify_once(site))?;
+        if self.is_needless(step)? {
+            return Ok(self.book.log(&step.id, JournalEvent::Found, NOT_NEEDED)?);
+        }
         let mut open = after.clone();
         let faults = self.failing_checks(step, &mut open);
         let holds = !after.is_empty() && faults.0.is_empty() && (step.hold == 0 || was_done);
@@ -269,8 +273,9 @@ impl<'a> Stepper<'a> {
                 other => other,
             })?;
             // People may vouch for a result that hagen can neither bring about nor see.
+            let may_vouch = step.id.kind() == Some(StepKind::GitopsHold) || step.runs_restore_script();
             self.act_once(step).map_err(|halt| match halt {
-                Halt::Failed(why, checks) if checks.is_empty() && step.id.kind() == Some(StepKind::GitopsHold) => {
+                Halt::Failed(why, checks) if checks.is_empty() && may_vouch => {
                     Halt::Failed(why, faults.overrulable_checks())
                 }
                 other => other,
@@ -280,6 +285,15 @@ impl<'a> Stepper<'a> {
         self.finish_step(step, JournalEvent::Done)
     }
 
+    /// Once a step has acted, its own work may be why the condition holds.
+    fn is_needless(&self, step: &RecoveryStep) -> Result<bool, Halt> {
+        let check = step.unless.as_ref().filter(|_| !self.book.read_journal().has_event(&step.id, JournalEvent::Acts));
+        match check.map(|check| self.book.executor.run_check(check)) {
+            Some(CheckResult::Unknown(why)) => Err(step_failure(why)),
+            seen => Ok(seen == Some(CheckResult::Yes)),
+        }
+    }
+
     fn finish_step(&self, step: &RecoveryStep, event: JournalEvent) -> Result<(), Halt> {
         if self
             .book
@@ -287,6 +301,9 @@ impl<'a> Stepper<'a> {
             .latest_entry(&step.id)
             .is_none_or(|last| !matches!(last.event, JournalEvent::Done | JournalEvent::Found))
         {
+            if step.runs_restore_script() {
+                self.journal_restore(step)?;
+            }
             self.book.log(&step.id, event, "")?;
             self.print_status(step, if event == JournalEvent::Done { "done" } else { "found" }, &step.title);
         }
@@ -367,6 +384,9 @@ impl<'a> Stepper<'a> {
         if !faults.0.is_empty()
             || step.approval && !self.book.read_journal().has_event(&step.id, JournalEvent::Approved)
         {
+            if let Some(question) = self.restore_question(step) {
+                return Err(question);
+            }
             if step.id.kind() == Some(StepKind::DecideLost) {
                 let (costs, claims) = self.known_costs();
                 return Err(Halt::Waits(costs, claims));

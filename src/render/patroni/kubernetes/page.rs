@@ -65,6 +65,8 @@ struct PatroniPodsPage {
     backup: bool,
     suspended: bool,
     full: String,
+    /// Whether `hagen recover` can replace the cluster.
+    guided: bool,
     look: String,
     verify: Option<String>,
     jobs: Vec<String>,
@@ -279,6 +281,7 @@ fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
         backup: spec.backup.is_some(),
         suspended: standby,
         full: names::postgres_backup(&cluster.name, BackupType::Full.field()),
+        guided: crate::assess::guided::is_replaceable(site.blueprint, site.cluster),
         look: names::postgres_backup(&cluster.name, "look"),
         verify: has_restore_test.then(|| names::postgres_backup(&cluster.name, "verify")),
         jobs: cluster.backup_jobs(),

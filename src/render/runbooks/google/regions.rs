@@ -142,13 +142,18 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         let recovery = has_plans.then(|| outline_loss(plan, name));
         push("region", "runbooks/google/region.md.tera", move_view(blueprint, name, survivor), recovery);
         if !region.is_primary() && has_plans {
-            let intent = Intent { lost: None, to: Some(name.clone()), new: None };
+            let intent = Intent { lost: None, to: Some(name.clone()), new: None, restore: None };
             let recovery = outline_plan(plan, &format!("move-to-{name}"), &intent, &["--planned", "--to", name]);
             push("move-to", "runbooks/google/move.md.tera", move_view(blueprint, name, Some(region)), Some(recovery));
         }
     }
     for name in blueprint.spec.reserve_regions.keys() {
-        let intent = Intent { lost: Some(home.clone()), to: None, new: Some(NewRegion::from_name(blueprint, name)) };
+        let intent = Intent {
+            lost: Some(home.clone()),
+            to: None,
+            new: Some(NewRegion::from_name(blueprint, name)),
+            restore: None,
+        };
         let flags = ["--lost", home, "--to", name];
         let recovery = has_plans.then(|| outline_plan(plan, &format!("reserve-{name}"), &intent, &flags));
         push("reserve", "runbooks/google/reserve.md.tera", move_view(blueprint, name, None), recovery);

@@ -1,0 +1,66 @@
+//! Checks the values of `--restore` and `--at`.
+
+use chrono::{DateTime, FixedOffset, SubsecRound};
+
+use crate::blueprint::vendor::ManagedStore;
+use crate::blueprint::{Blueprint, Postgres};
+use crate::cli::Failure;
+use crate::env::clock;
+use crate::procedure::intent::{RestoreMoment, RestoreTarget};
+
+pub(super) fn parse_target(blueprint: &Blueprint, store: &str, at: &str) -> Result<RestoreTarget, Failure> {
+    let cluster = find_cluster(blueprint, store.trim())?.name.clone();
+    let at = at.trim();
+    Ok(RestoreTarget { cluster, at: (at != "latest").then(|| parse_moment(at)).transpose()? })
+}
+
+fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgres, Failure> {
+    let name = store.strip_prefix("postgres.").unwrap_or(store);
+    let Some(cluster) = blueprint.postgres(name) else {
+        let known: Vec<String> = blueprint.postgres.iter().map(|other| format!("postgres.{}", other.name)).collect();
+        let choice = if known.is_empty() { String::new() } else { format!("name {}; ", known.join(" or ")) };
+        return Err(Failure::new(format!("`{}` is no PostgreSQL cluster of this blueprint", store.escape_debug()))
+            .hint(format!("{choice}for other stores, follow runbooks/data-corruption.md in the rendered tree")));
+    };
+    if !cluster.is_self_hosted() || !cluster.on_kubernetes() {
+        let page = ManagedStore::find_postgres(&blueprint.spec, name).and_then(|store| store.runbook_name());
+        let page = page.map_or_else(|| "data-corruption".to_owned(), |page| page.to_string());
+        return Err(Failure::new(format!(
+            "hagen restores only a cluster that it renders for Kubernetes, and postgres.{name} is none"
+        ))
+        .hint(format!("follow runbooks/{page}.md in the rendered tree")));
+    }
+    if cluster.spec.backup.is_none() {
+        return Err(Failure::new(format!("postgres.{name} has no `backup`, so there is nothing to restore from"))
+            .hint("take a snapshot of its volumes before anybody tries a repair"));
+    }
+    Ok(cluster)
+}
+
+/// Reads RFC 3339, and the forms in which PostgreSQL prints and logs a time.
+fn parse_zoned(text: &str) -> Option<DateTime<FixedOffset>> {
+    let text = text.to_uppercase().replace("UTC", "Z").replace("GMT", "Z").replace('T', " ");
+    ["%Y-%m-%d %H:%M:%S%.f %#z", "%Y-%m-%d %H:%M %#z"]
+        .iter()
+        .find_map(|form| DateTime::parse_from_str(&text, form).ok())
+}
+
+fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
+    let shown = text.escape_debug();
+    if parse_zoned(&format!("{text}Z")).is_some() {
+        return Err(Failure::new(format!("the time `{shown}` has no zone"))
+            .hint(format!("write `{shown}Z` for UTC, or add the offset, such as `+01:00`")));
+    }
+    let Some(time) = parse_zoned(text).filter(|time| time.timestamp() > 0) else {
+        return Err(Failure::new(format!("`{shown}` is not a time"))
+            .hint("pass a time with its zone to --at, such as 2026-03-02T14:05:00Z, or `latest`"));
+    };
+    let utc = time.naive_utc().trunc_subsecs(6);
+    let moment =
+        RestoreMoment { text: format!("{}T{}Z", utc.date(), utc.time()), seconds: time.timestamp().unsigned_abs() };
+    if moment.seconds > clock::seconds() {
+        return Err(Failure::new(format!("{} lies in the future, so no archive reaches it", moment.text))
+            .hint("check the zone, or pass `--at latest`"));
+    }
+    Ok(moment)
+}

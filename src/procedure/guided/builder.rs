@@ -1,0 +1,79 @@
+//! Builds the steps that call the restore script.
+
+use crate::assess::guided::{RestoreWork, work_time};
+use crate::blueprint::names;
+use crate::procedure::call::{CommandCall, Expect, StepCheck};
+use crate::procedure::database::SiteDatabase;
+use crate::procedure::intent::RecoveryStage;
+use crate::procedure::script::ProcedureBuilder;
+use crate::procedure::step::{RecoveryStep, StepAction};
+use crate::procedure::step_id::StepKind;
+
+/// The path in the plan.
+pub(crate) const SCRIPT: &str = "steps/restore.sh";
+/// A restore that takes longer than expected is still the fastest way back, so only a week ends it.
+const WEEK: u64 = 7 * 86_400;
+
+pub(crate) fn script_command(words: &[&str]) -> CommandCall {
+    CommandCall::new(&["bash", SCRIPT]).with_args(words).with_timeout(120)
+}
+
+/// The script records a fact only after it has seen it.
+pub(super) fn has_fact(name: &str, statement: &str) -> StepCheck {
+    let description = format!("{statement}, and the command prints a value");
+    script_command(&["facts", name]).into_check(Expect::PrintsSomething, description).check_once()
+}
+
+pub(super) fn lacks_fact(name: &str, statement: &str) -> StepCheck {
+    let description = format!("{statement}, and the command prints nothing");
+    script_command(&["facts", name]).into_check(Expect::Prints(String::new()), description)
+}
+
+pub(super) fn is_database_gone() -> StepCheck {
+    lacks_fact("own", "the database of the archive did not run")
+}
+
+pub(super) struct RestoreSteps<'s, 'a> {
+    pub script: &'s mut ProcedureBuilder<'a>,
+    pub here: SiteDatabase<'s>,
+    /// Whether the plan goes on after the copy.
+    pub replaces: bool,
+}
+
+impl RestoreSteps<'_, '_> {
+    pub(super) fn step(&self, kind: StepKind, title: &str) -> RecoveryStep {
+        RecoveryStep::new(self.here.step_id(kind), title).at_site(self.here.site)
+    }
+
+    pub(super) fn scripted(&self, kind: StepKind, verb: &str, title: &str) -> RecoveryStep {
+        self.step(kind, title).with_action(StepAction::Restore(script_command(&[verb]).with_timeout(WEEK)))
+    }
+
+    /// Adds a step with the time that the assessment has for it.
+    pub(super) fn add_timed(&mut self, work: RestoreWork, step: RecoveryStep) {
+        let time = work_time(self.here.blueprint, self.here.cluster, work, false);
+        self.script.add_step(step.with_estimate(time.clone().into()));
+        if let Some(added) = self.script.steps.last_mut() {
+            added.expected = time.into();
+        }
+    }
+
+    /// The step that runs `backup.checks`, if there are any.
+    pub(super) fn data_checks(&self, kind: StepKind, verb: &str, fact: &str) -> Option<RecoveryStep> {
+        self.here.cluster.spec.backup.as_ref().filter(|backup| !backup.checks.is_empty())?;
+        let step = self
+            .scripted(kind, verb, "Run backup.checks on the restored data")
+            .after([has_fact(fact, "every data check holds").overrulable()])
+            .cause("The target may include the damage. A check may also be newer than the schema of that time.");
+        Some(step)
+    }
+
+    /// The label of every object of the database.
+    pub(super) fn own_label(&self) -> String {
+        format!("{}={}", names::INSTANCE, self.here.cluster.object())
+    }
+
+    pub(super) fn create_missing(&self, tree: &str, labels: Option<&str>) -> CommandCall {
+        self.script.stage_objects(self.here.site, RecoveryStage::Settled, labels).creation_command(tree)
+    }
+}

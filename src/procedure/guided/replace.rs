@@ -1,0 +1,161 @@
+//! The later phases of a restore: the writes stop, and the database is replaced under its own name.
+
+use super::builder::{RestoreSteps, has_fact, is_database_gone, script_command};
+use super::callers::DatabaseCallers;
+use crate::assess::Estimate;
+use crate::assess::guided::{RestoreWork, needs_standby};
+use crate::procedure::call::{Expect, StepCheck};
+use crate::procedure::gitops;
+use crate::procedure::intent::RecoveryStage;
+use crate::procedure::step::{Mark, Mode, Phase, RecoveryStep};
+use crate::procedure::step_id::StepKind;
+
+/// The seconds for which a step waits for pods to end or to become ready.
+const POD_LIMIT: u64 = 600;
+
+pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
+    let first = steps.script.steps.len();
+    steps.script.phase = Phase::Stop;
+    gitops::add_suspend_steps(steps.script);
+    stop_writes(steps);
+    steps.script.phase = Phase::Replace;
+    replace_database(steps);
+    if needs_standby(steps.here.cluster) {
+        await_backup(steps);
+        admit_clients(steps);
+    } else {
+        admit_clients(steps);
+        await_backup(steps);
+    }
+    let objects = steps.script.stage_objects(steps.here.site, RecoveryStage::Settled, None);
+    let epoch = steps
+        .step(StepKind::RestoreEpoch, "Make the cluster refuse the tree from before the restore")
+        .with_command(objects.change_command(&[]))
+        .after([objects.check_applied().check_once().overrulable()]);
+    steps.script.add_step(epoch);
+    gitops::add_resume_steps(steps.script, RecoveryStage::Settled);
+    for step in &mut steps.script.steps[first..] {
+        step.mode = Mode::Incident;
+    }
+}
+
+fn check_no_clients() -> StepCheck {
+    let description = "no client is connected, and the command prints nothing";
+    script_command(&["clients"]).into_check(Expect::Prints(String::new()), description).check_once().overrulable()
+}
+
+fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
+    let may_keep = steps.here.site.kubectl(&["auth", "can-i", "patch", "persistentvolumes", "--all-namespaces"]);
+    let stop = steps
+        .scripted(StepKind::RestoreStop, "stop", "Stop the callers, their jobs and the pool")
+        .before([may_keep
+            .into_check(Expect::Succeeds, "you may set volumes to Retain")
+            .required_in_dry_run()
+            .overrulable()])
+        .after([has_fact("stopped", "they are scaled to 0"), check_no_clients()])
+        .with_undo(script_command(&["cancel"]))
+        .with_mark(Mark::Stops)
+        .cause(
+            "Stop the clients that the blueprint does not list. Their next writes would be only on the kept volumes.",
+        );
+    steps.add_timed(RestoreWork::Stop, stop);
+    let seal = steps
+        .scripted(StepKind::RestoreSeal, "seal", "Archive the last writes, so that the replacement can be undone")
+        .unless(is_database_gone())
+        .after([has_fact("undo", "the archive can undo the replacement").overrulable()])
+        .with_undo(script_command(&["cancel"]))
+        .cause("If you go on without that, only the kept volumes have the last writes.");
+    steps.add_timed(RestoreWork::Seal, seal);
+    let keep = steps
+        .scripted(StepKind::RestoreKeep, "keep", "Set every volume of the database to Retain")
+        .after([has_fact("kept", "the volumes are kept")])
+        .with_undo(script_command(&["cancel"]));
+    steps.add_timed(RestoreWork::Keep, keep);
+}
+
+/// Where the database ran, a missing object was left out on purpose.
+fn creation_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
+    steps
+        .step(kind, title)
+        .unless(has_fact("own", "the database of the archive still ran"))
+        .with_command(steps.create_missing(&RecoveryStage::Settled.name(), labels))
+}
+
+fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
+    let title = "Create the objects of the database that are missing";
+    let objects = creation_step(steps, StepKind::RestoreObjects, title, Some(&steps.own_label()));
+    let replace = steps
+        .scripted(StepKind::RestoreReplace, "replace", "Remove the database, and restore it under its name")
+        .before(steps.script.gitops_hold(steps.here.site).map(|hold| hold.check_held()))
+        .after([has_fact("replaced", "the restored database runs, with the archive's system identifier")])
+        .cause("The old volumes and the archive are kept. Correct the cause, and run again.");
+    // The operator would start an empty database. Patroni's script needs the StatefulSet, whose members start none.
+    if steps.here.cluster.uses_cnpg() {
+        steps.add_timed(RestoreWork::Replace, replace);
+        steps.script.add_step(objects.before([has_fact("replaced", "the database is restored")]));
+    } else {
+        steps.script.add_step(objects);
+        steps.add_timed(RestoreWork::Replace, replace);
+    }
+    if let Some(step) = steps.data_checks(StepKind::RestoreVerify, "check", "checked") {
+        steps.script.add_step(step);
+    }
+}
+
+fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
+    let here = steps.here;
+    let pool = steps
+        .scripted(StepKind::RestorePool, "start-pool", "Log in as the services do")
+        .after([has_fact("pooled", "the pool is started"), here.accepts_clients(&here.site.region).check_once()])
+        .with_mark(Mark::Writes)
+        .cause("A restore brings back the passwords of its time. Give the role the one that its Secret has now.");
+    steps.add_timed(RestoreWork::Pool, pool);
+    steps.script.add_step(opening_decision(steps));
+    let title = "Create the other objects that are missing";
+    steps.script.add_step(creation_step(steps, StepKind::SvcStart, title, None));
+    let mut open = steps
+        .scripted(StepKind::RestoreOpen, "start-callers", "Start the callers and their jobs")
+        .after([has_fact("opened", "they have their former size")])
+        .with_mark(Mark::Serves);
+    for server in DatabaseCallers::find(here.blueprint, here.cluster).servers {
+        let status = here.site.kubectl(&["rollout", "status", &server, "--timeout=10s"]);
+        open.after.push(status.into_check(Expect::Succeeds, format!("{server} is ready")).check_once().overrulable());
+    }
+    steps.add_timed(
+        RestoreWork::Open,
+        RecoveryStep { limit: POD_LIMIT, progress: here.site.diagnostic_commands(), ..open },
+    );
+}
+
+fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
+    let blueprint = steps.here.blueprint;
+    let mut step = steps
+        .script
+        .manual_step(StepKind::DecideOpen, "Is the cause of the damage gone?")
+        .note(
+            "Roll a bad release back, in the cluster and in the blueprint, or it repeats the damage. If you change the \
+             blueprint, plan again into this directory; finished steps stay finished.",
+        )
+        .note("The database has the schema of the restored time. You may approve while it is being replaced.")
+        .with_estimate(Estimate::up_to(0, "people work beside the replacement"));
+    let caches: Vec<&str> = blueprint.redis.iter().map(|store| store.name.as_str()).collect();
+    if !caches.is_empty() {
+        step =
+            step.note(format!("Clear the cached rows in Redis, which may be discarded ones: {}.", caches.join(", ")));
+    }
+    if blueprint.postgres.len() + caches.len() > 1 {
+        step = step.note("If the namespace was deleted, the other stores come back empty. Restore each of them too.");
+    }
+    step
+}
+
+fn await_backup(steps: &mut RestoreSteps<'_, '_>) {
+    let mut step = steps
+        .scripted(StepKind::RestoreSettle, "settle", "Wait for a full backup and for all members")
+        .after([has_fact("settled", "the backup is complete and all members are ready")])
+        .with_mark(Mark::Redundant);
+    if !steps.here.cluster.uses_cnpg() {
+        step = step.note("The restored member is restarted at the end, so writes fail for one switchover.");
+    }
+    steps.add_timed(RestoreWork::Settle, step);
+}

@@ -1,0 +1,156 @@
+//! The script that the steps of a guided restore call. It lies in the plan, because it holds the target.
+
+use serde::Serialize;
+
+use super::patroni::drill::Drill;
+use super::{Engine, TemplateError};
+use crate::assess::guided::is_replaceable;
+use crate::blueprint::cloudnative::{CLUSTER_LABEL, restored_name, server_name};
+use crate::blueprint::raw::ConsensusKind;
+use crate::blueprint::{Blueprint, Postgres, names};
+use crate::procedure::Procedure;
+use crate::procedure::apply::field_manager;
+use crate::procedure::guided::callers::DatabaseCallers;
+use crate::procedure::intent::RecoveryStage;
+
+/// The image that reads an archive while no member shows which one the plugin uses.
+const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar:v0.15.0";
+/// So many earlier generations are searched for a target.
+const GENERATIONS: u32 = 20;
+
+#[derive(Serialize)]
+struct GuidedRestoreScript<'a> {
+    id: &'a str,
+    cluster: &'a str,
+    object: String,
+    context: &'a str,
+    namespace: &'a str,
+    database: &'a str,
+    owner: &'a str,
+    port: u16,
+    member_count: u32,
+    target: &'a str,
+    /// 0 for the end of the archive.
+    target_seconds: u64,
+    replaces: bool,
+    callers: Vec<String>,
+    /// The flag that selects the runs of the jobs that call the database.
+    jobs: Option<String>,
+    #[serde(flatten)]
+    manager: ManagerObjects,
+    #[serde(flatten)]
+    drill: Drill,
+}
+
+/// What differs between CloudNativePG and Patroni.
+#[derive(Serialize, Default)]
+struct ManagerObjects {
+    /// The flags that select the members and their volumes.
+    members: String,
+    claims: String,
+    pools: Vec<String>,
+    schedules: Vec<String>,
+    /// The name of the current generation of the archive.
+    place: String,
+    copy: String,
+    /// The directory of the cluster's own files in the plan.
+    directory: String,
+    etcd: Option<String>,
+    etcd_minority: usize,
+    cnpg: Option<CnpgRestore>,
+}
+
+#[derive(Serialize)]
+struct CnpgRestore {
+    /// The archives that may hold the target, the current one last.
+    places: Vec<String>,
+    next_place: String,
+    manifest: String,
+    manager: &'static str,
+    sidecar: String,
+}
+
+/// `None` unless the procedure is a restore. `id` names the objects of this plan.
+pub(crate) fn render_script(
+    engine: &Engine,
+    blueprint: &Blueprint,
+    procedure: &Procedure,
+    id: &str,
+) -> Option<Result<String, TemplateError>> {
+    let target = procedure.intent.restore.as_ref()?;
+    let cluster = blueprint.postgres(&target.cluster)?;
+    let generation = cluster.spec.backup.as_ref()?.generation;
+    let callers = DatabaseCallers::find(blueprint, cluster);
+    let jobs =
+        format!("--selector={}={},{} in ({})", names::PART_OF, blueprint.name, names::NAME, callers.jobs.join(","));
+    let context = GuidedRestoreScript {
+        id,
+        cluster: &cluster.name,
+        object: cluster.object(),
+        context: &procedure.sites.first()?.context,
+        namespace: &blueprint.namespace,
+        database: &cluster.database,
+        owner: &cluster.user,
+        port: cluster.spec.ports.postgres,
+        member_count: cluster.spec.member_count(),
+        target: target.moment(),
+        target_seconds: target.at.as_ref().map_or(0, |moment| moment.seconds),
+        replaces: is_replaceable(blueprint, cluster),
+        jobs: (!callers.jobs.is_empty()).then_some(jobs),
+        callers: [callers.schedules, callers.servers].concat(),
+        manager: match cluster.uses_cnpg() {
+            true => cnpg_objects(blueprint, cluster, generation),
+            false => patroni_objects(blueprint, cluster, generation),
+        },
+        drill: Drill::new(cluster),
+    };
+    Some(engine.render("restore/restore.sh.tera", &context))
+}
+
+fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {
+    Vec::from_iter(cluster.has_pool().then(|| format!("{kind}/{}", names::postgres_pool(&cluster.name))))
+}
+
+fn cnpg_objects(blueprint: &Blueprint, cluster: &Postgres, generation: u32) -> ManagerObjects {
+    let object = cluster.object();
+    let region = &cluster.primary_region;
+    let stage = RecoveryStage::Settled.name();
+    let mut places = Vec::new();
+    for earlier in generation.saturating_sub(GENERATIONS)..=generation {
+        places.extend(blueprint.spec.lost_regions.keys().chain([region]).map(|name| server_name(name, earlier)));
+    }
+    ManagerObjects {
+        members: format!("--selector={CLUSTER_LABEL}={object},cnpg.io/podRole=instance"),
+        claims: format!("--selector={CLUSTER_LABEL}={object}"),
+        pools: pool_objects(cluster, "poolers.postgresql.cnpg.io"),
+        schedules: vec![format!("scheduledbackups.postgresql.cnpg.io/{object}")],
+        place: server_name(region, generation),
+        copy: restored_name(&cluster.name),
+        directory: format!("{stage}/{}", cluster.operator_directory(region)),
+        cnpg: Some(CnpgRestore {
+            places,
+            next_place: server_name(region, generation + 1),
+            manifest: format!("{stage}/{region}/kubernetes/{object}.yaml"),
+            manager: field_manager(blueprint.spec.operations.gitops.as_ref()),
+            sidecar: blueprint.image_in(blueprint.primary(), SIDECAR),
+        }),
+        ..ManagerObjects::default()
+    }
+}
+
+fn patroni_objects(blueprint: &Blueprint, cluster: &Postgres, generation: u32) -> ManagerObjects {
+    let selector = format!("--selector={}={},{}=database", names::INSTANCE, cluster.object(), names::COMPONENT);
+    let has_etcd = cluster.spec.consensus.kind == ConsensusKind::Etcd;
+    ManagerObjects {
+        members: selector.clone(),
+        claims: selector,
+        pools: pool_objects(cluster, "deployment"),
+        schedules: cluster.backup_jobs().iter().map(|name| format!("cronjob/{name}")).collect(),
+        place: if generation == 0 { "pgbackrest".to_owned() } else { format!("pgbackrest-g{generation}") },
+        copy: names::postgres_backup(&cluster.name, "look"),
+        directory: format!("{}/{}/patroni/{}", RecoveryStage::Settled.name(), cluster.primary_region, cluster.name),
+        etcd: has_etcd.then(|| names::postgres_etcd(&cluster.name)),
+        etcd_minority: cluster.etcd_count(blueprint.primary()) / 2,
+        cnpg: None,
+    }
+}
