@@ -8,9 +8,9 @@ use super::survival::readiness::start_step;
 use super::survival::standby::delayed_replay_time;
 use super::time::Time;
 use crate::blueprint::cloudnative::SWITCHOVER_DELAY;
-use crate::blueprint::raw::{HealthCheck, Scenario, Supabase, Tier};
+use crate::blueprint::raw::{HealthCheck, OwnPhase, Scenario, Supabase, Tier};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Blueprint, ItemRef, Postgres, PostgresRuntime, Targets, names, service};
+use crate::blueprint::{Blueprint, ItemRef, Postgres, PostgresRole, PostgresRuntime, Targets, names, service};
 use crate::path;
 use crate::plan::alert_timing::SUPABASE_DOWN;
 
@@ -192,4 +192,14 @@ pub(crate) fn dns_failover(blueprint: &Blueprint) -> Estimate {
 /// other.
 pub(crate) fn dns_change() -> Estimate {
     Estimate::up_to(3 * 60, "3 batches × 60s to propagate (X-DN-3)")
+}
+
+/// Whether a standby may be promoted beside a primary that nothing has stopped, and that no person has looked at.
+pub(crate) fn risks_split_brain(blueprint: &Blueprint, cluster: &Postgres) -> bool {
+    let operations = &blueprint.spec.operations;
+    operations.decision.is_automatic()
+        && cluster.is_self_hosted()
+        && cluster.on_kubernetes()
+        && blueprint.regions.iter().any(|region| cluster.role(region) == Some(PostgresRole::Standby))
+        && operations.recovery.steps.iter().all(|step| step.phase != OwnPhase::Fence)
 }

@@ -46,6 +46,14 @@ impl CommandCall {
         Self { beside_blueprint: true, ..Self::new(&[]) }.with_args(words)
     }
 
+    /// Makes a pipeline in `bash -c` fail if any of its programs does. jq 1.6 succeeds on the empty output of a failed one.
+    pub(crate) fn with_strict_shell(mut self) -> Self {
+        if matches!(self.words.as_slice(), [shell, flag, ..] if shell == "bash" && flag == "-c") {
+            self.words.splice(1..1, ["-o", "pipefail"].map(str::to_owned));
+        }
+        self
+    }
+
     /// Adds arguments.
     pub(crate) fn with_args(mut self, words: &[impl AsRef<str>]) -> Self {
         self.words.extend(words.iter().map(|word| word.as_ref().to_owned()));
@@ -110,7 +118,7 @@ impl CommandCall {
         let (other, check_once, overrulable, writes, standing) = Default::default();
         StepCheck {
             description: description.into(),
-            ask: self,
+            ask: self.with_strict_shell(),
             other,
             expect,
             check_once,

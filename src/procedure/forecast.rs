@@ -15,6 +15,18 @@ pub(crate) struct RecoveryForecast {
     pub loss: Option<ForecastFigure>,
     /// A clause for each need that the blueprint does not mention.
     pub assumptions: Vec<String>,
+    #[serde(default)]
+    pub stores: Vec<StoreForecast>,
+}
+
+/// The figures of one store that keeps data.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct StoreForecast {
+    /// Such as `postgres.main`.
+    pub item: String,
+    pub loss: ForecastFigure,
+    /// Why it cannot recover.
+    pub obstacle: Option<String>,
 }
 
 /// A worst case beside its target.
@@ -34,6 +46,20 @@ pub(crate) struct ForecastFigure {
 }
 
 impl ForecastFigure {
+    /// The value beside its target.
+    pub(crate) fn describe(&self) -> String {
+        let value = self.value();
+        let target = self.target.map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).to_string());
+        match (&self.reason, self.misses_target) {
+            (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
+            (Some(reason), false) if self.target.is_none() => format!("{value}, because {reason}"),
+            (Some(reason), false) => format!("{value}, because {reason} (target: {target})"),
+            (None, true) => format!("{value}, which MISSES the target of {target}"),
+            (None, false) if self.target.is_none() => format!("{value} (no target)"),
+            (None, false) => format!("{value} (target: {target})"),
+        }
+    }
+
     pub(crate) fn value(&self) -> String {
         match (self.seconds, self.bound) {
             (Some(0), _) if self.includes_lag => "the replication lag".to_owned(),

@@ -138,7 +138,7 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
     let mut step = match regions.command(&own.run, seconds) {
         Some(call) => RecoveryStep::new(id, title)
             .with_action(StepAction::Run(call.clone()))
-            .cause_with_command("Its output may hold secrets and is not kept. To see it, run the command.", call)
+            .cause_with_command("The journal keeps none of its output. To see all of it, run the command.", call)
             .cause("If you do this step in another way, use hagen recover skip. You may then overrule the check."),
         None => script
             .manual_step(id, title)
@@ -159,16 +159,34 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
     }
 }
 
-/// A dry run cannot try the commands, so it makes sure that their programs exist.
+/// Says whether the program `$1` can start. A script also needs its interpreter.
+const START_TEST: &str = concat!(
+    r#"case $1 in */*) f=$1;; *) f=$(command -v -- "$1") || exec echo "not on the PATH";; esac; "#,
+    r#"case $f in */*) ;; *) exec echo executable;; esac; "#,
+    r#"[ -f "$f" ] && [ -x "$f" ] || exec echo "missing or not executable"; read -r line <"$f"; "#,
+    r##"case $line in "#!"*) set -f -- ${line#??}; case $1:$2 in */env:[!-]*) shift;; esac; "##,
+    r#"command -v -- "$1" >/dev/null || exec echo "its interpreter $1 is missing";; esac; echo executable"#,
+);
+
+/// The program of a command. For a shell's line, also its first word if that plainly names one.
+fn started_programs(call: &CommandCall) -> impl Iterator<Item = &str> {
+    let is_plain =
+        |word: &&str| *word != "source" && word.chars().all(|c| c.is_ascii_alphanumeric() || "./_-".contains(c));
+    let inner = match call.words.as_slice() {
+        [shell, .., flag, line] if ["sh", "bash"].contains(&shell.as_str()) && flag == "-c" => {
+            line.split_whitespace().next()
+        }
+        _ => None,
+    };
+    call.words.first().map(String::as_str).into_iter().chain(inner.filter(is_plain))
+}
+
+/// A dry run cannot try the team's commands, so it makes sure that their programs exist.
 pub(super) fn program_checks(script: &ProcedureBuilder<'_>) -> Vec<StepCheck> {
-    let calls = script.steps.iter().filter(|step| step.is_own()).flat_map(RecoveryStep::calls);
-    let programs: BTreeSet<&str> = calls.filter_map(|call| call.words.first()).map(String::as_str).collect();
+    let calls = script.steps.iter().flat_map(RecoveryStep::calls).filter(|call| call.beside_blueprint);
+    let programs: BTreeSet<&str> = calls.flat_map(started_programs).collect();
     let check = |program: &str| {
-        let test = match program.contains('/') {
-            true => r#"[ -f "$1" ] && [ -x "$1" ] && echo executable || echo "missing or not executable""#,
-            false => r#"command -v -- "$1" >/dev/null && echo executable || echo "not on the PATH""#,
-        };
-        CommandCall::of_user(&["sh", "-c", test, "sh", program])
+        CommandCall::of_user(&["sh", "-c", START_TEST, "sh", program])
             .into_check(Expect::Prints("executable".to_owned()), format!("your program {program} can be started"))
     };
     programs.into_iter().map(check).collect()

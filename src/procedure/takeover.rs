@@ -18,7 +18,7 @@ pub(crate) fn promotion_step(
     promotion: CommandCall,
     guards: impl IntoIterator<Item = StepCheck>,
 ) -> RecoveryStep {
-    let step = RecoveryStep::new(here.step_id(StepKind::PgPromote), format!("Promote {}", here.title()))
+    let mut step = RecoveryStep::new(here.step_id(StepKind::PgPromote), format!("Promote {}", here.title()))
         .at_site(here.site)
         .note(
             "Do this only after the decision. Two regions that both accept writes cannot be merged again. After this \
@@ -33,6 +33,12 @@ pub(crate) fn promotion_step(
         .with_command(promotion)
         .after([here.check_writer()])
         .with_estimate(times::promotion_time(here.cluster));
+    if here.blueprint.has_fence(here.cluster) {
+        step = step.note(
+            "Never promote a standby by hand as a test. The fence then closes production until you stop the promoted \
+             region and run fence.sh lift.",
+        );
+    }
     let step = match here.as_cnpg() {
         Some(cnpg) => step
             .cause_with_command(
@@ -61,7 +67,9 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
             format!("{}/patroni/{}/README.md", here.site.region, here.cluster.name)
         }
     };
-    let how = match (here.cluster.is_self_hosted(), script.initial_role(here.cluster, here.site)) {
+    // A region that is built again under its name has lost its copy.
+    let role = script.initial_role(here.cluster, here.site).filter(|_| here.site.part != SiteRole::New);
+    let how = match (here.cluster.is_self_hosted(), role) {
         (false, _)
             if script.blueprint.supabase_database().is_some_and(|database| database.name == here.cluster.name) =>
         {
@@ -75,11 +83,12 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
              that is deployed."
                 .to_owned()
         }
-        (false, None) if script.intent.to.is_none() => "It has no copy here. Restore a backup that is stored outside \
-                                                        the lost region, with the tools of its operator or provider. \
-                                                        Without one, ALL ITS DATA IS LOST unless that region returns."
-            .to_owned(),
-        (false, _) => {
+        (false, None) => {
+            "It has no copy here. Restore a backup that is stored outside the lost region, with the tools \
+                          of its operator or provider. Without one, ALL ITS DATA IS LOST unless that region returns."
+                .to_owned()
+        }
+        (false, Some(_)) => {
             "hagen does not run this database. Fail it over with the tools of its operator or provider.".to_owned()
         }
         (true, Some(PostgresRole::Standby)) => format!(
@@ -104,12 +113,12 @@ pub(crate) fn promote_by_hand(script: &ProcedureBuilder<'_>, here: SiteDatabase<
     // A project has no copy to promote, so there is no old primary to fence either.
     let is_project = script.blueprint.supabase_database().is_some_and(|database| database.name == here.cluster.name);
     let kind = if is_project && script.intent.to.is_none() { StepKind::PgReplace } else { StepKind::PgPromote };
-    let step = script.manual_step(here.step_id(kind), format!("Make {} the primary", here.title())).note(how);
-    let step = if script.initial_role(here.cluster, here.site).is_none() {
-        script.with_restore_time(step, here.cluster)
-    } else {
-        step
+    let title = match role {
+        Some(_) => format!("Make {} the primary", here.title()),
+        None => format!("Bring back {}, which has no copy there", here.title()),
     };
+    let step = script.manual_step(here.step_id(kind), title).note(how);
+    let step = if role.is_none() { script.with_restore_time(step, here.cluster) } else { step };
     RecoveryStep { again: RepeatPolicy::Once, irreversible: true, ..step.with_mark(Mark::Writes) }
 }
 

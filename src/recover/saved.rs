@@ -54,6 +54,10 @@ impl SavedPlan {
         if saved.format == 1 {
             saved.procedure.databases = watched::derive_from_checks(&saved.procedure);
         }
+        // Plans before 0.4.0 let a check pass although one of its programs had failed.
+        for check in saved.procedure.steps.iter_mut().flat_map(|step| step.before.iter_mut().chain(&mut step.after)) {
+            check.ask = std::mem::take(&mut check.ask).with_strict_shell();
+        }
         Ok(saved)
     }
 

@@ -9,7 +9,7 @@ use crate::blueprint::units::Duration;
 use crate::path;
 use crate::plan::Plan;
 use crate::procedure::call::{CommandCall, StepCheck};
-use crate::procedure::forecast::ForecastFigure;
+use crate::procedure::forecast::{ForecastFigure, StoreForecast};
 use crate::procedure::intent::{Intent, NewRegion, RecoveryStage, RestoreTarget};
 use crate::procedure::restore::restores_itself;
 use crate::procedure::step::{BY_HAND, FailureCause, Mark, RecoveryStep, RepeatPolicy, StepAction, plan_again};
@@ -43,6 +43,8 @@ pub(super) struct RecoveryPage {
     steps_time: Option<String>,
     data_loss: Option<String>,
     misses_rpo: bool,
+    /// A line for each store, with its loss and its target.
+    store_losses: Vec<String>,
     assumptions: Vec<String>,
     /// Whether a region is given up without asking people.
     is_automatic: bool,
@@ -203,6 +205,7 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
         outage: outage.as_ref().map(ForecastFigure::value).unwrap_or_default(),
         steps_time: steps_time.map(|sum| sum.to_string()),
         data_loss: loss.map(ForecastFigure::value),
+        store_losses: forecast.iter().flat_map(|it| &it.stores).map(describe_store).collect(),
         misses_rpo: loss.is_some_and(|loss| loss.misses_target),
         assumptions: forecast.iter().flat_map(|it| &it.assumptions).map(|line| line.replace('`', "")).collect(),
         is_automatic: procedure.intent.lost.is_some()
@@ -227,6 +230,10 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
         functions: named.iter().map(|(name, call)| format!("{name}() {{ {}; }}", call.shell_line())).collect(),
         steps: steps.collect(),
     }
+}
+
+fn describe_store(store: &StoreForecast) -> String {
+    format!("{}: {}", store.item, ForecastFigure { reason: None, ..store.loss.clone() }.describe())
 }
 
 fn step_view(step: &RecoveryStep) -> RecoveryStepView {

@@ -11,7 +11,7 @@ use crate::assess::time::{Bound, Time};
 use crate::blueprint::ItemRef;
 use crate::blueprint::raw::Scenario;
 use crate::plan::Plan;
-use crate::procedure::forecast::{ForecastFigure, RecoveryForecast};
+use crate::procedure::forecast::{ForecastFigure, RecoveryForecast, StoreForecast};
 use crate::procedure::intent::{Intent, NewRegion};
 use crate::procedure::{Inputs, Procedure};
 
@@ -30,6 +30,7 @@ pub(crate) fn assessed_procedure(plan: &Plan<'_>, intent: &Intent, inputs: &Inpu
         needs.filter(|need| need.status == RequirementStatus::Assumed).map(|need| &need.reason).collect();
     procedure.forecast = worst_figure(rows.iter().map(|row| &row.outage)).map(|outage| RecoveryForecast {
         outage,
+        stores: store_forecasts(&rows),
         loss: worst_figure(rows.iter().filter_map(|row| row.loss.as_ref())),
         assumptions: rows.iter().filter_map(describe_lag_limit).chain(assumed.into_iter().cloned()).collect(),
     });
@@ -61,6 +62,19 @@ fn loss_rows(plan: &Plan<'_>, intent: &Intent) -> Vec<Row> {
     let recovery = |_: &str| derive_recovery(plan, Intent { new: new.clone(), ..intent.clone() });
     let system = System::new(blueprint, &recovery).sharing(plan);
     case_rows(&system, Scenario::RegionLoss, &region_case(&system, lost))
+}
+
+fn store_forecasts(rows: &[Row]) -> Vec<StoreForecast> {
+    let mut stores = Vec::new();
+    for row in rows {
+        let Some(loss) = worst_figure(row.loss.iter()) else { continue };
+        let obstacle = open_end_reason(&row.outage).filter(|_| row.outage.derivation.time.bound == Bound::Unbounded);
+        for item in &row.items {
+            stores.push(StoreForecast { item: item.clone(), loss: loss.clone(), obstacle: obstacle.clone() });
+        }
+    }
+    stores.sort_by(|one, other| one.item.cmp(&other.item));
+    stores
 }
 
 fn worst_figure<'a>(figures: impl Iterator<Item = &'a Figure> + Clone) -> Option<ForecastFigure> {

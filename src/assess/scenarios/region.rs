@@ -11,7 +11,8 @@ use super::system::{System, SystemPart, map_effects};
 use super::takeover::with_requirements;
 use crate::assess::constants as constant;
 use crate::assess::derivation::{Derivation, Term};
-use crate::assess::region::record_failover;
+use crate::assess::region::{record_failover, risks_split_brain};
+use crate::assess::requirement::RecoveryResource;
 use crate::assess::restore::is_recreated;
 use crate::assess::state::{Load, Loss};
 use crate::assess::time::Bound;
@@ -30,6 +31,13 @@ fn database_effect(cluster: &SystemPart<'_, Postgres>, lost: &Region, recovery: 
         return Effect::new(gone.requiring(loss.requirements().cloned())).with_loss(loss);
     }
     let notes = copy_notes(cluster, &loss);
+    let loss = loss.requiring(risks_split_brain(cluster.blueprint, cluster).then(|| {
+        RecoveryResource::Standby.assumed(
+            &crate::path!["operations", "decision", "regionFailover"],
+            "a silent region is really down: in a total partition, the automatic failover gives two primaries, and \
+             nothing limits the loss",
+        )
+    }));
     Effect {
         caller_outage: Some(recovery.serves.clone()),
         notes,

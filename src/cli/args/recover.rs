@@ -144,6 +144,10 @@ pub struct Ready {
     /// Accept the differences that hagen cannot rate in this object or field, as for `diff`.
     #[arg(long, value_name = "NAME")]
     pub accept_unrated: Vec<String>,
+    /// Accept the unknown results of a topic, such as 'room', or those that mention a word: 'standby:stores.search'.
+    /// They stay in the output. A problem is never accepted.
+    #[arg(long, value_name = "TOPIC[:WORD]")]
+    pub accept_unknown: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

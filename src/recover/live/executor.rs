@@ -8,6 +8,7 @@ use anyhow::anyhow;
 
 use super::host::Host;
 use super::judge::{evaluate_output, failure_reason, is_silence};
+use super::own_output::quote_output;
 use crate::diff::Masks;
 use crate::env::process::{ProcessExit, ProcessOutput};
 use crate::procedure::call::{CommandCall, Expect, POD, StepCheck};
@@ -81,14 +82,14 @@ impl CommandExecutor {
         self.host.run_program(&words, directory, call.input.as_deref().unwrap_or_default(), call.seconds)
     }
 
-    /// The trimmed stdout, or the reason for the failure. Neither has anything that a user's command printed.
+    /// The trimmed stdout, or the reason for the failure. A user's command shows output only if it fails.
     pub(crate) fn output(&self, call: &CommandCall) -> anyhow::Result<String> {
         let ran = self.run(call);
         if let (true, ProcessExit::Status(status)) = (call.beside_blueprint, ran.exit) {
             return if ran.is_ok() {
                 Ok(String::new())
             } else {
-                Err(anyhow!("your command ended with status {status}"))
+                Err(anyhow!("your command ended with status {status}{}", quote_output(&ran)))
             };
         }
         if ran.is_ok() { Ok(ran.stdout.trim().to_owned()) } else { Err(anyhow!(failure_reason(&ran))) }
@@ -98,6 +99,9 @@ impl CommandExecutor {
         match check.other.as_ref().map(|other| self.output(other)).transpose() {
             Ok(other) => {
                 let ran = self.run(&check.ask);
+                if let (Expect::Passes, ProcessExit::Status(status @ 1..)) = (&check.expect, ran.exit) {
+                    return CheckResult::No(format!("it ended with status {status}{}", quote_output(&ran)));
+                }
                 let counts_silence = matches!(check.expect, Expect::Silent | Expect::Fenced(_)) && is_silence(&ran);
                 match counts_silence.then(|| self.host.find_obstacle(&check.ask.words, &ran)).flatten() {
                     Some(why) => CheckResult::Unknown(why),

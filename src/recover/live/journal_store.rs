@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::executor::CommandExecutor;
 use super::fold::fold_repeats;
 use super::host::Host;
+use super::own_output::without_output;
 use crate::env::Os;
 use crate::procedure::call::CommandCall;
 use crate::procedure::site::{RecoverySite, SiteRole};
@@ -136,7 +137,7 @@ impl<'a> JournalStore<'a> {
             self.host().now_millis().max(self.refresh().attempt.0.last().map_or(0, |last| last.at.saturating_add(1)));
         let is_late = event == JournalEvent::Finished
             || self.saved.procedure.step(step).is_some_and(|step| step.phase > Phase::Failover);
-        let (step, text, who, run) = (step.to_owned(), text.to_owned(), self.who.clone(), self.run.clone());
+        let (step, text, who, run) = (step.to_owned(), without_output(text), self.who.clone(), self.run.clone());
         let new = is_late.then(|| self.saved.new_region().to_owned());
         JournalEntry { at, event, step, who, text, checks: Vec::new(), values: BTreeMap::new(), run, new }
     }

@@ -78,6 +78,12 @@ pub(crate) fn is_silence(ran: &ProcessOutput) -> bool {
         || !ran.is_ok() && !is_local && UNREACHABLE_PATTERNS.iter().any(|pattern| ran.stderr.contains(pattern))
 }
 
+/// Whether the API server has accepted the caller, so that a failure is about the pod.
+fn was_admitted(ran: &ProcessOutput) -> bool {
+    let refusals = ["Forbidden", "Unauthorized", "must be logged in", "getting credentials"];
+    !is_silence(ran) && !refusals.iter().any(|refusal| ran.stderr.contains(refusal))
+}
+
 /// Whether a server has answered, if only to refuse the request.
 pub(super) fn is_answer(ran: &ProcessOutput) -> bool {
     ran.is_ok() || ran.stderr.contains("returned error: 4")
@@ -122,9 +128,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
     match expect {
         Expect::Silent | Expect::Fenced(_) if is_silence(ran) => CheckResult::Yes,
         Expect::Passes if !ran.is_ok() => match ran.exit {
-            ProcessExit::Status(status) => {
-                CheckResult::No(format!("it ended with status {status}; run it yourself to see its output"))
-            }
+            ProcessExit::Status(status) => CheckResult::No(format!("it ended with status {status}")),
             _ => CheckResult::No(ran.stderr.clone()),
         },
         // The differences themselves may show what somebody edited in by hand.
@@ -139,7 +143,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         Expect::Applied if !ran.is_ok() => {
             CheckResult::Unknown(failure_reason(&ProcessOutput { stdout: String::new(), ..ran.clone() }))
         }
-        Expect::Members(Members::NoStranger) if matches!(ran.exit, ProcessExit::Status(_)) && !is_silence(ran) => {
+        Expect::Members(Members::NoStranger) if matches!(ran.exit, ProcessExit::Status(_)) && was_admitted(ran) => {
             check_members(&Members::NoStranger, &answers::parse_members(out), &answers::parse_members(other))
         }
         _ if !ran.is_ok() => CheckResult::Unknown(failure_reason(ran)),

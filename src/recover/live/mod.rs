@@ -17,6 +17,7 @@ mod fold;
 mod git;
 mod judge;
 mod obstacle;
+mod own_output;
 #[cfg(test)]
 mod simulation;
 mod stepper;

@@ -124,7 +124,7 @@ impl Rehearsal<'_> {
         let results = executor.parallel_map(&checks, |check| {
             if check.standing && is_open {
                 Some(topic.judge(&check.description, executor.run_check(check)))
-            } else if step.is_own() && step.after.contains(check) {
+            } else if check.ask.beside_blueprint && step.after.contains(check) {
                 Some(self.ask_own_check(step, check))
             } else if is_dry_run {
                 let seen = executor.run_check(check);
@@ -150,7 +150,9 @@ impl Rehearsal<'_> {
         let ran = self.store.executor.run(&check.ask);
         let must_fail = self.kind == RehearsalKind::QuietDay && (step.is_own_stop() || step.irreversible);
         let problem = match ran.exit {
-            ProcessExit::Status(126 | 127) => "a program or script is missing or not executable",
+            ProcessExit::Status(126 | 127) | ProcessExit::NotStarted => {
+                "a program or script is missing or not executable"
+            }
             ProcessExit::Status(0) if must_fail => "it passes already, so a run would skip the step",
             _ => {
                 let seen = judge::evaluate_output(&check.expect, &ran, "");

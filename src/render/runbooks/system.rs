@@ -53,6 +53,7 @@ struct BlueprintFeatures {
     monitoring: bool,
     dashboards: bool,
     gitops: bool,
+    fence: bool,
     serverless: bool,
 }
 
@@ -159,6 +160,7 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
             monitoring: blueprint.spec.prometheus().is_some(),
             dashboards: blueprint.spec.prometheus().is_some_and(|m| m.dashboards),
             gitops: operations.gitops.is_some(),
+            fence: blueprint.postgres.iter().any(|cluster| blueprint.has_fence(cluster)),
             serverless: blueprint.spec.is_serverless() || blueprint.is_all_hosted(),
         },
         regions,

@@ -7,6 +7,7 @@ mod archive_queue_larger_than_the_volume;
 mod archive_waits_longer_than_the_rpo;
 mod archiving_turned_off;
 mod asynchronous_loss_exceeds_rpo;
+mod automatic_failover_splits_the_brain;
 mod cluster_without_a_standby;
 mod commits_wait_for_queries_on_standbys;
 mod consensus_host_stands_twice;
@@ -130,6 +131,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &archive_queue_larger_than_the_volume::RULE,
     &member_advertises_a_wildcard::RULE,
     &returning_region_takes_writes::RULE,
+    &automatic_failover_splits_the_brain::RULE,
     &cluster_without_a_standby::RULE,
     &safeguard_switched_off::RULE,
     &operator_refuses_the_cluster::RULE,

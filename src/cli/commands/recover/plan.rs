@@ -17,12 +17,10 @@ use crate::env::{Os, clock};
 use crate::plan::Plan;
 use crate::plan::address::shell_word;
 use crate::procedure::apply::{FORMER, is_manifest};
-use crate::procedure::forecast::ForecastFigure;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::Phase;
 use crate::procedure::{Inputs, Procedure, guided, hosted};
 use crate::recover::journal::JournalEvent;
-use crate::recover::report::format_millis;
 use crate::recover::saved::{self, FORMAT, PLAN, SavedPlan};
 use crate::recover::stages::{self, Overlays};
 use crate::render::{Family, recovery, restore};
@@ -260,18 +258,6 @@ fn save_plan(
     put(PLAN, &format!("{:#}\n", serde_json::json!(saved)))
 }
 
-fn describe_figure(figure: &ForecastFigure) -> String {
-    let value = figure.value();
-    let target = figure.target.map_or_else(|| "none".to_owned(), |seconds| format_millis(seconds * 1000));
-    match (&figure.reason, figure.misses_target) {
-        (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
-        (Some(reason), false) => format!("{value}, because {reason}"),
-        (None, true) => format!("{value}, which MISSES the target of {target}"),
-        (None, false) if figure.target.is_none() => format!("{value} (no target)"),
-        (None, false) => format!("{value} (target: {target})"),
-    }
-}
-
 fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output: &mut Console) {
     overlays.derived.iter().for_each(|line| output.note(&format!("derived: {line}")));
     overlays.guessed.iter().for_each(|line| output.note(&format!("guessed: {line}")));
@@ -286,13 +272,16 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
         (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
     output.note(&format!("{named}: {steps} steps, {people} of them manual; its README.md lists them"));
     if let Some(outage) = procedure.expected_outage() {
-        output.note(&format!("expected outage: {}", describe_figure(&outage)));
+        output.note(&format!("expected outage: {}", outage.describe()));
     }
     if procedure.heals_itself {
         output.note("the load balancer should serve all clients by itself; run the steps if it does not");
     }
     if let Some(loss) = procedure.forecast.as_ref().and_then(|forecast| forecast.loss.as_ref()) {
-        output.note(&format!("expected data loss: {}", describe_figure(loss)));
+        output.note(&format!("expected data loss: {}", loss.describe()));
+    }
+    for store in procedure.forecast.iter().flat_map(|forecast| &forecast.stores) {
+        output.note(&format!("  {}: {}", store.item, store.loss.describe()));
     }
     if procedure.intent.restore.is_some() {
         output.note("the run restores a copy beside production, and then asks you");

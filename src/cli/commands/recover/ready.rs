@@ -21,7 +21,7 @@ use crate::recover::live::executor::CheckResult;
 use crate::recover::live::journal_store::JournalStore;
 use crate::recover::live::ready::output::Readiness;
 use crate::recover::live::ready::result::{ReadyResult, ReadyState, ReadyTopic};
-use crate::recover::live::ready::{declared, room, tools, tree};
+use crate::recover::live::ready::{databases, declared, room, tools, tree};
 use crate::recover::live::rehearse::{Rehearsal, RehearsalKind};
 use crate::recover::saved::overlay_paths;
 use crate::report::sanitize_message;
@@ -95,7 +95,10 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
             .hint("use `hagen recover run --drill`, which leaves production running"));
     }
     let results = collect_results(args, &root, &JournalStore::new(&saved, &root))?;
-    let readiness = Readiness { procedure: &saved.procedure, results, asked_at };
+    let readiness = Readiness { procedure: &saved.procedure, results, asked_at, accepted: &args.accept_unknown };
+    for name in readiness.unused_names() {
+        output.note(&format!("warning: --accept-unknown {name} matches no unknown result"));
+    }
     output.print_result(&match args.format {
         ReadyFormat::Human => format!("{}\n", sanitize_message(readiness.to_text().trim_end())),
         ReadyFormat::Json => format!("{:#}\n", readiness.to_json()),
@@ -125,9 +128,11 @@ fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Resul
     let steps: Vec<&RecoveryStep> = procedure.steps_of(false).filter(|step| step.phase == Phase::Failover).collect();
     let rehearsal = Rehearsal { store, blueprint: &blueprint, copies: &copies, kind: RehearsalKind::QuietDay };
     rehearsal.run(&steps, &mut |result| results.push(result));
+    results.extend(databases::judge_forecast(procedure));
+    results.extend(databases::judge_fences(&store.executor, &blueprint, procedure));
     results.extend(declared::judge_stores(&blueprint, &procedure.intent));
     results.extend(judge_survivor_room(store, &blueprint)?);
-    results.extend(tools::judge_tools(&store.executor, saved, &steps));
+    results.extend(tools::judge_tools(&store.executor, saved, &Vec::from_iter(procedure.steps_of(false))));
     Ok(results)
 }
 

@@ -1,5 +1,6 @@
 //! Whether a recovery would work now. A dry run and `recover ready` give the same kind of results.
 
+pub(crate) mod databases;
 pub(crate) mod declared;
 pub(crate) mod output;
 pub(crate) mod result;

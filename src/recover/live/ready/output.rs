@@ -13,11 +13,22 @@ pub(crate) struct Readiness<'a> {
     pub results: Vec<ReadyResult>,
     /// When the questions began, in seconds since 1970.
     pub asked_at: u64,
+    /// The values of `--accept-unknown`.
+    pub accepted: &'a [String],
 }
 
 impl Readiness<'_> {
+    fn is_accepted(&self, result: &ReadyResult) -> bool {
+        self.accepted.iter().any(|name| result.is_unknown_named(name))
+    }
+
+    pub(crate) fn unused_names(&self) -> impl Iterator<Item = &String> {
+        self.accepted.iter().filter(|name| !self.results.iter().any(|result| result.is_unknown_named(name)))
+    }
+
     fn worst_state(&self) -> ReadyState {
-        self.results.iter().map(|result| result.state).max().unwrap_or(ReadyState::Unknown)
+        let counted = self.results.iter().filter(|result| !self.is_accepted(result));
+        counted.map(|result| result.state).max().unwrap_or(ReadyState::Unknown)
     }
 
     pub(crate) fn is_ready(&self) -> bool {
@@ -38,13 +49,20 @@ impl Readiness<'_> {
         results.sort_by_key(|result| (result.state, result.topic));
         let mut text = String::new();
         for result in &results {
-            let word = result.state.name();
+            let word = if self.is_accepted(result) { "accepted" } else { result.state.name() };
             let word = if result.state > ReadyState::Ok { word.to_uppercase() } else { word.to_owned() };
             let step = result.step.as_ref().map(|id| format!("{id}: ")).unwrap_or_default();
             let _ = writeln!(text, "{word:8} {:8} {step}{}", result.topic.name(), result.text());
         }
         let [problems, unknown, ok] = [ReadyState::Problem, ReadyState::Unknown, ReadyState::Ok]
             .map(|state| results.iter().filter(|result| result.state == state).count());
+        if self.worst_state() == ReadyState::Unknown {
+            text.push_str("If you have checked an unknown in another way, pass its topic to --accept-unknown.\n");
+        }
+        let unknown = match results.iter().filter(|result| self.is_accepted(result)).count() {
+            0 => unknown.to_string(),
+            accepted => format!("{unknown} ({accepted} accepted)"),
+        };
         format!(
             "{text}{}, plan \"{}\": {}. Problems: {problems}, unknown: {unknown}, ok: {ok}. Nothing was changed.\n",
             self.procedure.system,
@@ -54,8 +72,15 @@ impl Readiness<'_> {
     }
 
     pub(crate) fn to_json(&self) -> Value {
-        let results = self.results.iter().map(|ReadyResult { topic, subject, state, detail, step }| {
-            json!({"topic": topic.name(), "subject": subject, "state": state.name(), "detail": detail, "step": step})
+        let results = self.results.iter().map(|result| {
+            json!({
+                "topic": result.topic.name(),
+                "subject": result.subject,
+                "state": result.state.name(),
+                "detail": result.detail,
+                "step": result.step,
+                "accepted": self.is_accepted(result),
+            })
         });
         json!({
             "schema": "hagen.dev/ready/v1",
@@ -81,7 +106,11 @@ impl Readiness<'_> {
             }
         };
         let single = |value: u64| vec![(String::new(), value)];
-        add_gauge("hagen_recover_ready", "1 if every check could be run and passed.", single(self.is_ready().into()));
+        add_gauge(
+            "hagen_recover_ready",
+            "1 if every check passed or is an accepted unknown.",
+            single(self.is_ready().into()),
+        );
         let topics: BTreeSet<ReadyTopic> = self.results.iter().map(|result| result.topic).collect();
         let counts = topics.into_iter().flat_map(|topic| {
             [ReadyState::Ok, ReadyState::Unknown, ReadyState::Problem].map(|state| {

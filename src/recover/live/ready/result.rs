@@ -81,6 +81,15 @@ pub(crate) struct ReadyResult {
 }
 
 impl ReadyResult {
+    /// Whether it is unknown, and `TOPIC` or `TOPIC:WORD` names it.
+    pub(crate) fn is_unknown_named(&self, name: &str) -> bool {
+        let is_named = match name.split_once(':') {
+            Some((topic, word)) => topic == self.topic.name() && self.subject.split([' ', ',']).any(|own| own == word),
+            None => name == self.topic.name(),
+        };
+        is_named && self.state == ReadyState::Unknown
+    }
+
     /// The subject of a check that does not hold would read as a fact, so it is marked as wanted.
     pub(crate) fn text(&self) -> String {
         let is_check = self.state > ReadyState::Ok || self.topic == ReadyTopic::Step;

@@ -1,4 +1,4 @@
-//! Whether the programs that a failover starts are installed and new enough.
+//! Whether the programs that a recovery starts are installed and new enough.
 
 use std::collections::BTreeSet;
 
@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::result::{ReadyResult, ReadyTopic};
 use crate::blueprint::version::VERSION;
+use crate::env::process::ProcessExit;
 use crate::procedure::call::CommandCall;
 use crate::procedure::site::SiteRole;
 use crate::procedure::step::RecoveryStep;
@@ -27,6 +28,11 @@ pub(crate) fn judge_tools(executor: &CommandExecutor, saved: &SavedPlan, steps: 
     let mut results = vec![ReadyTopic::Tools.judge(format!("the plan was made by this hagen, {VERSION}"), same)];
     for site in saved.procedure.sites.iter().filter(|site| matches!(site.part, SiteRole::Primary | SiteRole::Living)) {
         results.extend(judge_kubectl(&site.region, executor.output(&site.kubectl(&["version", "--output=json"]))));
+    }
+    let client = CommandCall::new(&["kubectl", "version", "--client"]);
+    let ran = saved.procedure.sites.first().map(|_| executor.run(&client));
+    if let Some(ran) = ran.filter(|ran| ran.exit == ProcessExit::NotStarted) {
+        results.push(ReadyTopic::Tools.judge("this computer has `kubectl`", CheckResult::No(ran.stderr)));
     }
     let calls = steps.iter().flat_map(|step| step.calls()).filter(|call| !call.beside_blueprint);
     let needs: Vec<Vec<&str>> = calls.flat_map(needed_commands).collect::<BTreeSet<_>>().into_iter().collect();

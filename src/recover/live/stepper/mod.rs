@@ -14,6 +14,7 @@ use super::decision::Proposal;
 use super::executor::CheckResult;
 use super::identity;
 use super::journal_store::JournalStore;
+use super::own_output::without_output;
 use super::witnesses::is_past;
 use crate::env::clock;
 use crate::plan::address::shell_word;
@@ -149,7 +150,7 @@ impl<'a> Stepper<'a> {
         text: &str,
         checks: &[String],
     ) -> anyhow::Result<()> {
-        let wanted = |text: &str| text.split(OBSERVED).next().map(str::to_owned);
+        let wanted = |text: &str| text.split(OBSERVED).next().map(without_output);
         let journal = self.book.read_journal();
         if journal
             .latest_entry(&step.id)
@@ -437,7 +438,7 @@ impl<'a> Stepper<'a> {
                 }
                 self.record_state(step, JournalEvent::Waits, &faults.text(), &faults.overrulable_checks())?;
                 self.print_status(step, "waits", &text);
-                (self.lock_state().seen, last_report) = (text, host.monotonic_time());
+                (self.lock_state().seen, last_report) = (without_output(&text), host.monotonic_time());
             }
             host.sleep(Duration::from_secs((host.elapsed(began).as_secs() / 20).clamp(1, 10)));
         }

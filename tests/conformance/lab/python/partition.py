@@ -12,6 +12,8 @@ OVERLAY = f"""operations:
   recovery: {{witness: 2m}}
   gitops: {team.GITOPS}
 """
+# In seconds: the blueprint's archiveTimeout, and the time that `hagen assess` allows for an upload.
+UNARCHIVED = 60 + 10
 
 
 def cut_off(me):
@@ -51,7 +53,8 @@ def count_rows(me):
     expect(in_east[-1] < in_west[0], f"after the cut east acknowledged {len(in_east)} rows, and west {len(in_west)}; they never wrote at the same time")
     lost = sorted(at for writer in (me.local, me.writer) for at, _ in me.missing_rows(me.west, writer))
     expect(all(at < in_west[0] for at in lost), "west has every row that it acknowledged itself", lost)
-    ok(f"west lacks {len(lost)} rows of {lost[-1] - lost[0] if lost else 0:.0f} s")
+    span = in_east[-1] - lost[0] if lost else 0
+    expect(span <= UNARCHIVED, f"west lacks {len(lost)} rows, all from the last {span:.0f} s of east, which its archive may lack")
     report = me.report()
     bounds = {report["losses"][0][name] for name in ("atMost", "atMostIfDown")}
     expect(report["signsOfLife"] and bounds == {None}, "the report has the sign of life, and no bound, because hagen never saw east stop", report["losses"])

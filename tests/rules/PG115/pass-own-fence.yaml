@@ -1,0 +1,21 @@
+apiVersion: hagen.dev/v1
+kind: Blueprint
+metadata: {name: shop}
+regions:
+  north: {role: primary, zones: [a, b, c]}
+  south: {role: secondary, zones: [d, e, f]}
+postgres:
+  main:
+    manager: cloudnative-pg
+    storage: {size: 10Gi}
+    tls: {secret: main-tls}
+    crossRegion:
+      to: [south]
+      endpoints: {north: pg.north.example.com, south: pg.south.example.com}
+    fence: true
+operations:
+  decision:
+    regionFailover: automatic
+  recovery:
+    steps:
+      - {name: network, phase: fence, run: [./network, close, "{from}"], check: [./network, is-closed, "{from}"]}
