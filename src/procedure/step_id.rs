@@ -118,6 +118,7 @@ step_kinds! {
     RestoreEnd = "restore.end",
     RestoreEpoch = "restore.epoch",
     RestoreFlush = RestoreWork::Flush.id(),
+    RestoreGuard = "restore.guard",
     RestoreKeep = RestoreWork::Keep.id(),
     RestoreLook = RestoreWork::Look.id(),
     RestoreObjects = "restore.objects",

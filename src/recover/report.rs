@@ -227,7 +227,9 @@ impl RecoveryReport {
                 people: step.people.clone(),
                 expected,
                 measured,
-                slow: measured.zip(expected).is_some_and(|(measured, expected)| measured > 2 * expected),
+                slow: measured
+                    .zip(expected)
+                    .is_some_and(|(measured, expected)| expected > 0 && measured > 2 * expected),
                 messages,
             }
         };

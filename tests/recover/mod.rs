@@ -15,6 +15,7 @@ mod plans;
 mod providers;
 #[cfg(unix)]
 mod ready;
+mod restore;
 #[cfg(unix)]
 mod runs;
 mod stopped;

@@ -196,3 +196,23 @@ fn a_declared_store_is_never_taken_for_ready() {
     day.expect("archive", "unknown", "the backup nightly of stores.orders");
     day.expect("standby", "problem", "no backup of search was found");
 }
+
+#[test]
+fn an_accepted_unknown_stays_visible_and_a_problem_is_never_accepted() {
+    let day = QuietDay::new(two_regions(), "east");
+    day.set_standby(&json!({"paused": true}));
+    let answer = super::json(&day.run("ready dr --format json --accept-unknown standby --accept-unknown tree").out);
+    let results = answer["results"].as_array().unwrap();
+    let accepted: Vec<&Value> = results.iter().filter(|result| result["accepted"] == true).collect();
+    assert!(!accepted.is_empty() && accepted.iter().all(|result| result["state"] == "unknown"), "{answer:#}");
+    assert_eq!(answer["verdict"], "not-ready");
+}
+
+#[test]
+fn a_smoke_test_without_its_interpreter_is_a_problem() {
+    let shell = two_regions();
+    shell.edit("b.yaml", "operations:\n", "operations:\n  checks: {login: {run: [./smoke]}}\n");
+    shell.write("smoke", "#!/usr/bin/env no-such-shell\n");
+    std::fs::set_permissions(shell.path().join("smoke"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    QuietDay::new(shell, "east").expect("access", "problem", "its interpreter no-such-shell is missing");
+}

@@ -5,10 +5,10 @@ use super::callers::DatabaseCallers;
 use crate::assess::Estimate;
 use crate::assess::guided::{RestoreWork, needs_standby};
 use crate::procedure::call::{Expect, StepCheck};
-use crate::procedure::gitops;
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::{Mark, Mode, Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;
+use crate::procedure::{gitops, waves};
 
 /// The seconds for which a step waits for pods to end or to become ready.
 const POD_LIMIT: u64 = 600;
@@ -19,6 +19,11 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
     gitops::add_suspend_steps(steps.script);
     stop_writes(steps);
     steps.script.phase = Phase::Replace;
+    // A tree from before the restore would make the new database write into the former archive. The services get
+    // their epoch last, because it also refuses `kubectl rollout undo`.
+    let guard =
+        epoch_step(steps, StepKind::RestoreGuard, "Raise the epoch of the namespace", Some(&waves::base_selector()));
+    steps.script.add_step(guard.non_blocking());
     replace_database(steps);
     if needs_standby(steps.here.cluster) {
         await_backup(steps);
@@ -27,16 +32,20 @@ pub(super) fn add_steps(steps: &mut RestoreSteps<'_, '_>) {
         admit_clients(steps);
         await_backup(steps);
     }
-    let objects = steps.script.stage_objects(steps.here.site, RecoveryStage::Settled, None);
-    let epoch = steps
-        .step(StepKind::RestoreEpoch, "Make the cluster refuse the tree from before the restore")
-        .with_command(objects.change_command(&[]))
-        .after([objects.check_applied().check_once().overrulable()]);
-    steps.script.add_step(epoch);
+    let title = "Make the cluster refuse the tree from before the restore";
+    steps.script.add_step(epoch_step(steps, StepKind::RestoreEpoch, title, None));
     gitops::add_resume_steps(steps.script, RecoveryStage::Settled);
     for step in &mut steps.script.steps[first..] {
         step.mode = Mode::Incident;
     }
+}
+
+fn epoch_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
+    let objects = steps.script.stage_objects(steps.here.site, RecoveryStage::Settled, labels);
+    steps
+        .step(kind, title)
+        .with_command(objects.change_command(&[]))
+        .after([objects.check_applied().check_once().overrulable()])
 }
 
 fn check_no_clients() -> StepCheck {
@@ -132,10 +141,8 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
     let mut step = steps
         .script
         .manual_step(StepKind::DecideOpen, "Is the cause of the damage gone?")
-        .note(
-            "Roll a bad release back, in the cluster and in the blueprint, or it repeats the damage. If you change the \
-             blueprint, plan again into this directory; finished steps stay finished.",
-        )
+        .note("A bad release would repeat the damage. Undo it with kubectl rollout undo or set image; apply no tree.")
+        .note("Undo it in the blueprint too, and plan again into this directory. Finished steps stay finished.")
         .note("The database has the schema of the restored time. You may approve while it is being replaced.")
         .with_estimate(Estimate::up_to(0, "people work beside the replacement"));
     let caches: Vec<&str> = blueprint.redis.iter().map(|store| store.name.as_str()).collect();

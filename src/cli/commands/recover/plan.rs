@@ -136,7 +136,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     save_plan(&args.output, &mut saved, &plan_sources, &overlays, blueprint, &blueprints)?;
     // Another plan may have the step, so this is not an error.
     let timed = constants::all_overrides(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP));
-    for id in timed.filter(|id| saved.procedure.step(id).is_none()) {
+    for id in timed.filter(|id| intent.restore.is_none() && saved.procedure.step(id).is_none()) {
         output.note(&format!("assessment.constants names `{id}`, which is not a step of this plan"));
     }
     print_summary(&args.output, &saved.procedure, &overlays, output);
@@ -271,7 +271,10 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
     let (steps, people) =
         (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
     output.note(&format!("{named}: {steps} steps, {people} of them manual; its README.md lists them"));
-    if let Some(outage) = procedure.expected_outage() {
+    let only_copies = procedure.steps.iter().all(|step| step.phase == Phase::Copy);
+    if only_copies {
+        output.note("this database replicates with another cluster, so the plan cannot replace it");
+    } else if let Some(outage) = procedure.expected_outage() {
         output.note(&format!("expected outage: {}", outage.describe()));
     }
     if procedure.heals_itself {

@@ -1,17 +1,13 @@
-"""Follows what the tree of a CloudNativePG cluster tells people: the restore to a moment, and the move from Patroni."""
-import re
-import textwrap
+"""Follows what the tree of a CloudNativePG cluster tells people: the move from Patroni."""
 import time
 
 import regions
-import runbooks
 from on_call import HEAD, expect
 from operated import no_difference
 from postgres import ok, wait
-from regions import PATIENCE, POSTGRES, SYSTEM
+from regions import PATIENCE, SYSTEM
 
 ONE_REGION = "regions: {west: null}\nstrategy: null\n"
-ALONE = ONE_REGION + "postgres: {main: {crossRegion: null}}\n"
 DIGEST = "@sha256:" + "ab" * 32
 PATRONI = ONE_REGION + f"""postgres:
   main:
@@ -49,42 +45,6 @@ def deploy(me, name, overlay):
     me.type(f"hagen render {' '.join(me.files)} -o out --quiet")
     me.east.provide(me.home / "out")
     me.east.apply(me.home / "out")
-
-
-def back_to_a_moment(me):
-    east = me.east
-    wait("the first backup completes", PATIENCE, lambda: "completed" in east.backups().values() and east.whole())
-    east.sql("CREATE TABLE kept AS SELECT generate_series(1, 100) n")
-    time.sleep(2)
-    moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-    time.sleep(1)
-    east.sql("DELETE FROM kept WHERE n < 50")
-    path = me.home / f"out/runbooks/{POSTGRES}/east/data-corruption.md"
-    page = runbooks.Page(path, lambda script: me.type(f"cd out\nset -e\n{script}"), f"moment={moment}")
-    block = lambda part: page.shell(page.head + "\n" + textwrap.dedent(next(block for block in page.blocks if part in block)))
-
-    wait("the page shows the earliest moment", PATIENCE, lambda: page.run("serverRecoveryWindow", "firstRecoverabilityPoint"))
-    page.run("txid_current")
-    page.run("pg_switch_wal")
-    block("restore.yaml")
-    page.run("QUERY", r"\b100\b", QUERY="SELECT count(*) FROM kept")
-    page.run("pg_dump", TABLE="kept")
-    expect(len(re.findall(r"^INSERT INTO ", (me.home / "out/rows.sql").read_text(), re.M)) == 100, "the copy has the deleted rows, and the page saves them")
-    (me.home / "out/rows.sql").unlink()
-    page.run("k delete --filename")
-    expect(east.sql("SELECT count(*) FROM kept") == "51" and east.whole(), "the running cluster is as it was")
-
-    me.writer.done.set()
-    fields = textwrap.dedent(re.search(r"```yaml\n(.*?) *```", path.read_text(encoding="utf-8"), re.S)[1])
-    fields = re.sub(r"\d{4}-\S+Z", moment, fields)
-    page.run('k delete "$cluster"')
-    deploy(me, "restore.yaml", "postgres:\n  main:\n    backup:\n" + textwrap.indent(fields, " " * 6))
-    page.run('--timeout=24h "$cluster"', "condition met")
-    expect(east.sql("SELECT count(*) FROM kept") == "100", "the replaced cluster has the rows of the moment")
-    expect("condition met" in block("backup.yaml"), "its new archive has a backup")
-    east.writer().done.set()
-    wait("all members are back", PATIENCE, east.whole)
-    no_difference(me, east)
 
 
 def fill(me):

@@ -15,7 +15,7 @@ monitoring:
   exporters: {{pushgateway: "{PUSHGATEWAY}"}}
 operations:
   drills: {{region-failover: quarterly}}
-  gitops: {{tool: flux, name: "shop-{{region}}", namespace: recover, path: out}}
+  gitops: {{tool: flux, name: "shop-{{region}}", namespace: default, path: out}}
 """
 
 

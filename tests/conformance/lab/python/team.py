@@ -8,7 +8,8 @@ from postgres import ok, wait
 from regions import PATIENCE, SERVICE, SYSTEM
 
 GROUP = "kustomize.toolkit.fluxcd.io"
-GITOPS = f'{{tool: flux, name: "shop-{{region}}", namespace: {SYSTEM}, path: out}}'
+# The Kustomization outlives the namespace of the system.
+GITOPS = '{tool: flux, name: "shop-{region}", namespace: default, path: out}'
 CONTAINERS = [
     {"name": SERVICE, "image": "registry.example.com/recover/shop:2.0.0"},
     {"name": "log-shipper", "image": "registry.example.com/log-shipper:1.0.0", "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}},
@@ -63,11 +64,11 @@ def create_kustomization(region):
     region.kubectl("create", "--filename=-", given=json.dumps(kind))
     one = {"apiVersion": f"{GROUP}/v1", "kind": "Kustomization", "metadata": {"name": f"shop-{region.name}"},
            "spec": {"path": f"./team/{region.name}/kubernetes", "prune": True}}
-    wait(f"{region.name} has a Kustomization", PATIENCE, lambda: region.kubectl("create", "--filename=-", given=json.dumps(one)))
+    wait(f"{region.name} has a Kustomization", PATIENCE, lambda: region.kubectl("create", "--namespace=default", "--filename=-", given=json.dumps(one)))
 
 
 def kustomization(region):
-    return region.api.get(f"/apis/{GROUP}/v1/namespaces/{SYSTEM}/kustomizations/shop-{region.name}")
+    return region.api.get(f"/apis/{GROUP}/v1/namespaces/default/kustomizations/shop-{region.name}")
 
 
 def is_suspended(region):

@@ -1,0 +1,337 @@
+"""`hagen recover plan --restore` in one region under Flux, with either manager. Each part takes the person on call."""
+import contextlib
+import datetime
+import json
+import re
+import urllib.parse
+import urllib.request
+
+import operated
+import team
+from derived import Scenario, Stall
+from nodes import MERGE, is_ready
+from on_call import HEAD, expect
+from postgres import Failure, ok, wait
+from regions import PATIENCE, POSTGRES, SERVICE, SYSTEM
+
+OVERLAY = f"""regions: {{west: null}}
+strategy: null
+assessment: {{constants: {{notice: {{worst: 1m, basis: guess, date: 2026-12-01}}}}}}
+operations: {{decision: {{restore: 5m}}, gitops: {team.GITOPS}}}
+postgres:
+  main:
+    crossRegion: null
+    pool: {{replicas: 1}}
+    backup: {{checks: {{has-rows: {{sql: "SELECT count(*) > 0 FROM written"}}}}}}
+"""
+BUCKET = "http://127.0.0.1:5000/lab-backups"
+# moto takes any signature, but no anonymous request.
+SIGNED = {"Authorization": "AWS4-HMAC-SHA256 Credential=lab/20260101/us-east-1/s3/aws4_request", "Content-Type": "application/octet-stream"}
+UNTIL_OPEN = ("restore.stop", "restore.seal", "restore.keep", "restore.replace", "restore.pool")
+
+
+def is_operated(me):
+    return hasattr(me.east, "backups")
+
+
+def start(me):
+    east = me.east
+    team.use_flux(me)
+    operated.create(me)
+    wait("all members run", PATIENCE, east.whole, startup=True)
+    write(me)
+    if is_operated(me):
+        expect(east.sql("SELECT count(*) FROM pg_event_trigger") == "0", "a first installation takes tables, and its guard is gone")
+        wait("the first backup completes", PATIENCE, lambda: "completed" in east.backups().values())
+    else:
+        archive(me)
+        east.kubectl("create", "job", "first", f"--from=cronjob/{POSTGRES}-full")
+        wait("the first backup completes", PATIENCE, lambda: east.kubectl("get", "job/first", "--output=jsonpath={.status.succeeded}") == "1")
+    east.sql("CREATE TABLE keyless AS SELECT n, 'text' AS note FROM generate_series(1, 1000) n")
+    write_more(me)
+
+
+def write(me):
+    me.writer = me.east.writer()
+    write_more(me)
+
+
+def write_more(me):
+    count = len(me.writer.rows)
+    wait("the client writes", PATIENCE, lambda: len(me.writer.rows) > count + 20)
+
+
+def archive(me):
+    me.east.sql("SELECT txid_current()")
+    segment = me.east.sql("SELECT pg_walfile_name(pg_switch_wal())")
+    wait("the WAL is archived", PATIENCE, lambda: me.east.sql(f"SELECT left(last_archived_wal, 24) >= '{segment}' FROM pg_stat_archiver") == "t")
+    return segment
+
+
+def plan(me, moment, directory):
+    me.plan(f"--restore postgres.main --at '{moment}'", directory)
+
+
+def numbers(sql, writer):
+    return {int(n) for n in sql(f"SELECT n FROM written WHERE client = '{writer.title}'").split()}
+
+
+def acknowledged(writer):
+    return {n for _, n in writer.rows}
+
+
+def volumes(me):
+    """The volumes of the members. They are deleted with their claims, as those of a usual storage class are."""
+    claims = me.east.api.items(f"/api/v1/namespaces/{SYSTEM}/persistentvolumeclaims")
+    names = {claim["spec"]["volumeName"] for claim in claims if re.fullmatch(rf"(data-)?{POSTGRES}-\d+", claim["metadata"]["name"])}
+    for name in names:
+        me.east.api.call("PATCH", f"/api/v1/persistentvolumes/{name}", {"spec": {"persistentVolumeReclaimPolicy": "Delete"}}, MERGE)
+    return names
+
+
+def nothing_is_left_stopped(me):
+    kinds = "deployments,poolers,scheduledbackups" if is_operated(me) else "deployments,cronjobs"
+    objects = json.loads(me.east.kubectl("get", kinds, "--output=json"))["items"]
+    stopped = {one["metadata"]["name"] for one in objects if one["spec"].get("suspend") or one["spec"].get("replicas") == 0}
+    expect(stopped <= {f"{POSTGRES}-look"} and not team.is_suspended(me.east), "the services, the backups and Flux run", stopped)
+
+
+def damage(me):
+    # The lock waits for the client's open transaction, and holds back its next, so the rows of that moment are known exactly.
+    answer = me.east.sql("BEGIN; LOCK written; SELECT clock_timestamp(), string_agg(n::text, ' ') FROM written; SELECT pg_sleep(0.1); COMMIT")
+    me.moment, _, rows = answer.partition("|")
+    me.earlier = set(map(int, rows.split()))
+    me.east.sql("DELETE FROM keyless WHERE n <= 100; ALTER TABLE keyless DROP note")
+
+
+def copy(me):
+    refused = len(me.writer.refused)
+    plan(me, me.moment, "dr")
+    me.type("hagen recover run dr --dry-run")
+    me.type("hagen recover approve dr decide.replace --because early --confirm main", 2, "has not reached")
+    text = me.run(says="WAITS   decide.replace")
+    commit = datetime.datetime.fromisoformat(re.search(r"Last restored commit: (\S+Z)", text)[1])
+    age = (datetime.datetime.fromisoformat(me.moment) - commit).total_seconds()
+    expect(0 <= age < 30 and "discards every write after" in text, f"the run shows the last commit, {age:.2f} s before the target, and the span")
+    found = numbers(lambda query: me.type(f'bash dr/steps/restore.sh psql -At -c "{query}"'), me.writer)
+    expect(found == me.earlier, f"the copy has exactly the {len(found)} earlier rows", found ^ me.earlier)
+    side = me.type("bash dr/steps/restore.sh rows keyless").split()[0]
+    me.type("bash dr/steps/restore.sh rows keyless", 1, "already exists")
+    counts = me.east.sql(f"SELECT count(note), (SELECT count(*) FROM keyless) FROM {side}")
+    expect(counts == "1000|900", "a side schema has the deleted rows and the dropped column, and no row is doubled", counts)
+    expect(len(me.writer.refused) == refused, "production has refused no write", me.writer.refused)
+
+
+def finish(me):
+    """From the approval of the replacement to the release of Flux. Returns the report."""
+    me.approve("decide.replace", confirm="main")
+    me.run("--until restore.stop", 0)
+    me.writer.done.set()
+    me.run(says="WAITS   decide.open")
+    expect(not any(name.startswith(f"{SERVICE}-") for name in me.east.nodes.pods), "the service waits for a person")
+    me.approve("decide.open")
+    team.merge(me, me.run(says="open a pull request"))
+    me.run(status=0)
+    team.sync(me, me.east)
+    wait("all members run under Flux again", PATIENCE, me.east.whole)
+    nothing_is_left_stopped(me)
+    expect(not re.search("restore[A-Z]", (me.home / me.files[-1]).read_text()), "the committed overlay has no restore field")
+    return me.report()
+
+
+def expect_kept(me, names, report):
+    states = {me.east.api.get(f"/api/v1/persistentvolumes/{name}")["spec"]["persistentVolumeReclaimPolicy"] for name in names}
+    expect(states == {"Retain"} and names <= set(report["restore"]["keptVolumes"]), f"the {len(names)} old volumes are kept and reported", report["restore"])
+
+
+def replace(me):
+    old, stall = volumes(me), Stall()
+    derived = Scenario([me.home / file for file in me.files], "data-corruption", "postgres.main")
+    me.type("hagen recover approve dr decide.replace --because typo --confirm other", 2, "does not match")
+    report = finish(me)
+    found = numbers(me.east.sql, me.writer)
+    expect(found == me.earlier, f"the database has the {len(found)} earlier rows, and none of the {len(acknowledged(me.writer) - found)} later ones")
+    expect(me.east.sql("SELECT count(note) FROM keyless") == "1000", "the deleted rows and the column are back")
+    expect_kept(me, old, report)
+    me.undo = report["restore"]["undo"]
+    me.type("hagen recover report dr", 0, f"discarded every write after {report['restore']['target']} until {me.undo}")
+    seconds = sum(step["measured"] for step in report["steps"] if step["id"] in UNTIL_OPEN) / 1000
+    derived.outage("from the stop to the first write", seconds, 1, stall.end(), only=UNTIL_OPEN)
+
+
+def kill_during(me, happened):
+    """Kills a run and its script in the middle of a step."""
+    process = me.start(f"exec hagen recover run {me.directory} >/dev/null")
+    wait("the step is under way", PATIENCE, happened)
+    me.kill(process)
+
+
+def undo_with_kills(me):
+    old = volumes(me)
+    first = me.writer
+    write(me)
+    plan(me, me.undo, "undo")
+    me.kills = 0
+    me.run(says="WAITS   decide.replace")
+    me.approve("decide.replace", confirm="main")
+    me.run("--until restore.keep", 0)
+    kill_during(me, lambda: not any(re.fullmatch(rf"{POSTGRES}-\d+", name) for name in me.east.nodes.pods))
+    report = finish(me)
+    ok(f"the run was killed {me.kills + 1} times")
+    me.kills = None
+    lost = acknowledged(first) - numbers(me.east.sql, first)
+    expect(not lost and not numbers(me.east.sql, me.writer), f"all {len(first.rows)} rows from before the first stop are back", lost)
+    expect_kept(me, old, report)
+
+
+def s3(method, path, data=None):
+    with urllib.request.urlopen(urllib.request.Request(BUCKET + path, data, SIGNED, method=method), timeout=60) as answer:
+        return answer.read()
+
+
+@contextlib.contextmanager
+def missing_file(name):
+    """Removes the file of the archive whose name begins so."""
+    page, found = "", None
+    while not found:
+        keys = re.findall(r"<Key>(.*?)</Key>", s3("GET", f"?marker={urllib.parse.quote(page)}").decode())
+        page, found = keys[-1], next((key for key in keys if key.rpartition("/")[2].startswith(name)), None)
+    former = s3("GET", f"/{found}")
+    s3("DELETE", f"/{found}")
+    yield
+    s3("PUT", f"/{found}", former)
+
+
+def expect_refusal(me, moment, says):
+    plan(me, moment, "wrong")
+    me.run(says=says)
+    expect(not me.has("gitops.hold", "began"), f"the run stops before it changes production: {says}")
+    me.type("bash wrong/steps/restore.sh stop", 1, "no copy has proved")
+    nothing_is_left_stopped(me)
+    me.type("hagen recover abort wrong 2>/dev/null | (cd wrong && bash -e)")
+
+
+def wrong_targets(me):
+    for moment, says in ("2999-01-01T00:00:00Z", "in the future"), ("2026-03-02T14:05:00", "no zone"):
+        me.type(f"hagen recover plan {' '.join(me.files)} --restore postgres.main --at {moment} -o wrong", 2, says)
+    expect_refusal(me, "2020-01-01T00:00:00Z", "lies before the archive")
+    archive(me)
+    segment = archive(me)
+    moment = me.east.sql("SELECT clock_timestamp()")
+    archive(me)
+    with missing_file(segment):
+        expect_refusal(me, "latest", "lacks the WAL file")
+        expect_refusal(me, moment, "does not reach")
+
+
+def drill(me):
+    plan(me, "latest", "drill")
+    me.run("--drill", 0)
+    report = me.report()
+    expect(report["kind"] == "restore drill" and report["finished"] and report["restore"]["checked"], "a drill ends after the copy, with a report")
+    nothing_is_left_stopped(me)
+    expect(not me.writer.refused, "production has refused no write", me.writer.refused)
+
+
+def delete_namespace(me):
+    """Returns the rows that the archive has."""
+    me.writer.done.set()
+    me.writer.join()
+    rows = me.east.sql("SELECT count(*), sum(n) FROM written")
+    archive(me)
+    me.east.kubectl("delete", "namespace", SYSTEM, "--wait=false")
+    wait("the namespace is gone", PATIENCE, lambda: not me.east.kubectl("get", "namespace", SYSTEM, "--ignore-not-found"))
+    return rows
+
+
+def flux_recreates(me):
+    east = me.east
+    east.provide(me.home / "out")
+    team.sync(me, east)
+    if is_operated(me):
+        wait("the operator starts an empty database", PATIENCE, lambda: east.sql("SELECT 1"))
+        try:
+            east.sql(f"SET SESSION AUTHORIZATION {SYSTEM}; CREATE TABLE written (n int)")
+        except Failure as error:
+            expect("new and empty" in str(error), "it refuses the service's first table", error)
+        else:
+            raise Failure("the empty database took a table")
+    else:
+        logs = lambda: "".join(east.kubelet.log(pod) for pod in east.pods)
+        wait("the members refuse to create a database", PATIENCE, lambda: "because the archive holds one" in logs())
+        expect(not any(is_ready(east.nodes.pods[pod]) for pod in east.pods), "no member is ready")
+
+
+def expect_rows(me, rows):
+    expect(me.east.sql("SELECT count(*), sum(n) FROM written") == rows, f"all {rows.split('|')[0]} archived rows are back")
+    write(me)
+
+
+def flux_is_faster(me):
+    rows = delete_namespace(me)
+    flux_recreates(me)
+    plan(me, "latest", "first")
+    me.run(says="ANOTHER DATABASE" if is_operated(me) else "WAITS   decide.replace")
+    finish(me)
+    expect_rows(me, rows)
+
+
+@contextlib.contextmanager
+def checked_signatures():
+    """moto knows no key of the lab, so each is a wrong one while it checks them."""
+    def check_after(requests):
+        request = urllib.request.Request("http://127.0.0.1:5000/moto-api/reset-auth", requests.encode(), {"Content-Type": "text/plain"})
+        urllib.request.urlopen(request, timeout=60).close()
+
+    check_after("0")
+    yield
+    check_after("inf")
+
+
+def delete_again(me):
+    rows = delete_namespace(me)
+    plan(me, "latest", "second")
+    me.run(says="WAITS   new.secrets")
+    expect(team.is_suspended(me.east), "Flux is held before anything else")
+    me.east.provide(me.home / "out")
+    with checked_signatures():
+        me.run(says="the archive cannot be read")
+    expect(not me.has("restore.stop", "began"), "a wrong key stops the run at its first look")
+    me.run(says="WAITS   decide.replace")
+    finish(me)
+    expect_rows(me, rows)
+
+
+def deploy_backup_fields(me, fields):
+    (me.home / "fields.yaml").write_text(f"{HEAD}postgres: {{main: {{backup: {{{fields}}}}}}}\n", encoding="utf-8")
+    me.type(f"hagen render {' '.join(me.files)} fields.yaml -o out --quiet")
+    team.sync(me, me.east)
+
+
+def start_afresh(me):
+    delete_namespace(me)
+    flux_recreates(me)
+    deploy_backup_fields(me, "generation: 1")
+    write(me)
+    expect(me.east.sql("SELECT to_regclass('keyless') IS NULL") == "t", "with a higher generation, the database starts empty")
+
+
+def leave_restore_field(me):
+    """As after a recovery by 0.3.0: the tree names generation 0, and generation 1 has newer rows."""
+    east = me.east
+    delete_namespace(me)
+    says = "Expected empty archive" if is_operated(me) else "because the archive holds one"
+    refusals = lambda: sum(log.read_text(errors="replace").count(says) for log in east.kubelet.scratch.glob(f"{POSTGRES}-*.log"))
+    before = refusals()
+    east.provide(me.home / "out")
+    deploy_backup_fields(me, "generation: 1, restoreGeneration: 0")
+    wait("the members refuse the old archive", PATIENCE, lambda: refusals() > before)
+    members = [pod for name, pod in east.nodes.pods.items() if re.fullmatch(rf"{POSTGRES}-\d+", name)]
+    expect(not any(map(is_ready, members)), "no member is ready")
+
+
+TRIALS = {
+    "restore": (OVERLAY, [start, damage, copy, replace, undo_with_kills]),
+    "deleted": (OVERLAY, [start, flux_is_faster, delete_again]),
+    "refused": (OVERLAY, [start, wrong_targets, drill, start_afresh, leave_restore_field]),
+}

@@ -1,0 +1,81 @@
+//! `hagen recover plan --restore`. The trials `restore`, `deleted` and `refused` run such plans on real systems.
+
+use serde_json::Value;
+
+use super::{json, two_regions};
+use crate::support::Shell;
+
+const STARTER: &str = include_str!("../../blueprints/minimal.yaml");
+const PLAN: &str = "recover plan b.yaml --restore postgres.main -o dr --at";
+
+fn step_ids(shell: &Shell) -> Vec<String> {
+    let plan = json(&shell.read("dr/plan.json"));
+    plan["procedure"]["steps"].as_array().unwrap().iter().map(|step| step["id"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn a_time_is_read_in_the_forms_that_people_copy() {
+    let shell = Shell::with_blueprint(STARTER);
+    for (typed, wanted) in [
+        ("2026-03-02T15:05+01:00", "2026-03-02T14:05:00Z"),
+        ("2026-03-02 09:05:00.25-05", "2026-03-02T14:05:00.250Z"),
+        ("2026-03-02 14:05:00.123 UTC", "2026-03-02T14:05:00.123Z"),
+    ] {
+        assert!(shell.command(PLAN).arg(typed).output().unwrap().status.success(), "{typed}");
+        assert!(shell.read("dr/steps/restore.sh").contains(&format!("target={wanted} target_seconds=1772460300")));
+    }
+}
+
+#[test]
+fn a_wrong_target_writes_nothing() {
+    let shell = Shell::with_blueprint(STARTER);
+    for (typed, says) in [
+        ("2026-03-02T14:05:00", "has no zone"),
+        ("2026-02-30T14:05:00Z", "is not a time"),
+        ("2999-01-01T00:00:00Z", "in the future"),
+    ] {
+        shell.run(&format!("{PLAN} {typed}")).exits(2).prints(says);
+    }
+    shell.run("recover plan b.yaml --restore redis.main --at latest -o dr").exits(2).prints("name postgres.main");
+    assert!(!shell.exists("dr"));
+}
+
+#[test]
+fn the_copy_and_the_decision_come_before_any_change() {
+    let shell = Shell::with_blueprint(STARTER);
+    shell.run(&format!("{PLAN} latest")).exits(0).lacks("MISSES");
+    let wanted = ["restore.copy", "decide.replace", "restore.seal", "restore.keep", "restore.replace", "decide.open"];
+    let mut ids = step_ids(&shell);
+    ids.retain(|id| wanted.contains(&id.as_str()));
+    assert_eq!(ids, wanted);
+    shell.run("check b.yaml dr/overlays/settled.yaml --fail-on warning").exits(0);
+}
+
+#[test]
+fn a_database_with_a_standby_region_is_only_copied() {
+    let shell = two_regions();
+    shell.run(&format!("{PLAN} latest")).exits(0);
+    assert_eq!(step_ids(&shell).last().unwrap(), "restore.end");
+}
+
+#[test]
+fn other_environments_keep_their_archive() {
+    let shell =
+        Shell::with_blueprint(&format!("{STARTER}\nenvironments:\n  test: {{backup: {{store: {{path: /test}}}}}}\n"));
+    shell.run(&format!("{PLAN} latest")).exits(0);
+    let archive = |flags: &str| -> Value {
+        shell.run(&format!("render b.yaml dr/overlays/settled.yaml -o out --force {flags}")).exits(0);
+        shell.object("home", "Cluster", "postgres-main")["spec"]["plugins"][0]["parameters"]["serverName"].clone()
+    };
+    assert_eq!(archive(""), "home-g1");
+    assert_eq!(archive("--environment test"), "home");
+}
+
+#[test]
+fn the_last_stage_of_a_rebuild_names_no_former_archive() {
+    let shell = Shell::with_blueprint(STARTER);
+    shell.run("recover plan b.yaml --lost home -o dr").exits(0);
+    shell.run("check b.yaml dr/overlays/joining.yaml").prints("BK106");
+    shell.run("check b.yaml dr/overlays/serving.yaml").lacks("BK106");
+    assert!(step_ids(&shell).ends_with(&["pg.forget".to_owned(), "git.merge".to_owned()]));
+}
