@@ -48,8 +48,12 @@ impl CommandCall {
 
     /// Makes a pipeline in `bash -c` fail if any of its programs does. jq 1.6 succeeds on the empty output of a failed one.
     pub(crate) fn with_strict_shell(mut self) -> Self {
-        if matches!(self.words.as_slice(), [shell, flag, ..] if shell == "bash" && flag == "-c") {
-            self.words.splice(1..1, ["-o", "pipefail"].map(str::to_owned));
+        let is_bash = self.words.first().is_some_and(|program| program.rsplit('/').next() == Some("bash"));
+        let mut flags = self.words.iter().enumerate().skip(1).take_while(|(_, word)| word.starts_with('-'));
+        let line_flag = flags.find(|(_, flag)| !flag.starts_with("--") && flag.contains('c'));
+        // A word that is no flag ends the search, so a second call adds nothing.
+        if let Some((at, _)) = line_flag.filter(|_| is_bash) {
+            self.words.splice(at..at, ["-o", "pipefail"].map(str::to_owned));
         }
         self
     }

@@ -1,4 +1,4 @@
-//! What a guided restore has found and done, according to its journal.
+//! The findings and results of a guided restore, according to its journal.
 
 use serde::Serialize;
 
@@ -110,7 +110,7 @@ impl RestoreFacts {
                      --restore {} --at {time}.",
                     self.store
                 ),
-                None => "The last writes were not archived, so only the kept volumes have the former state whole."
+                None => "The archive may lack the last writes of what was replaced. Only kept volumes can have them."
                     .to_owned(),
             });
         }

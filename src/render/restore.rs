@@ -42,7 +42,7 @@ struct GuidedRestoreScript<'a> {
     drill: Drill,
 }
 
-/// What differs between CloudNativePG and Patroni.
+/// The objects that differ between CloudNativePG and Patroni.
 #[derive(Serialize, Default)]
 struct ManagerObjects {
     /// The flags that select the members and their volumes.

@@ -37,6 +37,7 @@ impl Providers {
     fn run(&self, line: &str) -> RunResult {
         let (mut command, root) = (self.0.command(&format!("recover {line}")), self.0.path());
         command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
+        command.env("TOOL_TOKEN", "hunter2");
         RunResult::new(line, command.env("WORLD", root.join("world")).stdin(Stdio::null()).output().unwrap())
     }
 
@@ -141,7 +142,7 @@ fn a_failed_fence_holds_up_the_promotion_and_its_output_is_not_kept() {
     world.run("run dr --dry-run").exits(0).lacks("hunter2");
     world.give_up("us-central1");
     world.0.write("world/broken", "");
-    world.run("run dr").exits(1).prints("your command ended with status 7").lacks("hunter2");
+    world.run("run dr").exits(1).prints("your command ended with status 7").prints("| ***").lacks("hunter2");
     assert_eq!(world.changes(), "tried\n");
     world.remove("world/broken");
     for _ in 0..2 {
@@ -150,6 +151,7 @@ fn a_failed_fence_holds_up_the_promotion_and_its_output_is_not_kept() {
     let done = "tried\ncut us-central1\nmysql europe-west1\nraise europe-west1\nremove us-central1\n";
     assert_eq!(world.changes(), done.to_owned() + "cdn $(id) ${to} {x}\n");
     assert!(["dr/journal.jsonl", "dr/report.json"].iter().all(|file| !world.0.read(file).contains("hunter2")));
+    assert!(!world.0.read("dr/journal.jsonl").contains("***"));
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn other_environments_keep_their_archive() {
     shell.run(&format!("{PLAN} latest")).exits(0);
     let archive = |flags: &str| -> Value {
         shell.run(&format!("render b.yaml dr/overlays/settled.yaml -o out --force {flags}")).exits(0);
-        shell.object("home", "Cluster", "postgres-main")["spec"]["plugins"][0]["parameters"]["serverName"].clone()
+        shell.object("out/home", "Cluster", "postgres-main")["spec"]["plugins"][0]["parameters"]["serverName"].clone()
     };
     assert_eq!(archive(""), "home-g1");
     assert_eq!(archive("--environment test"), "home");

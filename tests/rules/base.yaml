@@ -139,7 +139,7 @@ monitoring:
     pushgateway: pushgateway.monitoring:9091
     alertmanagers: [alertmanager.us-east-1.internal.example.org:9093, alertmanager.eu-west-1.internal.example.org:9093]
 operations:
-  decision: {regionFailover: 5m, restore: 10m}
+  decision: {regionFailover: 5m, restore: 3m}
   contacts:
     on-call: {pagerduty: {secret: pagerduty, key: routing-key}, respondWithin: 5m}
   escalation: [on-call]

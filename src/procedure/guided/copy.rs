@@ -62,7 +62,7 @@ fn hold_empty_cluster(steps: &mut RestoreSteps<'_, '_>) {
     steps.script.add_step(RecoveryStep { mode: Mode::Incident, ..step });
 }
 
-/// What a restore needs if the namespace or the whole Kubernetes cluster is new.
+/// Adds the steps that a restore needs if the namespace or the whole Kubernetes cluster is new.
 fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
     let site = steps.here.site;
     let Some(model) = steps.script.plan.regions.iter().find(|here| here.region.is_primary()) else { return };

@@ -1,6 +1,6 @@
 //! The guided restore of one database. Nothing is deleted before a copy has proved the target.
 //!
-//! What a restore must choose, such as the backup and the timeline, is known only at run time. So the steps call a
+//! The backup and the timeline of a restore are known only at run time. So the steps call a
 //! script in the plan, which records its choices in the cluster.
 
 pub(crate) mod callers;

@@ -4,9 +4,11 @@ use super::builder::{RestoreSteps, has_fact, is_database_gone, script_command};
 use super::callers::DatabaseCallers;
 use crate::assess::Estimate;
 use crate::assess::guided::{RestoreWork, needs_standby};
+use crate::blueprint::{Postgres, names};
 use crate::procedure::call::{Expect, StepCheck};
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::step::{Mark, Mode, Phase, RecoveryStep};
+use crate::procedure::restore::restores_itself;
+use crate::procedure::step::{Mark, Mode, Phase, RecoveryStep, StepAction};
 use crate::procedure::step_id::StepKind;
 use crate::procedure::{gitops, waves};
 
@@ -82,7 +84,7 @@ fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
     steps.add_timed(RestoreWork::Keep, keep);
 }
 
-/// Where the database ran, a missing object was left out on purpose.
+/// If the database ran, a missing object was left out on purpose.
 fn creation_step(steps: &RestoreSteps<'_, '_>, kind: StepKind, title: &str, labels: Option<&str>) -> RecoveryStep {
     steps
         .step(kind, title)
@@ -113,19 +115,28 @@ fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
 
 fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
     let here = steps.here;
-    let pool = steps
+    // The test comes from a member, which the NetworkPolicies admit only after a recovery.
+    let policies = steps
+        .script
+        .stage_objects(here.site, RecoveryStage::Settled, Some(&steps.own_label()))
+        .change_command(&["--skip-kind=Cluster"]);
+    let mut pool = steps
         .scripted(StepKind::RestorePool, "start-pool", "Log in as the services do")
         .after([has_fact("pooled", "the pool is started"), here.accepts_clients(&here.site.region).check_once()])
         .with_mark(Mark::Writes)
         .cause("A restore brings back the passwords of its time. Give the role the one that its Secret has now.");
+    pool.actions.insert(0, StepAction::Run(policies));
     steps.add_timed(RestoreWork::Pool, pool);
     steps.script.add_step(opening_decision(steps));
     let title = "Create the other objects that are missing";
-    steps.script.add_step(creation_step(steps, StepKind::SvcStart, title, None));
+    let others: Vec<String> = other_databases(steps).map(Postgres::object).collect();
+    let labels = (!others.is_empty()).then(|| format!("{} notin ({})", names::INSTANCE, others.join(",")));
+    steps.script.add_step(creation_step(steps, StepKind::SvcStart, title, labels.as_deref()));
     let mut open = steps
         .scripted(StepKind::RestoreOpen, "start-callers", "Start the callers and their jobs")
         .after([has_fact("opened", "they have their former size")])
-        .with_mark(Mark::Serves);
+        .with_mark(Mark::Serves)
+        .cause("A caller may need another store that is not back yet. Overrule its check then, and restore that next.");
     for server in DatabaseCallers::find(here.blueprint, here.cluster).servers {
         let status = here.site.kubectl(&["rollout", "status", &server, "--timeout=10s"]);
         open.after.push(status.into_check(Expect::Succeeds, format!("{server} is ready")).check_once().overrulable());
@@ -134,6 +145,12 @@ fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
         RestoreWork::Open,
         RecoveryStep { limit: POD_LIMIT, progress: here.site.diagnostic_commands(), ..open },
     );
+}
+
+/// The databases that need a restore of their own if the namespace was deleted.
+fn other_databases<'s>(steps: &RestoreSteps<'s, '_>) -> impl Iterator<Item = &'s Postgres> + use<'s> {
+    let here = steps.here;
+    here.blueprint.postgres.iter().filter(move |other| restores_itself(other) && other.name != here.cluster.name)
 }
 
 fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
@@ -150,8 +167,11 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
         step =
             step.note(format!("Clear the cached rows in Redis, which may be discarded ones: {}.", caches.join(", ")));
     }
-    if blueprint.postgres.len() + caches.len() > 1 {
-        step = step.note("If the namespace was deleted, the other stores come back empty. Restore each of them too.");
+    for other in other_databases(steps) {
+        step = step.note(format!(
+            "If postgres.{} was deleted too, restore it after this run. Its callers cannot become ready before that.",
+            other.name
+        ));
     }
     step
 }

@@ -17,7 +17,11 @@ pub(super) fn quote_output(ran: &ProcessOutput) -> String {
     let mut secrets = Vec::new();
     for (name, value) in std::env::vars_os() {
         let (Some(name), Some(value)) = (name.to_str(), value.to_str()) else { continue };
-        if credential::needs_mask(name, value) || credential::may_hold_credential_variable(name, value) {
+        // Whoever knows the address of a webhook can use it.
+        if name.contains("WEBHOOK")
+            || credential::needs_mask(name, value)
+            || credential::may_hold_credential_variable(name, value)
+        {
             secrets.extend(value.lines().filter(|line| line.len() >= SHORTEST_SECRET).map(str::to_owned));
         }
     }

@@ -2,6 +2,7 @@
 
 use super::executor::CheckResult;
 use super::journal_store::JournalStore;
+use super::own_output::without_output;
 use super::ready::result::{ReadyResult, ReadyTopic};
 use super::ready::standby::{copy_result, judge_metric, judge_silence, judge_standby};
 use super::{identity, judge};
@@ -128,7 +129,7 @@ impl Rehearsal<'_> {
                 Some(self.ask_own_check(step, check))
             } else if is_dry_run {
                 let seen = executor.run_check(check);
-                Some(ReadyTopic::Step.note(&check.description, seen.failure_message().map(str::to_owned)))
+                Some(ReadyTopic::Step.note(&check.description, seen.failure_message().map(without_output)))
             } else {
                 (step.mark == Some(Mark::Witnesses) && check.expect == Expect::Silent).then(|| self.ask_witness(check))
             }

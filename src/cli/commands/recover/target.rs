@@ -26,7 +26,7 @@ fn find_cluster<'a>(blueprint: &'a Blueprint, store: &str) -> Result<&'a Postgre
         let page = ManagedStore::find_postgres(&blueprint.spec, name).and_then(|store| store.runbook_name());
         let page = page.map_or_else(|| "data-corruption".to_owned(), |page| page.to_string());
         return Err(Failure::new(format!(
-            "hagen restores only a cluster that it renders for Kubernetes, and postgres.{name} is none"
+            "a guided restore needs a cluster that hagen renders for Kubernetes; postgres.{name} runs elsewhere"
         ))
         .hint(format!("follow runbooks/{page}.md in the rendered tree")));
     }
@@ -52,8 +52,8 @@ fn parse_moment(text: &str) -> Result<RestoreMoment, Failure> {
             .hint(format!("write `{shown}Z` for UTC, or add the offset, such as `+01:00`")));
     }
     let Some(time) = parse_zoned(text).filter(|time| time.timestamp() > 0) else {
-        return Err(Failure::new(format!("`{shown}` is not a time"))
-            .hint("pass a time with its zone to --at, such as 2026-03-02T14:05:00Z, or `latest`"));
+        return Err(Failure::new(format!("`{shown}` is not a time that hagen can read"))
+            .hint("end it in Z or in an offset, as in 2026-03-02T14:05:00Z, or pass `latest`"));
     };
     let utc = time.naive_utc().trunc_subsecs(6);
     let moment =

@@ -1,15 +1,15 @@
-//! Whether each database can recover at all, and whether its fence would notice the promotion.
+//! Whether each store can recover at all, and whether a database's fence would notice the promotion.
 
 use super::result::{ReadyResult, ReadyTopic};
 use crate::blueprint::fence::SIDECAR;
-use crate::blueprint::{Blueprint, ItemRef, names};
+use crate::blueprint::{Blueprint, names};
 use crate::procedure::Procedure;
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
 pub(crate) fn judge_forecast(procedure: &Procedure) -> Vec<ReadyResult> {
     let mut results = Vec::new();
     for store in procedure.forecast.iter().flat_map(|forecast| &forecast.stores) {
-        if let (Some(ItemRef::Postgres(_)), Some(why)) = (ItemRef::parse(&store.item), &store.obstacle) {
+        if let Some(why) = &store.obstacle {
             let seen = CheckResult::No(format!("{why}; `hagen assess` says what to change"));
             results.push(ReadyTopic::Standby.judge(format!("{} can recover", store.item), seen));
         }

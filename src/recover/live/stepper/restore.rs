@@ -57,7 +57,7 @@ impl Stepper<'_> {
         Ok(self.book.write(&JournalEntry { values, ..self.book.new_entry(&step.id, JournalEvent::Noted, "") })?)
     }
 
-    /// What people see at a decision of a restore.
+    /// The evidence that people see at a decision of a restore.
     pub(super) fn restore_question(&self, step: &RecoveryStep) -> Option<Halt> {
         let target = self.book.saved.procedure.intent.restore.as_ref()?;
         let journal = self.book.read_journal();

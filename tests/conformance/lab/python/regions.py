@@ -158,7 +158,7 @@ class Region:
     def start(self, zones):
         self.connect()
         self.api = Api(self.lab.scratch / self.name, "--network", self.number, "--zones", " ".join(zones), "--nodes", 1, "--lean", "--run-jobs",
-                       "--run-probes", "--storage-classes", "standard", "--default-class", "standard", "--volumes", 10, "--crds-of", self.lab.tree)
+                       "--run-probes", "--storage-classes", "standard", "--default-class", "standard", "--volumes", 16, "--crds-of", self.lab.tree)
         installed = max(path.name for path in pathlib.Path("/usr/lib/postgresql").iterdir())
         self.kubelet = self.machines(self.name, self.api, None, [pathlib.Path(patroni_bin()).parent], (installed, VERSION), spared, SYSTEM)
         self.lab.store.serves(self.kubelet)

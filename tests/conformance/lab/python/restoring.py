@@ -94,6 +94,8 @@ def nothing_is_left_stopped(me):
     objects = json.loads(me.east.kubectl("get", kinds, "--output=json"))["items"]
     stopped = {one["metadata"]["name"] for one in objects if one["spec"].get("suspend") or one["spec"].get("replicas") == 0}
     expect(stopped <= {f"{POSTGRES}-look"} and not team.is_suspended(me.east), "the services, the backups and Flux run", stopped)
+    if is_operated(me):
+        expect(me.east.kubectl("get", f"objectstore/{POSTGRES}", "--output=jsonpath={.spec.retentionPolicy}"), "old backups expire")
 
 
 def damage(me):
@@ -128,6 +130,8 @@ def finish(me):
     me.run("--until restore.stop", 0)
     me.writer.done.set()
     me.run(says="WAITS   decide.open")
+    policy = me.east.kubectl("get", f"networkpolicy/{POSTGRES}-pool", "--output=jsonpath={.spec.ingress[*].from}")
+    expect('"app.kubernetes.io/component":"database"' in policy, "the pool's NetworkPolicy admits the test of the login", policy)
     expect(not any(name.startswith(f"{SERVICE}-") for name in me.east.nodes.pods), "the service waits for a person")
     me.approve("decide.open")
     team.merge(me, me.run(says="open a pull request"))
@@ -175,10 +179,13 @@ def undo_with_kills(me):
     me.run(says="WAITS   decide.replace")
     me.approve("decide.replace", confirm="main")
     me.run("--until restore.keep", 0)
+    me.east.sql("CREATE TABLE late AS SELECT 1")
+    late = datetime.datetime.now(datetime.UTC)
     kill_during(me, lambda: not any(re.fullmatch(rf"{POSTGRES}-\d+", name) for name in me.east.nodes.pods))
     report = finish(me)
     ok(f"the run was killed {me.kills + 1} times")
     me.kills = None
+    expect(datetime.datetime.fromisoformat(report["restore"]["undo"]) > late, "a write during a pause of the run can be undone too")
     lost = acknowledged(first) - numbers(me.east.sql, first)
     expect(not lost and not numbers(me.east.sql, me.writer), f"all {len(first.rows)} rows from before the first stop are back", lost)
     expect_kept(me, old, report)

@@ -48,6 +48,31 @@ spec:
       owner: minimal
       secret:
         name: postgres-main-app
+      postInitApplicationSQL:
+        - |
+          CREATE FUNCTION pg_catalog.hagen_archive_guard() RETURNS event_trigger
+          LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS '
+          DECLARE
+            is_superuser boolean := (SELECT rolsuper FROM pg_roles WHERE rolname = session_user);
+          BEGIN
+            FOR attempt IN 0..60 LOOP
+              PERFORM pg_stat_clear_snapshot();
+              IF (pg_stat_file(''.check-empty-wal-archive'', true)).size IS NULL
+                  OR (SELECT archived_count > 0 FROM pg_stat_archiver) THEN
+                IF pg_try_advisory_xact_lock(hashtext(''hagen_archive_guard'')) THEN
+                  DROP EVENT TRIGGER IF EXISTS hagen_archive_guard;
+                  DROP FUNCTION IF EXISTS pg_catalog.hagen_archive_guard();
+                END IF;
+                RETURN;
+              END IF;
+              IF is_superuser THEN RETURN; END IF;
+              IF attempt = 0 THEN PERFORM pg_switch_wal(); END IF;
+              PERFORM pg_sleep(1);
+            END LOOP;
+            RAISE ''this database is new and empty, and its archive holds another one or cannot be written''
+              USING HINT = ''To get the other back, use hagen recover plan --restore. To start empty, raise backup.generation.'';
+          END'
+        - CREATE EVENT TRIGGER hagen_archive_guard ON ddl_command_start EXECUTE FUNCTION pg_catalog.hagen_archive_guard()
 ---
 apiVersion: barmancloud.cnpg.io/v1
 kind: ObjectStore

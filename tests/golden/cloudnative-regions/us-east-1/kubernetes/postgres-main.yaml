@@ -69,6 +69,31 @@ spec:
       owner: shop
       secret:
         name: postgres-main-app
+      postInitApplicationSQL:
+        - |
+          CREATE FUNCTION pg_catalog.hagen_archive_guard() RETURNS event_trigger
+          LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS '
+          DECLARE
+            is_superuser boolean := (SELECT rolsuper FROM pg_roles WHERE rolname = session_user);
+          BEGIN
+            FOR attempt IN 0..60 LOOP
+              PERFORM pg_stat_clear_snapshot();
+              IF (pg_stat_file(''.check-empty-wal-archive'', true)).size IS NULL
+                  OR (SELECT archived_count > 0 FROM pg_stat_archiver) THEN
+                IF pg_try_advisory_xact_lock(hashtext(''hagen_archive_guard'')) THEN
+                  DROP EVENT TRIGGER IF EXISTS hagen_archive_guard;
+                  DROP FUNCTION IF EXISTS pg_catalog.hagen_archive_guard();
+                END IF;
+                RETURN;
+              END IF;
+              IF is_superuser THEN RETURN; END IF;
+              IF attempt = 0 THEN PERFORM pg_switch_wal(); END IF;
+              PERFORM pg_sleep(1);
+            END LOOP;
+            RAISE ''this database is new and empty, and its archive holds another one or cannot be written''
+              USING HINT = ''To get the other back, use hagen recover plan --restore. To start empty, raise backup.generation.'';
+          END'
+        - CREATE EVENT TRIGGER hagen_archive_guard ON ddl_command_start EXECUTE FUNCTION pg_catalog.hagen_archive_guard()
   # The region writes if `primary` names it. Otherwise it follows `source`.
   replica:
     self: us-east-1
@@ -282,6 +307,16 @@ data:
         return 1
     }
 
+    # find_third_region: sets `witness` to a region whose last record says that yet another one writes, in a higher term.
+    find_third_region() {
+        for witness in "${regions[@]}"; do
+            [[ -n ${owner[$witness]:-} && ${owner[$witness]} != "$witness" && ${owner[$witness]} != "$writer" ]] || continue
+            [[ ${system[$writer]:-${system[$witness]}} = "${system[$witness]}" ]] || continue
+            [ "${term[$witness]}" -le "${term[$writer]:-0}" ] || return 0
+        done
+        return 1
+    }
+
     # write_record TERM [fenced]: changes nothing if another pod was faster. The rest of the comment stays.
     write_record() {
         local new="$FENCE_CLUSTER $1 $here${2:+ $2}"
@@ -289,17 +324,30 @@ data:
         run_sql "$FENCE_HOST" --set=old="${record[$here]}" --set=new="$new" >/dev/null <<'SQL'
     BEGIN;
     SELECT pg_advisory_xact_lock(hashtext('hagen-fence'));
+    -- A client can override a read-only default, but no connection limit. The comment keeps the team's own limit meanwhile.
     SELECT format('COMMENT ON DATABASE %I IS %L', datname,
-                  concat_ws(E'\n', nullif(regexp_replace(note, :'pattern', ''), ''), 'hagen-fence ' || :'new')),
-           CASE WHEN :'new' LIKE '% % % fenced' THEN format('ALTER DATABASE %I SET default_transaction_read_only = on', datname)
-                WHEN :'old' LIKE '% % % fenced' THEN format('ALTER DATABASE %I RESET default_transaction_read_only', datname) END
-      FROM pg_database, shobj_description(oid, 'pg_database') AS note
+                  concat_ws(E'\n', nullif(regexp_replace(note, :'pattern' || '|\n?hagen-limit \d+', '', 'g'), ''),
+                            CASE WHEN closes AND own >= 0 THEN 'hagen-limit ' || own END, 'hagen-fence ' || :'new')),
+           CASE WHEN closes THEN format('ALTER DATABASE %I SET default_transaction_read_only = on', datname)
+                WHEN was_closed THEN format('ALTER DATABASE %I RESET default_transaction_read_only', datname) END,
+           CASE WHEN datname = current_database() THEN NULL
+                WHEN closes THEN format('ALTER DATABASE %I CONNECTION LIMIT 0', datname)
+                WHEN was_closed THEN format('ALTER DATABASE %I CONNECTION LIMIT %s', datname, own) END
+      FROM pg_database, shobj_description(oid, 'pg_database') AS note,
+           LATERAL (SELECT :'new' LIKE '% % % fenced' AS closes, :'old' LIKE '% % % fenced' AS was_closed,
+                           coalesce(substring(note FROM 'hagen-limit (\d+)')::int, nullif(datconnlimit, 0), -1) AS own) AS change
      WHERE datname = :'database' AND coalesce(substring(note FROM :'pattern'), '') = :'old' \gexec
     COMMIT;
-    -- A session keeps the setting with which it began.
-    SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    -- A session keeps the setting with which it began. The second round ends those that were just logging in.
+    PREPARE end_sessions AS SELECT pg_terminate_backend(pid) FROM pg_stat_activity
      WHERE (:'new' LIKE '% % % fenced' OR :'old' LIKE '% % % fenced')
        AND datname = :'database' AND pid <> pg_backend_pid() AND pg_has_role(usesysid, 'USAGE');
+    EXECUTE end_sessions;
+    SELECT :'new' LIKE '% % % fenced' AS closes \gset
+    \if :closes
+    SELECT pg_sleep(0.5);
+    EXECUTE end_sessions;
+    \endif
     SQL
     }
 
@@ -327,6 +375,11 @@ data:
             for region in "${regions[@]}"; do
                 [[ $region = "$writer" || ${role[$region]} != silent ]] || verdict=unknown reason="$region does not answer"
             done
+            # Nobody has seen that region write, so this stops no running pool, and marks no database.
+            if [ "$action" != watch ] && find_third_region; then
+                verdict=fenced reason="$witness records that ${owner[$witness]} was promoted after $writer"
+                [ -n "${term[$writer]:-}" ] || verdict=held reason="$witness follows ${owner[$witness]}, and $writer has not answered yet"
+            fi
         elif [ -n "${term[$writer]:-}" ]; then
             verdict=fenced reason="$successor was promoted after $writer"
         else

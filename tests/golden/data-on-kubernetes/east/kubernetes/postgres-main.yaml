@@ -314,6 +314,24 @@ data:
     #!/bin/sh
     set -eu
 
+    # With arguments, Patroni calls this to create a database: in place of initdb, or before it restores a former generation.
+    # A member that has data, or copies it from another, never comes here.
+    if [ $# -gt 0 ]; then
+        refuse() { echo "start: no new database is created, because $*" >&2; exit 1; }
+        found=$(timeout 240 pgbackrest --stanza="${STANZA:?}" --log-level-console=off --output=json info) || found=unreadable
+        case $found in
+            *'"label":"'* | *'"min":"'*)
+                refuse "the archive holds one. To get it back: hagen recover plan BLUEPRINT --restore postgres.$STANZA --at latest -o dr." \
+                    'To start empty instead, raise backup.generation, remove backup.restoreGeneration, and apply.' ;;
+            unreadable | *'"code":99'*)
+                timeout 20 pgbackrest --stanza="$STANZA" info | grep -m 2 'Error\]' >&2 || true
+                refuse 'the archive cannot be read, and may hold one. Correct its bucket, keys or passphrase.' ;;
+        esac
+        [ "$1" = pgbackrest ] || set -- /usr/lib/postgresql/16/bin/initdb "$@"
+        exec "$@"
+    fi
+    export PATRONI_POSTGRESQL_BIN_INITDB="$0" ARCHIVE_GUARD="$0"
+
     problems=0
     complain() {
         echo "start: $*" >&2

@@ -2,6 +2,7 @@
 # Restores cluster main in east, on Kubernetes, to a point in time from the backups and the archived WAL.
 #
 #   recover.sh --list                        lists the backups and the range of their WAL
+#   recover.sh --catalog                     lists the backups, WAL files and timelines for `hagen recover`
 #   recover.sh TARGET [FROM] --look          restores a copy in a separate pod up to the target, for you to read
 #   recover.sh --end-look                    stops and removes that copy
 #   recover.sh TARGET [FROM] --replace       stops the cluster itself, keeps its volumes, and restores one member for you to check
@@ -78,7 +79,7 @@ printf -v pasted '%q ' kubectl --namespace store
 # This runs on the caller's host, which may have an old bash.
 [ "${BASH_VERSINFO[0]}" -gt 4 ] || [ "${BASH_VERSINFO[0]}.${BASH_VERSINFO[1]}" = 4.4 ] || fail "this is bash $BASH_VERSION; 4.4 or newer is needed"
 
-actions='--list --look --end-look --replace --go-on --archive-now'
+actions='--list --catalog --look --end-look --replace --go-on --archive-now'
 restore=() action='' target='' from=()
 while [ $# -gt 0 ]; do
     case $1 in '' | *' '*) misused "unknown argument '$1'" ;; esac
@@ -267,11 +268,11 @@ backrest() {
 # moment TIME: converts to seconds. Runs in a pod, because the local `date` may not parse times.
 moment() { k exec "${reader[@]}" -- date --date="$1" +%s; }
 
-# Prints a running pod. Fails if there is none.
+# Prints a running pod that has data. Fails if there is none.
 running() {
     local pod
     for pod in "${pods[@]}"; do
-        if inside "$pod" true >/dev/null 2>&1; then say "$pod"; return 0; fi
+        if inside "$pod" test -s /var/lib/postgresql/16/main/PG_VERSION >/dev/null 2>&1; then say "$pod"; return 0; fi
     done
     return 1
 }
@@ -355,6 +356,31 @@ checked() {
     choose
 }
 
+# A timeline's line has the time at which it began, its parent, and the first word of the reason.
+catalog() {
+    local pod info system repository archive name time
+    pod=$(running) || pod=
+    witness "$pod"
+    info=$(backrest --output=json info) || refuse 'the repositories cannot be read'
+    if [[ $info != *'"label":"'* ]]; then
+        [[ $info != *'"code":99'* ]] || refuse "the archive cannot be read; check its bucket, keys and passphrase. $(backrest info | grep -m 1 'Error\]')"
+        return 0
+    fi
+    system=${info##*'"system-id":'}
+    made <<< "$info" > "$work/made"
+    sort -n -k 5,5 "$work/made" | awk -v id="${system%%[!0-9]*}" '{ print "backup", $6, id, $5 }'
+    say "begin $(grep -oE '"start":"[0-9A-F]{24}"' <<< "$info" | tail -n 1 | cut -d '"' -f 4)"
+    while read -r repository archive; do
+        backrest --repo="$repository" repo-ls --recurse "$archives/$archive" | sed -nE 's,.*/([0-9A-F]{24})-.*,wal \1,p'
+        backrest --repo="$repository" --output=json repo-ls --filter='[.]history$' "$archives/$archive" | tr '}' '\n' |
+            sed -nE 's/.*"([0-9A-F]{8})[.]history".*"time":([0-9]+).*/\1 \2/p' > "$work/timelines"
+        while read -r name time; do
+            backrest --repo="$repository" repo-get "$archives/$archive/$name.history" |
+                awk -v head="timeline $((16#$name)) $time" 'NF { last = $1 " " $3 } END { print head, last }'
+        done < "$work/timelines"
+    done < <(cut -d ' ' -f 1,2 "$work/made" | sort -u)
+}
+
 look() {
     local environment pod
     steps=("restore up to $target in the job $look, in place of any earlier copy")
@@ -436,10 +462,10 @@ forget_cluster() {
     say 'the consensus store has forgotten the cluster'
 }
 
-# method NOW WANTED: changes Patroni's bootstrap method.
+# method WANTED: changes Patroni's bootstrap method.
 method() {
-    k get configmap "$object-config" --output=yaml | sed "s/^\(  *method:\) $1\$/\1 $2/" > "$work/config"
-    grep -q "^  *method: $2\$" "$work/config" || fail "the ConfigMap $object-config has no bootstrap.method"
+    k get configmap "$object-config" --output=yaml | sed "s/^\(  *method:\) [a-z_]*\$/\1 $1/" > "$work/config"
+    grep -q "^  *method: $1\$" "$work/config" || fail "the ConfigMap $object-config has no bootstrap.method"
     k replace --filename="$work/config" >/dev/null
 }
 
@@ -486,7 +512,7 @@ replace() {
     fence
     keep_volumes
     forget_cluster
-    method initdb pgbackrest
+    method pgbackrest
     k set env "statefulset/$object" --containers=patroni "${environment[@]}" >/dev/null
     k scale "statefulset/$object" --replicas=1 >/dev/null
     until [ "$(primary)" = "${pods[0]}" ]; do
@@ -583,7 +609,7 @@ go_on() {
     k get job "$job" >/dev/null 2>&1 || k create job "$job" --from="cronjob/$full" >/dev/null
     await_job "$job"
     say "backed up by job $job"
-    method pgbackrest initdb
+    method initdb
     k scale "statefulset/$object" --replicas=$((followers + 1)) >/dev/null
     await "$followers"
     renew_first
@@ -602,6 +628,7 @@ case $action in
         pod=$(running) || pod=
         witness "$pod"
         backrest info ;;
+    --catalog) catalog ;;
     --look) look ;;
     --end-look)
         would "delete the job $look, if there is one"
