@@ -19,7 +19,7 @@ fn assess_with(shell: &Shell, field: &str, value: &str, scenario: &str) -> Value
 fn each_remediation_makes_its_target_hold() {
     for (overlay, scenario, item, figure, remediation) in [
         (
-            "postgres: {main: {backup: {incremental: null}, objectives: {rto: 150m}}}",
+            "postgres: {main: {backup: {incremental: null}, objectives: {rto: 160m}}}",
             "data-corruption",
             "postgres.main",
             "outage",

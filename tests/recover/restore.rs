@@ -63,12 +63,13 @@ fn other_environments_keep_their_archive() {
     let shell =
         Shell::with_blueprint(&format!("{STARTER}\nenvironments:\n  test: {{backup: {{store: {{path: /test}}}}}}\n"));
     shell.run(&format!("{PLAN} latest")).exits(0);
-    let archive = |flags: &str| -> Value {
-        shell.run(&format!("render b.yaml dr/overlays/settled.yaml -o out --force {flags}")).exits(0);
-        shell.object("out/home", "Cluster", "postgres-main")["spec"]["plugins"][0]["parameters"]["serverName"].clone()
+    let archive = |tree: &str, flags: &str| -> Value {
+        shell.run(&format!("render b.yaml dr/overlays/settled.yaml -o {tree} {flags}")).exits(0);
+        let cluster = shell.object(&format!("{tree}/home"), "Cluster", "postgres-main");
+        cluster["spec"]["plugins"][0]["parameters"]["serverName"].clone()
     };
-    assert_eq!(archive(""), "home-g1");
-    assert_eq!(archive("--environment test"), "home");
+    assert_eq!(archive("base", ""), "home-g1");
+    assert_eq!(archive("test", "--environment test"), "home");
 }
 
 #[test]

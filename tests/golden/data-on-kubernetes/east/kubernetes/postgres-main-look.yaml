@@ -27,7 +27,7 @@ data:
     echo 'local all all trust' >/tmp/hba
     # Override the primary's restored settings: no TCP port, no archiving, little memory, no synchronous standby.
     "$BIN/pg_ctl" --pgdata="$data" --wait --timeout=86400 --log=/restore/log \
-        --options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" \
+        --options="-p 5432 -c listen_addresses='' -c unix_socket_directories=/tmp -c archive_mode=off -c max_logical_replication_workers=0 -c cron.launch_active_jobs=off -c ssl=off -c hba_file=/tmp/hba -c shared_buffers=128MB -c synchronous_standby_names='' -c logging_collector=off" \
         start || { tail -n 20 /restore/log >&2; exit 1; }
     ask() { psql --no-psqlrc --host=/tmp --port=5432 --username=postgres --dbname=postgres --tuples-only --no-align --set=ON_ERROR_STOP=1 --command="$1"; }
     until state=$(ask "SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'end' WHEN pg_is_wal_replay_paused() THEN 'target' END") && [ -n "$state" ]; do
