@@ -17,24 +17,26 @@
 //! | `location` | names a place in a file | nothing |
 //! | [`diagnostics`] | defines the one type of finding, and explains every id | `location` |
 //! | [`document`] | reads YAML into a tree that keeps every position, and applies overlays | `diagnostics`, `location` |
-//! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics` |
-//! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics` |
+//! | `knowledge` | knows units, schedules, images, engines and credentials | `document` |
+//! | `kubernetes` | interprets selectors, requests and kinds as Kubernetes does, in either form of tree | `document` |
+//! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics`, `knowledge`, `kubernetes` |
+//! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `admission`, `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan` |
-//! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan` |
+//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan`, `knowledge`, `kubernetes` |
+//! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan`, `knowledge`, `kubernetes` |
 //! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
 //! | `verdict` | compares the derived times with the targets, and finds what would fix them | `assess`, `blueprint`, `document`, `plan`, `procedure` |
-//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict` |
-//! | [`scan`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics` |
-//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `scan`, `plan`, `render`, `verdict` |
+//! | [`render`] | turns the plan into files, with one module for each family of files | `assess`, `blueprint`, `document`, `diagnostics`, `plan`, `procedure`, `verdict`, `kubernetes` |
+//! | [`scan`] | reads configuration files, rendered or hand-written, as their programs do | `document`, `diagnostics`, `knowledge`, `kubernetes` |
+//! | [`rules`] | finds risks in the blueprint, the plan and files; applies levels, waivers and baselines | `assess`, `blueprint`, `document`, `diagnostics`, `scan`, `plan`, `render`, `verdict`, `knowledge`, `kubernetes` |
 //! | [`policies`] | evaluates the user's Rego policies | `blueprint`, `document`, `diagnostics`, `env`, `render`, `rules` |
-//! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `scan`, `rules` |
+//! | [`verify`] | reads the rendered bytes back, each file and then the references between files | `render`, `blueprint`, `document`, `diagnostics`, `scan`, `rules`, `knowledge` |
 //! | [`mod@write`] | writes all files to a directory, or none | `document`, `render`, `env` |
 //! | [`state`] | reads what is deployed: from files, from git, and with the feature `live` from running systems | `document`, `diagnostics`, `write` |
-//! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `scan`, `state`, `verify`, `verdict` |
-//! | `import` | writes a blueprint from what is deployed | `blueprint`, `diagnostics`, `document`, `scan`, `state` |
-//! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `assess`, `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write` |
-//! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `import`, `plan`, `rules`, `verdict` |
+//! | [`diff`] | compares rendered with deployed, and rates the risk of each change | `blueprint`, `document`, `render`, `scan`, `state`, `verify`, `verdict`, `knowledge`, `kubernetes` |
+//! | `import` | writes a blueprint from what is deployed | `blueprint`, `diagnostics`, `document`, `scan`, `state`, `knowledge`, `kubernetes` |
+//! | `recover` | writes the stages of a recovery, runs its steps, keeps its journal and reports it | `assess`, `blueprint`, `diff`, `document`, `env`, `plan`, `procedure`, `render`, `write`, `knowledge`, `kubernetes` |
+//! | [`report`] | formats findings and differences for people and programs | `assess`, `diagnostics`, `diff`, `document`, `blueprint`, `import`, `plan`, `rules`, `verdict`, `knowledge` |
 //! | [`mod@env`] | touches the output directory and the clock, starts programs, and limits long work | nothing |
 //! | `compat` | forwards the released names of renamed methods | `blueprint`, `rules` |
 //! | [`cli`] | parses arguments, reads the named files and sets the exit status | everything |
@@ -53,6 +55,8 @@ pub mod diff;
 pub mod document;
 pub mod env;
 mod import;
+mod knowledge;
+mod kubernetes;
 pub mod loading;
 mod location;
 pub mod plan;

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::review::{BlockReview, text_of};
+use super::review::BlockReview;
 use crate::blueprint::block::PROBES;
 use crate::blueprint::names::is_dns_label;
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::{FieldMap, ReferencedKind};
-use crate::blueprint::quantities::json_quantity;
 use crate::diagnostics::{Diagnostic, nearest};
 use crate::document::Path;
+use crate::knowledge::quantities::json_quantity;
+use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::path;
 use crate::render::blocks::{DerivedPod, is_tcp};
 
@@ -36,11 +36,11 @@ fn is_pod_field(field: &str) -> bool {
 }
 
 fn item_names(list: &Value) -> BTreeSet<&str> {
-    json_items(list).iter().map(|item| text_of(&item["name"])).collect()
+    array_or_empty(list).iter().map(|item| str_or_empty(&item["name"])).collect()
 }
 
 fn mount_path(mount: &Value) -> &str {
-    text_of(&mount["mountPath"]).trim_end_matches('/')
+    str_or_empty(&mount["mountPath"]).trim_end_matches('/')
 }
 
 impl BlockReview<'_> {
@@ -57,7 +57,12 @@ impl BlockReview<'_> {
                 self.reject(&at.key("name"), "the name of this container is taken or invalid", fix);
             }
             self.check_variables(&at, container, derived, is_main);
-            self.check_mounts(&at, container, &volumes, if is_main { json_items(&own["volumeMounts"]) } else { &[] });
+            self.check_mounts(
+                &at,
+                container,
+                &volumes,
+                if is_main { array_or_empty(&own["volumeMounts"]) } else { &[] },
+            );
             self.check_ports(&at, container);
             self.check_resources(&at, container.field("resources"));
             self.check_handlers(&at, if is_main { FieldMap::new(&pod["containers"][0]) } else { container }, is_main);
@@ -79,7 +84,7 @@ impl BlockReview<'_> {
         let mut seen = BTreeSet::new();
         for (index, variable) in container.list("env").iter().enumerate() {
             let at = at.key("env").index(index);
-            let name = text_of(&variable["name"]);
+            let name = str_or_empty(&variable["name"]);
             // An added container may differ from the service's own settings, but not from the addresses of its needs.
             let may_differ = container.field("image").is_string() || (!is_main && spec.env.contains_key(name));
             if !seen.insert(name) {
@@ -87,7 +92,7 @@ impl BlockReview<'_> {
             } else if derived.variables.contains(name) && !may_differ {
                 let title = format!("the service already sets `{name}`, from `needs`, `env` or `secrets`");
                 self.refuse(&at, &title, "remove it here; write another value in the service's `env` or `secrets`");
-            } else if variable["valueFrom"].is_object() && !text_of(&variable["value"]).is_empty() {
+            } else if variable["valueFrom"].is_object() && !str_or_empty(&variable["value"]).is_empty() {
                 self.reject(&at, "this variable has two values", "keep `value` or `valueFrom`");
             } else if variable["valueFrom"]["fieldRef"]["fieldPath"].as_str().is_some_and(|it| !is_pod_field(it)) {
                 let fix = format!("use a label, an annotation, or one of: {}", POD_FIELDS.join(", "));
@@ -106,7 +111,7 @@ impl BlockReview<'_> {
         let mut seen = BTreeSet::new();
         for (index, mount) in container.list("volumeMounts").iter().enumerate() {
             let at = at.key("volumeMounts").index(index);
-            let name = text_of(&mount["name"]);
+            let name = str_or_empty(&mount["name"]);
             if !volumes.contains(name) {
                 let near = nearest(name, volumes.iter().copied()).map(|near| format!("did you mean `{near}`?"));
                 let title = format!("the pod has no volume `{}`", name.escape_debug());
@@ -116,7 +121,7 @@ impl BlockReview<'_> {
                 self.refuse(&at.key("mountPath"), "hagen already mounts a volume here", fix);
             } else if !seen.insert(mount_path(mount)) {
                 self.reject(&at.key("mountPath"), "two volumes are mounted here", "remove one of them");
-            } else if text_of(&mount["subPath"]).starts_with('/') {
+            } else if str_or_empty(&mount["subPath"]).starts_with('/') {
                 self.reject(&at.key("subPath"), "`subPath` must be relative to the volume", "remove the first `/`");
             }
         }
@@ -198,7 +203,7 @@ impl BlockReview<'_> {
         let mut names = item_names(own);
         for (index, volume) in self.merge.fields.pod.list("volumes").iter().enumerate() {
             let at = path!["pod", "volumes"].index(index);
-            let name = text_of(&volume["name"]);
+            let name = str_or_empty(&volume["name"]);
             if !is_dns_label(name) || !names.insert(name) {
                 let fix = "choose another name of lower-case letters, digits and `-`";
                 self.reject(&at.key("name"), "the name of this volume is taken or invalid", fix);

@@ -2,11 +2,12 @@
 
 use serde_json::Value;
 
-use super::review::{BlockReview, text_of};
+use super::review::BlockReview;
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::names::{self, ARGO_OPTIONS, ARGO_WAVE, is_label_key, is_label_value};
 use crate::blueprint::pod_fields::FieldMap;
 use crate::document::Path;
+use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 use crate::render::blocks::DerivedPod;
 
@@ -41,7 +42,7 @@ impl BlockReview<'_> {
                     "labels" => self.check_labels(&at, entries, owner, derived),
                     "annotations" => self.check_annotations(&at, entries, owner, derived),
                     "name" if owner == MetadataOwner::Service && self.merge.service.keeps(KeptPart::Names) => {
-                        self.check_service_name(&at, text_of(entries));
+                        self.check_service_name(&at, str_or_empty(entries));
                     }
                     _ => self.refuse(&at, "hagen names and owns this object", "keep only `labels` and `annotations`"),
                 }
@@ -52,7 +53,7 @@ impl BlockReview<'_> {
 
     fn check_label_syntax(&mut self, at: &Path, labels: &Value) {
         for (key, value) in FieldMap::new(labels).0 {
-            if !is_label_key(key) || !is_label_value(text_of(value)) {
+            if !is_label_key(key) || !is_label_value(str_or_empty(value)) {
                 let fix = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or a digit at each end";
                 self.reject(&at.key(key), "this is not a valid label", fix);
             }

@@ -1,8 +1,9 @@
 //! Refuses the fields of a block that hagen derives, or that would undo a guarantee.
 
-use super::review::{BlockReview, text_of};
+use super::review::BlockReview;
 use crate::blueprint::block::{KeptPart, PROBES};
 use crate::document::Path;
+use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 
 /// Fields of a block, each with the field of a service that sets it.
@@ -139,7 +140,7 @@ impl BlockReview<'_> {
             (true, true) => &["Never"],
             (true, false) => &["Never", "OnFailure"],
         };
-        if fields.pod.0.get("restartPolicy").is_some_and(|policy| !allowed.contains(&text_of(policy))) {
+        if fields.pod.0.get("restartPolicy").is_some_and(|policy| !allowed.contains(&str_or_empty(policy))) {
             let title = format!("this workload allows only the restart policy {}", allowed.join(" or "));
             self.reject(&path!["pod", "restartPolicy"], &title, "remove `restartPolicy`");
         }

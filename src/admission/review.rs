@@ -11,10 +11,6 @@ pub(super) struct BlockReview<'a> {
     pub problems: Vec<Diagnostic>,
 }
 
-pub(super) fn text_of(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
 /// An item of a list has no key of its own, so its first field stands for it. `None` if it is no item.
 pub(super) fn item_place(at: &Path, value: &Value) -> Option<Place> {
     let Step::Index(_) = at.steps().last()? else { return None };

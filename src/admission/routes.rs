@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::review::{BlockReview, text_of};
+use super::review::BlockReview;
 use crate::blueprint::pod_fields::FieldMap;
 use crate::blueprint::raw::Ingress;
 use crate::blueprint::{Blueprint, Region, is_aws_region, names};
 use crate::document::Path;
+use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 use crate::render::blocks::{ALB_ATTRIBUTES, parse_attributes, route_annotations};
 
@@ -63,7 +64,7 @@ impl BlockReview<'_> {
         let derived = routes.annotations.get(&service.name);
         for (key, value) in FieldMap::new(&self.merge.block.value_at(&at)["annotations"]).0 {
             let at = at.key("annotations").key(key);
-            let value = text_of(value);
+            let value = str_or_empty(value);
             self.check_arns(&at, value);
             match derived.and_then(|all| all.get(key)) {
                 Some(_) if key == ALB_SCHEME => self.check_scheme(&at, value, routes),
@@ -125,7 +126,7 @@ impl BlockReview<'_> {
             if key.strip_prefix(EXTERNAL_DNS).is_none_or(|name| name == "controller") {
                 continue;
             }
-            let named = text_of(value).split(',').filter(|_| key.ends_with("hostname"));
+            let named = str_or_empty(value).split(',').filter(|_| key.ends_with("hostname"));
             if let Some(host) = named.map(|host| host.trim().trim_end_matches('.')).chain(route_host).find(is_record) {
                 let title = format!("both external-dns and hagen would write the record of `{host}`");
                 self.refuse(&path![part, "annotations", key], &title, "remove it, or that entry of `dns.records`");

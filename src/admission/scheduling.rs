@@ -1,9 +1,10 @@
 //! Checks the tolerations and the node selection of a block.
 
-use super::review::{BlockReview, text_of};
-use crate::blueprint::node_selection::{NodeCondition, NodeLabel, NodeSelection, tolerates_node_loss};
+use super::review::BlockReview;
 use crate::blueprint::storage::is_cloud_region;
 use crate::diagnostics::Diagnostic;
+use crate::kubernetes::node_selection::{NodeCondition, NodeLabel, NodeSelection, tolerates_node_loss};
+use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 
 impl BlockReview<'_> {
@@ -13,7 +14,7 @@ impl BlockReview<'_> {
             if tolerates_node_loss(toleration) {
                 let fix = "name the `key` of your own taint; the service's `toleration` sets the time on a lost node";
                 self.refuse(&at, "this toleration also matches a lost node", fix);
-            } else if toleration["operator"] == "Exists" && !text_of(&toleration["value"]).is_empty() {
+            } else if toleration["operator"] == "Exists" && !str_or_empty(&toleration["value"]).is_empty() {
                 self.reject(&at.key("value"), "`operator: Exists` takes no value", "remove one of them");
             } else if toleration["tolerationSeconds"].is_number() && toleration["effect"] != "NoExecute" {
                 self.reject(&at.key("tolerationSeconds"), "only the effect `NoExecute` takes a time", "remove it");

@@ -2,12 +2,13 @@
 
 use serde_json::{Value, json};
 
-use super::review::{item_place, text_of};
+use super::review::item_place;
 use crate::blueprint::block::PROBES;
 use crate::blueprint::raw::WorkloadKind;
 use crate::blueprint::{Blueprint, Service, credential};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Path, Step};
+use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 use crate::plan::calls::kubernetes_workloads;
 use crate::render::blocks::PodMerge;
@@ -104,7 +105,7 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
             (format!("`{at}` must be {expected}, not {found}"), format!("write {expected}; {hint}"))
         }
         Breach::Choice(choices) => {
-            (invalid, format!("use one of: {}", Vec::from_iter(choices.iter().map(text_of)).join(", ")))
+            (invalid, format!("use one of: {}", Vec::from_iter(choices.iter().map(str_or_empty)).join(", ")))
         }
         // These schemas have no other pattern.
         Breach::Pattern(_) => (invalid, "write a quantity such as `500m`, `2` or `512Mi`".to_owned()),
@@ -129,7 +130,7 @@ fn find_credentials(value: &Value, name: &str, at: &Path, found: &mut Vec<Path>)
         Value::Object(fields) => {
             for (key, inner) in fields.iter().filter(|(key, _)| *key != "annotations") {
                 let name = match key.as_str() {
-                    "value" => text_of(&value["name"]),
+                    "value" => str_or_empty(&value["name"]),
                     key if key == "secretKey" || credential::is_secret_name_field(key) => "",
                     key => key,
                 };

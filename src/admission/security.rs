@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 use super::review::BlockReview;
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::blueprint::pod_security::find_violations;
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::{Path, Step};
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 impl BlockReview<'_> {
@@ -17,7 +17,7 @@ impl BlockReview<'_> {
             return;
         }
         for list in CONTAINER_LISTS {
-            for (index, container) in json_items(&pod[list]).iter().enumerate() {
+            for (index, container) in array_or_empty(&pod[list]).iter().enumerate() {
                 let at = self.block_field(pod, &path![list].index(index).key("securityContext"));
                 self.check_security_context(&at, &container["securityContext"], &pod["securityContext"]);
             }
@@ -29,7 +29,7 @@ impl BlockReview<'_> {
         let [Step::Key(list), Step::Index(index), rest @ ..] = field.steps() else {
             return path!["pod"].join(field.steps());
         };
-        let own = json_items(&pod[list]).len().saturating_sub(self.merge.fields.pod.list(list).len());
+        let own = array_or_empty(&pod[list]).len().saturating_sub(self.merge.fields.pod.list(list).len());
         index.checked_sub(own).map_or_else(|| path!["container"], |index| path!["pod", list].index(index)).join(rest)
     }
 

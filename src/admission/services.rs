@@ -2,11 +2,11 @@
 
 use serde_json::Value;
 
-use super::review::{BlockReview, text_of};
+use super::review::BlockReview;
 use crate::blueprint::names::is_dns_label;
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
 use crate::document::Path;
+use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::path;
 use crate::render::blocks::is_tcp;
 
@@ -20,7 +20,7 @@ impl BlockReview<'_> {
         }
         let spec = &self.merge.block.value["service"];
         if spec.get("type").is_some_and(|kind| kind != "ClusterIP") {
-            let title = format!("hagen renders no Service of the type {}", text_of(&spec["type"]));
+            let title = format!("hagen renders no Service of the type {}", str_or_empty(&spec["type"]));
             self.refuse(&path!["service", "type"], &title, "use a `route`, or add a Service with Kustomize");
         } else if spec["externalTrafficPolicy"].is_string() {
             self.reject(&path!["service", "externalTrafficPolicy"], "this Service has no outside address", "remove it");
@@ -36,9 +36,9 @@ impl BlockReview<'_> {
                 "use labels that they have",
             );
         }
-        let containers = CONTAINER_LISTS.into_iter().flat_map(|list| json_items(&template["spec"][list]));
-        let declared: Vec<&Value> = containers.flat_map(|container| json_items(&container["ports"])).collect();
-        for (index, port) in json_items(&spec["ports"]).iter().enumerate() {
+        let containers = CONTAINER_LISTS.into_iter().flat_map(|list| array_or_empty(&template["spec"][list]));
+        let declared: Vec<&Value> = containers.flat_map(|container| array_or_empty(&container["ports"])).collect();
+        for (index, port) in array_or_empty(&spec["ports"]).iter().enumerate() {
             self.check_service_port(&path!["service", "ports"].index(index), port, &declared);
         }
     }

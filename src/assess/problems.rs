@@ -1,11 +1,11 @@
 //! The entries of `assessment` that would have no effect or make no sense.
 
 use super::{constants, levels, scenarios};
-use crate::blueprint::date::is_date;
 use crate::blueprint::units::Percent;
 use crate::blueprint::{Blueprint, ItemRef};
 use crate::diagnostics::{Diagnostic, Level, Place, nearest};
 use crate::document::Path;
+use crate::knowledge::date::is_date;
 use crate::path;
 
 /// The scenarios that have a case for each region, store or external service.

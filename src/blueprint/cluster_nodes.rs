@@ -5,9 +5,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::names;
-use super::node_selection::{NodeLabel, NodeSelection, json_items};
-use super::quantities::kubernetes_quantity;
 use super::raw::Fields;
+use crate::knowledge::quantities::kubernetes_quantity;
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
+use crate::kubernetes::tree::array_or_empty;
 
 /// The primary region's cluster, as `hagen import` found it. Only `hagen assess` uses it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -122,7 +123,7 @@ impl ObservedNode {
                     && ["", effect].contains(&field("effect"))
                     && (field("operator") == "Exists" || field("value") == value)
             };
-            effect != "PreferNoSchedule" && !json_items(tolerations).iter().any(tolerates)
+            effect != "PreferNoSchedule" && !array_or_empty(tolerations).iter().any(tolerates)
         })
     }
 }

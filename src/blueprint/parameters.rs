@@ -4,8 +4,8 @@
 //! `MB`, `GB`, `TB`, time in `us`, `ms`, `s`, `min`, `h`, `d`, all case-sensitive. A parameter that is not listed
 //! passes as it is written.
 
-use super::quantities::{postgres_size_unit, postgres_time_unit};
 use super::units::UnitError;
+use crate::knowledge::quantities::{postgres_size_unit, postgres_time_unit};
 
 /// Whole numbers without a unit.
 const COUNTS: [&str; 17] = [

@@ -7,10 +7,10 @@ use serde_json::{Map, Value};
 
 use super::block::KeptPart;
 use super::block::layers::MergedBlock;
-use super::node_selection::json_items;
 use super::raw::WorkloadKind;
 use super::{Region, Service};
 use crate::document::Path;
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 /// The fields of a pod that list containers.
@@ -33,7 +33,7 @@ impl<'a> FieldMap<'a> {
     }
 
     pub(crate) fn list(self, key: &str) -> &'a [Value] {
-        json_items(self.field(key))
+        array_or_empty(self.field(key))
     }
 }
 
@@ -126,7 +126,7 @@ impl<'a> PodFields<'a> {
         }
         for (index, volume) in self.pod.list("volumes").iter().enumerate() {
             let at = path!["pod", "volumes"].index(index);
-            for source in json_items(&volume["projected"]["sources"]) {
+            for source in array_or_empty(&volume["projected"]["sources"]) {
                 add(Kind::ConfigMap, FieldMap::new(&source["configMap"]), "name", &at);
                 add(Kind::Secret, FieldMap::new(&source["secret"]), "name", &at);
             }

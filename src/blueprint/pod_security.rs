@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::node_selection::json_items;
 use crate::document::Path;
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 const BASELINE_CAPABILITIES: [&str; 13] = [
@@ -94,7 +94,7 @@ pub(crate) fn find_violations(spec: &Value) -> Vec<SecurityViolation> {
     for key in ["hostNetwork", "hostPID", "hostIPC"] {
         found.forbid(spec[key] == true, &Path::root(), key, Privileged);
     }
-    for (index, volume) in json_items(&spec["volumes"]).iter().enumerate() {
+    for (index, volume) in array_or_empty(&spec["volumes"]).iter().enumerate() {
         for (key, _) in volume.as_object().into_iter().flatten() {
             let needs = if key == "hostPath" { Privileged } else { Baseline };
             found.forbid(!RESTRICTED_VOLUME_FIELDS.contains(&key.as_str()), &path!["volumes"].index(index), key, needs);
@@ -102,7 +102,7 @@ pub(crate) fn find_violations(spec: &Value) -> Vec<SecurityViolation> {
     }
     found.check_context(&spec["securityContext"], &path!["securityContext"]);
     for list in ["containers", "initContainers", "ephemeralContainers"] {
-        for (index, container) in json_items(&spec[list]).iter().enumerate() {
+        for (index, container) in array_or_empty(&spec[list]).iter().enumerate() {
             found.check_container(container, &spec["securityContext"], &path![list].index(index));
         }
     }
@@ -131,9 +131,9 @@ impl SecurityCheck {
         let selinux = &context["seLinuxOptions"];
         let has_identity = is_unlisted(&selinux["user"], &[""]) || is_unlisted(&selinux["role"], &[""]);
         self.forbid(has_identity || is_unlisted(&selinux["type"], &SELINUX_TYPES), at, "seLinuxOptions", Privileged);
-        let is_unsafe = json_items(&context["sysctls"]).iter().any(|it| is_unlisted(&it["name"], &SAFE_SYSCTLS));
+        let is_unsafe = array_or_empty(&context["sysctls"]).iter().any(|it| is_unlisted(&it["name"], &SAFE_SYSCTLS));
         self.forbid(is_unsafe, at, "sysctls", Privileged);
-        for added in json_items(&context["capabilities"]["add"]) {
+        for added in array_or_empty(&context["capabilities"]["add"]) {
             let needs = if is_unlisted(added, &BASELINE_CAPABILITIES) { Privileged } else { Baseline };
             self.forbid(added != "NET_BIND_SERVICE", at, "capabilities", needs);
         }
@@ -142,7 +142,7 @@ impl SecurityCheck {
     }
 
     fn check_container(&mut self, container: &Value, pod_context: &Value, at: &Path) {
-        let has_host_port = json_items(&container["ports"]).iter().any(|port| port["hostPort"].as_i64() > Some(0));
+        let has_host_port = array_or_empty(&container["ports"]).iter().any(|port| port["hostPort"].as_i64() > Some(0));
         self.forbid(has_host_port, at, "ports", Privileged);
         for probe in super::block::PROBES {
             let names_host = |handler: &str| is_unlisted(&container[probe][handler]["host"], &[""]);
@@ -152,7 +152,7 @@ impl SecurityCheck {
         let at = at.key("securityContext");
         self.check_context(context, &at);
         self.forbid(context["allowPrivilegeEscalation"] != false, &at, "allowPrivilegeEscalation", Baseline);
-        let drops_all = json_items(&context["capabilities"]["drop"]).iter().any(|name| name == "ALL");
+        let drops_all = array_or_empty(&context["capabilities"]["drop"]).iter().any(|name| name == "ALL");
         self.forbid(!drops_all, &at, "capabilities", Baseline);
         for key in ["runAsNonRoot", "seccompProfile"] {
             self.forbid(context[key].is_null() && pod_context[key].is_null(), &at, key, Baseline);

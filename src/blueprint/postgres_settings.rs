@@ -2,8 +2,8 @@
 //! own rules.
 
 use crate::blueprint::Postgres;
-pub(crate) use crate::blueprint::quantities::{Unlimited, postgres_size as size, postgres_time as time};
 use crate::document::Path;
+pub(crate) use crate::knowledge::quantities::{Unlimited, postgres_size as size, postgres_time as time};
 use crate::path;
 
 pub(crate) fn parameter_value<'a>(cluster: &'a Postgres, name: &str) -> Option<&'a str> {

@@ -1,10 +1,10 @@
 //! The values that follow from the written fields of a declared store.
 
 use super::declared_stores::{DeclaredStore, FailoverMode, ReplicationMode, RunBy};
-use super::engines::KnownEngine;
 use super::pod_place::PodPlace;
 use super::vendor::Vendor;
 use super::{Blueprint, ItemRef, Region};
+use crate::knowledge::engines::KnownEngine;
 
 impl Blueprint {
     /// The entries of `stores`, by name.

@@ -7,8 +7,8 @@ use serde_json::{Map, Value};
 use super::external_labels::{RestoredGroups, restore_groups};
 use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::blueprint::Blueprint;
-use crate::blueprint::quantities::prometheus_duration;
 use crate::document::{Path, Source, plain, yaml};
+use crate::knowledge::quantities::prometheus_duration;
 use crate::render::{ArtifactKind, ArtifactSet};
 use crate::state::Loaded;
 

@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::content::redis::{affects_protection, rate_setting};
 use super::content::settings::compare_settings;
 use super::{Change, ChangeKind, Comparison, Difference};
-use crate::blueprint::quantities::redis_size;
 use crate::document::{Path, Source, plain, yaml};
+use crate::knowledge::quantities::redis_size;
 use crate::render::{Artifact, ArtifactKind, ArtifactSet};
 use crate::state::{Node, Server};
 

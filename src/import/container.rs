@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_if, take_map};
 use super::{array_or_empty, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
-use crate::blueprint::quantities::kubernetes_quantity;
 use crate::blueprint::units::{Bytes, Cpu, Duration};
+use crate::knowledge::quantities::kubernetes_quantity;
 
 pub(super) fn duration_text(value: &Value) -> Option<String> {
     value.as_u64().map(|seconds| Duration::from_secs(seconds).to_string())

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::kinds::{WORKLOADS, group_and_kind, has_pods, is_operated};
+use super::kinds::{group_and_kind, has_pods, is_operated};
 use super::naming::{is_name, unique_name};
 use super::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::kubernetes::kinds::WORKLOADS;
 
 /// An object that becomes a service.
 pub(super) struct PodController<'a> {

@@ -2,22 +2,9 @@
 
 use serde_json::Value;
 
+use crate::kubernetes::kinds::WORKLOADS;
 use crate::scan::coverage::kinds::is_covered;
 use crate::scan::stores;
-
-/// The groups and kinds that have pods, in the order in which they get a contested name.
-pub(super) const WORKLOADS: [(&str, &str); 10] = [
-    ("apps", "Deployment"),
-    ("apps", "StatefulSet"),
-    ("apps", "DaemonSet"),
-    ("argoproj.io", "Rollout"),
-    ("apps.openshift.io", "DeploymentConfig"),
-    ("batch", "CronJob"),
-    ("batch", "Job"),
-    ("apps", "ReplicaSet"),
-    ("", "ReplicationController"),
-    ("", "Pod"),
-];
 
 /// The other kinds that describe a system, apart from its stores.
 const SURROUNDINGS: [(&str, &str); 13] = [

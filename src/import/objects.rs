@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+pub(super) use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::scan::FileSet;
 
 /// The objects of the imported namespace, by kind and name.
@@ -65,14 +66,6 @@ impl<'a> NamespaceObjects<'a> {
             .take_while(move |((own, _), _)| *own == kind)
             .map(|((_, name), item)| (*name, *item))
     }
-}
-
-pub(super) fn str_or_empty(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-pub(super) fn array_or_empty(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
 }
 
 /// Objects that a controller owns do not count.

@@ -7,6 +7,8 @@ use serde_json::Value;
 use super::draft::Draft;
 use super::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use super::origins::{Origin, Origins};
+use crate::kubernetes::kinds::pod_field;
+use crate::kubernetes::tree::ObjectTree;
 use crate::path;
 
 const PROBE_SETTINGS: [(&str, &str); 4] = [
@@ -35,12 +37,8 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
         Origin::new(str_or_empty(&object["kind"]), str_or_empty(&object["metadata"]["name"]), field)
     };
     let (kind, spec, at) = (str_or_empty(&object["kind"]), &object["spec"], path!["services", name]);
-    let (pod_field, pod) = match kind {
-        "CronJob" => ("spec.jobTemplate.spec.template.spec", &spec["jobTemplate"]["spec"]["template"]["spec"]),
-        "Pod" => ("spec", spec),
-        _ => ("spec.template.spec", &spec["template"]["spec"]),
-    };
-    let in_pod = |field: &str| within(object, &format!("{pod_field}.{field}"));
+    let pod = object.at(&pod_field(kind, ""));
+    let in_pod = |field: &str| within(object, &pod_field(kind, field));
     origins.add(at.clone(), within(object, ""));
     let mut add = |field: &str, origin| origins.add(field.split('.').fold(at.clone(), |at, key| at.key(key)), origin);
     for field in PLACEMENT_FIELDS.into_iter().filter(|field| !pod[*field].is_null()) {

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use super::workloads::MEMBER;
 use crate::blueprint::cloudnative::REPLICATION;
 use crate::blueprint::cluster_spec::{CnpgBlock, CnpgFields, CnpgPlacement, TaintComparison};
-use crate::blueprint::node_selection::{NODE_LOSS_TAINTS, NodeLabel};
 use crate::blueprint::{Blueprint, Postgres, credential, secrets};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
+use crate::kubernetes::node_selection::{NODE_LOSS_TAINTS, NodeLabel};
 use crate::path;
 
 /// Selectors, identities and GitOps tools read the labels and annotations of these domains.

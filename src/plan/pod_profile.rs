@@ -6,15 +6,16 @@ use serde_json::Value;
 
 use super::pod_volumes::{PodVolume, VolumeOrigin, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
-use crate::blueprint::node_selection::{NodeLabel, NodeSelection, REQUIRED, json_items};
 use crate::blueprint::pod_fields::PodFields;
-use crate::blueprint::quantities::json_quantity;
 use crate::blueprint::raw::{SpreadMode, WorkloadKind, anti_affinity_mode};
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
+use crate::knowledge::quantities::json_quantity;
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED};
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 /// The toleration that Kubernetes adds to a pod without one (F-K8-02).
@@ -307,7 +308,7 @@ fn domain_rules(fields: PodFields<'_>, labels: &Value) -> Vec<DomainRule> {
     } else if let Some((_, at)) = fields.containers().iter().find(|(it, _)| it.list("ports").iter().any(is_on_host)) {
         add(at.key("ports"), PodDomain::Node, DomainRuleKind::Exclusive);
     }
-    let beside = json_items(&fields.pod.field("affinity")["podAffinity"][REQUIRED]);
+    let beside = array_or_empty(&fields.pod.field("affinity")["podAffinity"][REQUIRED]);
     for domain in beside.iter().filter_map(PodDomain::from_term) {
         add(path!["pod", "affinity", "podAffinity"], domain, DomainRuleKind::Beside);
     }

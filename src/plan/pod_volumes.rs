@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::blueprint::declared_stores::MemberVolume;
-use crate::blueprint::engines::{KnownEngine, ROLE_VARIABLES, is_dataless_role};
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::PodFields;
 use crate::blueprint::raw::{Adopted, WorkloadKind};
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope, own_claim_name};
 use crate::blueprint::{Blueprint, Region, Service};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
+use crate::knowledge::engines::{KnownEngine, ROLE_VARIABLES, is_dataless_role};
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 /// Directories that every node has for itself. A pod that mounts one keeps no data there.
@@ -76,7 +76,7 @@ fn writes_host_path(rest: PodFields<'_>, volume: &Value) -> bool {
     let Some(path) = volume["hostPath"]["path"].as_str() else { return false };
     let is_system = path == "/" || SYSTEM_PATHS.iter().any(|system| std::path::Path::new(path).starts_with(system));
     let others = rest.sidecars().map(|container| &container["volumeMounts"]);
-    let mut mounts = others.chain([rest.container.field("volumeMounts")]).flat_map(json_items);
+    let mut mounts = others.chain([rest.container.field("volumeMounts")]).flat_map(array_or_empty);
     rest.kind != WorkloadKind::DaemonSet
         && !is_system
         && mounts.any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true)
@@ -99,14 +99,14 @@ fn container_data(name: &str, service: &Service) -> MountedVolume {
 
 fn written_volumes(service: &Service, rest: PodFields<'_>) -> Vec<MountedVolume> {
     let own = |name: &Value| own_claim_name(name.as_str().unwrap_or_default(), &service.name);
-    let templates = json_items(rest.spec.field("volumeClaimTemplates")).iter().map(|template| {
+    let templates = array_or_empty(rest.spec.field("volumeClaimTemplates")).iter().map(|template| {
         let spec = &template["spec"];
         // A name is no evidence that a volume outlives its zone.
         let scope = spec["storageClassName"].as_str().and_then(VolumeScope::from_storage_name);
         let scope = scope.filter(|scope| *scope <= VolumeScope::Zone);
         (own(&template["metadata"]["name"]), VolumeOrigin::Template, scope, VolumeAccess::from_claim_spec(spec))
     });
-    let others = json_items(rest.pod.field("volumes")).iter().filter_map(|volume| {
+    let others = array_or_empty(rest.pod.field("volumes")).iter().filter_map(|volume| {
         let has = |sources: &[&str]| sources.iter().any(|source| volume[source].is_object());
         let (origin, scope, access) = match volume["persistentVolumeClaim"]["claimName"].as_str() {
             Some(name) => return Some((name.to_owned(), VolumeOrigin::Claim, None, None)),

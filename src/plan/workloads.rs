@@ -10,10 +10,10 @@ use super::pod_profile::{PodDomain, PodProfile};
 use super::region::RegionPlan;
 use crate::blueprint::block::layers::merge_value;
 use crate::blueprint::pod_fields::FieldMap;
-use crate::blueprint::quantities::json_quantity;
 use crate::blueprint::raw::{self, SpreadMode, WorkloadKind};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 use crate::blueprint::{Blueprint, Redis, Region, Service, cloudnative, fence};
+use crate::knowledge::quantities::json_quantity;
 
 /// The highest priority that is given where none is written; an RTO takes its seconds off.
 const HIGHEST_PRIORITY: u64 = 1_000_000;

@@ -37,8 +37,3 @@ pub(crate) fn parse_instant_value(text: &str) -> Option<f64> {
     let answer: Value = serde_json::from_str(text).ok()?;
     answer["data"]["result"][0]["value"][1].as_str()?.parse().ok().filter(|value: &f64| !value.is_nan())
 }
-
-/// The items of a JSON list.
-pub(crate) fn array_items(list: &Value) -> impl Iterator<Item = &Value> + Clone {
-    list.as_array().into_iter().flatten()
-}

@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::answers::array_items;
 use super::report::{RecoveryReport, RunKind, escape_cell, format_optional_millis};
 use crate::blueprint::names::METRIC_DRILL;
 use crate::env::clock;
+use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::drill;
 
 const DAY: u64 = 86_400_000;
@@ -45,12 +45,12 @@ pub(crate) struct Due {
 /// The drills in Prometheus' answer to a range query for their timestamps and durations.
 fn parse_pushed_drills(answer: &Value) -> Vec<HistoryEvent> {
     let mut samples = BTreeMap::new();
-    for series in array_items(&answer["data"]["result"]) {
+    for series in array_or_empty(&answer["data"]["result"]) {
         let mut labels = series["metric"].as_object().cloned().unwrap_or_default();
         let slot = usize::from(labels.shift_remove("__name__").is_none_or(|name| name != METRIC_DRILL));
         let (source, name) =
             (Value::Object(labels).to_string(), series["metric"]["drill"].as_str().unwrap_or_default());
-        for sample in array_items(&series["values"]) {
+        for sample in array_or_empty(&series["values"]) {
             let value =
                 sample[1].as_str().and_then(|text| text.parse::<f64>().ok()).map(|seconds| (seconds * 1000.0) as u64);
             samples

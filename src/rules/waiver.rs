@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{find, rego_ids};
-pub use crate::blueprint::date::is_date;
 use crate::blueprint::raw;
 use crate::diagnostics::{Diagnostic, Place, Waived, limit, nearest, registry};
 use crate::document::{Document, Node, NodeKind, Path, Source, Span};
+pub use crate::knowledge::date::is_date;
 use crate::path;
 
 /// The prefix of a waiver comment.

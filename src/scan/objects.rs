@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::diagnostics::Place;
 use crate::document::Node;
+use crate::kubernetes::kinds::{WORKLOADS, template_path};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::{FileSet, Kind};
 
 /// A Kubernetes object.
@@ -45,15 +47,9 @@ impl<'a> Object<'a> {
 
     /// The pod template of a workload, Job or CronJob, or a Pod itself.
     pub fn template(self) -> Option<&'a Node> {
-        match self.kind() {
-            "Pod" => Some(self.node),
-            "Rollout" if self.is_rollout() => node_at(self.node, &["spec", "template"]),
-            "CronJob" => node_at(self.node, &["spec", "jobTemplate", "spec", "template"]),
-            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "ReplicationController" | "Job" => {
-                node_at(self.node, &["spec", "template"])
-            }
-            _ => None,
-        }
+        let (group, kind) = WORKLOADS.iter().find(|(_, kind)| *kind == self.kind())?;
+        let is_judged = !group.contains('.') || self.is_rollout();
+        template_path(kind).split_terminator('.').try_fold(self.node, Node::get).filter(|_| is_judged)
     }
 
     /// The place to report a missing field: the name, or else the kind.
@@ -88,10 +84,7 @@ pub(crate) fn int_at(node: &Node, path: &[&str]) -> Option<i64> {
 
 /// The items of a list; none for anything else.
 pub(crate) fn list_items(node: &Node) -> impl Iterator<Item = &Node> {
-    match &node.kind {
-        crate::document::NodeKind::List(items) => items.iter(),
-        _ => [].iter(),
-    }
+    node.items().iter()
 }
 
 /// The items of the list at the end of a path of keys.

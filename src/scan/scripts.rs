@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::diagnostics::Place;
 use crate::document::{Node, Span};
+use crate::knowledge::image::ImageName;
 use crate::scan::objects::{Object, list_at, objects_of_kind, text_at};
 use crate::scan::shell::{self, CommandList, Offsets, ScriptCommand, ShellOptions};
 use crate::scan::{FileSet, Kind};
@@ -185,7 +186,7 @@ fn resolve_shell(program: &str, container: &Node) -> Shell {
     let image = text_at(container, &["image"]).unwrap_or_default();
     let image = image.strip_prefix("docker.io/").unwrap_or(image);
     let image = image.strip_prefix("library/").unwrap_or(image);
-    let (name, tag) = image.split('@').next().unwrap_or_default().split_once(':').unwrap_or((image, ""));
+    let ImageName { repository: name, tag, .. } = ImageName::parse(image);
     match basename(program) {
         "bash" => Shell::Bash,
         _ if image.contains("alpine") || name == "busybox" => Shell::Busybox,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::objects::{list_at, string_map, text_at};
 use crate::document::Node;
+pub(crate) use crate::kubernetes::selector::{Requirement, Test};
 
 /// Labels that Kubernetes and Istio give to the pods of a template that does not have them.
 const RUNTIME_LABELS: [&str; 15] = [
@@ -28,40 +28,10 @@ const RUNTIME_LABELS: [&str; 15] = [
 const ROLES: [&str; 9] =
     ["leader", "master", "primary", "replica", "secondary", "slave", "standby", "standby_leader", "sync_standby"];
 
-/// One condition of a selector.
-pub struct Requirement<'a> {
-    /// The label.
-    pub key: &'a str,
-    /// The condition on the label.
-    pub test: Test<'a>,
-}
-
-/// A condition on a label.
-pub enum Test<'a> {
-    /// One of these values.
-    In(Vec<&'a str>),
-    /// None of these.
-    NotIn(Vec<&'a str>),
-    /// Any value.
-    Exists,
-    /// None.
-    Absent,
-    /// Nothing that a label can have: the operator is unknown.
-    Never,
-}
-
 impl Requirement<'_> {
     /// Whether labels fit it.
     pub fn matches(&self, labels: &BTreeMap<&str, &str>) -> bool {
-        let value = labels.get(self.key);
-        let among = |values: &[&str]| value.is_some_and(|value| values.contains(value));
-        match &self.test {
-            Test::In(values) => among(values),
-            Test::NotIn(values) => !among(values),
-            Test::Exists => value.is_some(),
-            Test::Absent => value.is_none(),
-            Test::Never => false,
-        }
+        self.accepts(labels.get(self.key).copied())
     }
 
     /// Whether the label is added at run time, so templates need not have it.
@@ -101,25 +71,9 @@ pub enum Selector<'a> {
 impl<'a> Selector<'a> {
     /// The selector's conditions.
     pub fn requirements(self) -> Vec<Requirement<'a>> {
-        let equal = |node: Option<&'a Node>| {
-            string_map(node).into_iter().map(|(key, value)| Requirement { key, test: Test::In(vec![value]) })
-        };
         match self {
-            Self::Map(node) => equal(Some(node)).collect(),
-            Self::Labels(node) => {
-                let expressions = list_at(node, &["matchExpressions"]).map(|expression| {
-                    let values = || list_at(expression, &["values"]).filter_map(|v| Some(&*v.scalar()?.text)).collect();
-                    let test = match text_at(expression, &["operator"]) {
-                        Some("In") => Test::In(values()),
-                        Some("NotIn") => Test::NotIn(values()),
-                        Some("Exists") => Test::Exists,
-                        Some("DoesNotExist") => Test::Absent,
-                        _ => Test::Never,
-                    };
-                    Requirement { key: text_at(expression, &["key"]).unwrap_or_default(), test }
-                });
-                equal(node.get("matchLabels")).chain(expressions).collect()
-            }
+            Self::Map(node) => Requirement::from_map(node).collect(),
+            Self::Labels(node) => Requirement::from_selector(node).collect(),
         }
     }
 

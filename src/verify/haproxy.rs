@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Fault;
 use super::known::{self, HAPROXY_GLOBAL, HAPROXY_OTHER, HAPROXY_PROXY, HAPROXY_TIMEOUTS};
-use crate::blueprint::quantities::haproxy_millis;
+use crate::knowledge::quantities::haproxy_millis;
 
 /// Checks a file.
 pub(crate) fn verify_config(text: &str) -> Vec<Fault> {

@@ -11,8 +11,9 @@ use crate::assess::survival::backup::{passphrase_requirement, postgres_backup, r
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::raw::{PostgresBackup, Reference, Usage};
 use crate::blueprint::units::Duration;
-use crate::blueprint::{Postgres, Redis, Region, quantities};
+use crate::blueprint::{Postgres, Redis, Region};
 use crate::document::Path;
+use crate::knowledge::quantities;
 use crate::path;
 use crate::plan::alerts::time::longest_gap;
 

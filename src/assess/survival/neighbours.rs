@@ -7,11 +7,13 @@ use serde_json::Value;
 use super::placement::PodLimit;
 use crate::assess::requirement::RecoveryResource::Placement;
 use crate::blueprint::cluster_nodes::ObservedNode;
-use crate::blueprint::node_selection::{NodeSelection, REQUIRED, json_items};
 use crate::blueprint::pod_place::PodPlace;
-use crate::blueprint::raw::{Fields, selects_labels};
+use crate::blueprint::raw::Fields;
 use crate::blueprint::{Blueprint, Service};
 use crate::document::Path;
+use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};
+use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 use crate::plan::pod_profile::{DomainRuleKind, PodProfile, pod_labels};
 use crate::plan::running_pods::may_lie_in;
@@ -74,7 +76,7 @@ impl PlacedWorkload {
     }
 
     fn required_terms(&self, kind: &str) -> &[Value] {
-        json_items(&self.pod.field("affinity")[kind][REQUIRED])
+        array_or_empty(&self.pod.field("affinity")[kind][REQUIRED])
     }
 
     /// Whether Kubernetes may start a pod of it elsewhere.
@@ -150,7 +152,7 @@ impl PodNeighbours {
         };
         // A key that the template lacks is the hash of a revision, which no other workload shares.
         let shares_keys = |other: &PlacedWorkload| {
-            let mut keys = json_items(&term["matchLabelKeys"]).iter().filter_map(Value::as_str);
+            let mut keys = array_or_empty(&term["matchLabelKeys"]).iter().filter_map(Value::as_str);
             other.name == owner.name || keys.all(|key| owner.labels.get(key).is_some_and(|it| other.labels[key] == *it))
         };
         found.retain(|other| selects_labels(selector, &other.labels) && shares_keys(other));
@@ -178,7 +180,7 @@ impl PodNeighbours {
             limits.extend(self.affinity_limit(own, term, lost, &mut nodes));
         }
         limits.extend(self.repulsion_limits(own, lost, &mut nodes));
-        let spreads = json_items(own.pod.field("topologySpreadConstraints")).iter();
+        let spreads = array_or_empty(own.pod.field("topologySpreadConstraints")).iter();
         for spread in spreads.filter(|spread| spread["whenUnsatisfiable"] == "DoNotSchedule") {
             limits.extend(self.spread_limit(own, spread, lost, &nodes));
         }

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::{BlockFields, KeptPart, PROBES, RegionalBlock, SecurityExtensions, ServiceBlock};
-use crate::blueprint::node_selection::{REQUIRED, json_items};
 use crate::blueprint::raw;
 use crate::document::{Path, Step};
+use crate::kubernetes::node_selection::REQUIRED;
+use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
 const ELIGIBLE_NODES: &str = "eligibleNodes";
@@ -55,12 +56,12 @@ pub(crate) fn merge_value(base: &mut Value, layer: &Value) {
 /// conditions of both layers apply, and the later one wins for the same label.
 fn intersect_terms(earlier: &Value, later: &Value) -> Value {
     let mut terms = Vec::new();
-    for inherited in json_items(earlier) {
-        for mut term in json_items(later).iter().cloned() {
+    for inherited in array_or_empty(earlier) {
+        for mut term in array_or_empty(later).iter().cloned() {
             for list in ["matchExpressions", "matchFields"] {
-                let own = json_items(&term[list]);
+                let own = array_or_empty(&term[list]);
                 let others =
-                    json_items(&inherited[list]).iter().filter(|it| own.iter().all(|own| own["key"] != it["key"]));
+                    array_or_empty(&inherited[list]).iter().filter(|it| own.iter().all(|own| own["key"] != it["key"]));
                 let all = Vec::from_iter(own.iter().chain(others).cloned());
                 if all.len() > own.len() && term.is_object() && term.get(list).is_none_or(Value::is_array) {
                     term[list] = all.into();
@@ -155,7 +156,7 @@ impl MergedBlock {
             merged = child_value(merged, step);
             let own = match step {
                 Step::Index(index) if written[index] != *merged => {
-                    Step::Index(json_items(written).iter().position(|item| item == merged)?)
+                    Step::Index(array_or_empty(written).iter().position(|item| item == merged)?)
                 }
                 Step::Index(_) | Step::Key(_) => step.clone(),
             };

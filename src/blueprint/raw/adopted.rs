@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{ObjectName, SpreadMode};
+use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::tree::array_or_empty;
 
 /// The rest of a workload that exists. With it, hagen renders the workload from the fields that are written and from this rest,
 /// and adds none of its own defaults or objects. `hagen import` writes it.
@@ -121,32 +123,14 @@ impl JsonSchema for Fields {
     }
 }
 
-fn array_items(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
-/// Whether a label selector matches. An absent one matches nothing.
-pub(crate) fn selects_labels(selector: &Value, labels: &Value) -> bool {
-    let holds = |rule: &Value| {
-        let label = &labels[rule["key"].as_str().unwrap_or_default()];
-        match rule["operator"].as_str() {
-            Some("In") => array_items(&rule["values"]).any(|value| value == label),
-            Some("NotIn") => array_items(&rule["values"]).all(|value| value != label),
-            operator => label.is_null() != (operator == Some("Exists")),
-        }
-    };
-    selector.is_object()
-        && selector["matchLabels"].as_object().into_iter().flatten().all(|(name, value)| labels[name] == *value)
-        && array_items(&selector["matchExpressions"]).all(holds)
-}
-
 /// The strength of the anti-affinity between pods with these labels, for the topology `key`.
 pub(crate) fn anti_affinity_mode(pod: &Map<String, Value>, labels: &Value, key: &str) -> SpreadMode {
     let selects_self = |term: &Value| term["topologyKey"] == key && selects_labels(&term["labelSelector"], labels);
     let Some(rules) = pod.get("affinity").map(|entry| &entry["podAntiAffinity"]) else { return SpreadMode::None };
-    if array_items(&rules["requiredDuringSchedulingIgnoredDuringExecution"]).any(selects_self) {
+    if array_or_empty(&rules["requiredDuringSchedulingIgnoredDuringExecution"]).iter().any(selects_self) {
         SpreadMode::Hard
-    } else if array_items(&rules["preferredDuringSchedulingIgnoredDuringExecution"])
+    } else if array_or_empty(&rules["preferredDuringSchedulingIgnoredDuringExecution"])
+        .iter()
         .any(|entry| selects_self(&entry["podAffinityTerm"]))
     {
         SpreadMode::Soft

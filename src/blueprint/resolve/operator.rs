@@ -3,9 +3,12 @@
 use super::Resolver;
 use crate::blueprint::cloudnative::{self, PASSWORD, REPLICATION};
 use crate::blueprint::units::Bytes;
-use crate::blueprint::{Postgres, date, parameters, quantities, raw};
+use crate::blueprint::{Postgres, parameters, raw};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
+use crate::knowledge::date;
+use crate::knowledge::image::ImageName;
+use crate::knowledge::quantities;
 use crate::path;
 
 /// The parameters that only the operator sets.
@@ -139,8 +142,7 @@ impl Resolver<'_> {
             }
             return;
         };
-        let named = image.as_str().split('@').next().unwrap_or_default();
-        let (repository, tag) = named.rsplit_once(':').unwrap_or_default();
+        let ImageName { repository, tag, .. } = ImageName::parse(image.as_str());
         let major = tag.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse::<u32>().ok());
         let place = Place::Value(at.key("image"));
         if major != Some(spec.version) {

@@ -5,6 +5,7 @@ use super::datastores::image_fix;
 use crate::blueprint::{Redis, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::document::Path;
+use crate::knowledge::image::{ImageName, image_program};
 use crate::path;
 
 /// Files that hagen or its scripts create in the configuration directory of a node or sentinel.
@@ -350,9 +351,8 @@ impl Resolver<'_> {
 
 /// The major version that the tag of an image begins with: 7 of `registry/redis:7.2.5@sha256:…`.
 fn major_version(image: &str) -> Option<u32> {
-    let (name, _) = image.split_once('@').unwrap_or((image, ""));
-    let (repository, tag) = name.rsplit_once(':')?;
+    let tag = ImageName::parse(image).tag;
     // Another image's tag is a version of its own, and so is a 1.x: Redis Cluster came with 3.
-    let of_redis = repository.rsplit('/').next().is_some_and(|last| last == "redis" || last == "valkey");
+    let of_redis = matches!(image_program(image), "redis" | "valkey");
     tag.trim_start_matches('v').split(['.', '-']).next()?.parse().ok().filter(|major| of_redis && *major >= 2)
 }

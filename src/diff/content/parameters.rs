@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::settings::{changed_login, is_listed, moved_address, plain_text};
-use crate::blueprint::quantities::postgres_time;
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::quantities::postgres_time;
 
 /// Parameters that PostgreSQL reads when it starts: context `postmaster` in what `postgres --describe-config` of 15
 /// prints, and those that 16 to 18 added (documentation, "Server Configuration"). Those that do more are left out.

@@ -5,8 +5,8 @@ use serde_json::{Map, Value};
 use super::settings::{SettingEdit, changed_login, is_listed, list_items, moved_address, plain_text};
 use super::syntax::{code_lines, group_by_name, insert_setting, parse_json};
 use crate::blueprint::credential::SettingOwner;
-use crate::blueprint::quantities::redis_size;
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::quantities::redis_size;
 
 /// Harmless settings that Redis 7.0 rejects in `CONFIG SET` as immutable.
 const AT_START: &str = "always-show-logo aof_rewrite_cpulist bgsave_cpulist bio_cpulist disable-thp io-threads \

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, list_items};
+use super::subject::ChangedField;
 use super::workloads::immutable;
 use crate::blueprint::names::COMPONENT;
 use crate::diff::{Risk, RiskRating};
+use crate::kubernetes::tree::array_or_empty;
 
 /// Whether a load balancer, an ingress controller or external-dns obeys an annotation.
 pub(super) fn configures_balancer(annotation: &str) -> bool {
@@ -91,18 +92,18 @@ pub(super) fn rate_route_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 
 /// Whether an Ingress no longer has a rule for one of its hosts.
 fn drops_host(field: &ChangedField<'_>) -> bool {
-    let [old, new] = [field.old, field.new].map(|ingress| list_items(&ingress["spec"]["rules"]));
+    let [old, new] = [field.old, field.new].map(|ingress| array_or_empty(&ingress["spec"]["rules"]));
     old.iter().filter_map(|rule| rule.get("host")).any(|host| new.iter().all(|rule| rule["host"] != *host))
 }
 
 /// The peer and port of each path that a policy allows in a direction. Null stands for any.
 fn allowed_paths<'a>(policy: &'a Value, direction: &str) -> Vec<(&'a Value, &'a Value)> {
-    let or_any = |list: &'a Value| match list_items(list) {
+    let or_any = |list: &'a Value| match array_or_empty(list) {
         [] => std::slice::from_ref(&Value::Null),
         items => items,
     };
     let mut paths = Vec::new();
-    for rule in list_items(&policy["spec"][direction]) {
+    for rule in array_or_empty(&policy["spec"][direction]) {
         for peer in or_any(&rule[if direction == "ingress" { "from" } else { "to" }]) {
             paths.extend(or_any(&rule["ports"]).iter().map(|port| (peer, port)));
         }

@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, image_version, list_items, string_at};
+use super::subject::{ChangedField, image_version, string_at};
 use super::{backups, containers, workloads};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
+use crate::kubernetes::tree::array_or_empty;
 
 const RESTARTED: [&str; 8] = [
     "affinity",
@@ -61,7 +62,7 @@ pub(super) fn is_webhook_default(keys: &[&str], value: &Value) -> bool {
         }
         ["bootstrap", "initdb", "encoding" | "localeCollate" | "localeCType"] => true,
         ["monitoring", "customQueriesConfigMap" | "customQueriesSecret"] => {
-            list_items(value).iter().all(|source| source["name"] == "cnpg-default-monitoring")
+            array_or_empty(value).iter().all(|source| source["name"] == "cnpg-default-monitoring")
         }
         ["probes", "liveness", "isolationCheck", _] => value == true || value == 1000,
         ["replicationSlots", "synchronizeReplicas", "enabled"] => value == true,
@@ -148,7 +149,7 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
 }
 
 fn locks_out_role(field: &ChangedField<'_>) -> bool {
-    let [old, new] = [field.old, field.new].map(|cluster| list_items(&cluster["spec"]["managed"]["roles"]));
+    let [old, new] = [field.old, field.new].map(|cluster| array_or_empty(&cluster["spec"]["managed"]["roles"]));
     new.iter().any(|role| {
         let before = old.iter().find(|before| before["name"] == role["name"]).unwrap_or(&Value::Null);
         (role["ensure"] == "absent" && before["ensure"] != "absent")
@@ -157,14 +158,14 @@ fn locks_out_role(field: &ChangedField<'_>) -> bool {
 }
 
 fn only_admits_replication(field: &ChangedField<'_>) -> bool {
-    let mut added = list_items(field.after).iter().filter(|line| !list_items(field.before).contains(line));
+    let mut added = array_or_empty(field.after).iter().filter(|line| !array_or_empty(field.before).contains(line));
     (field.is_added() || field.only_adds_items())
         && added.all(|line| line.as_str().is_some_and(|line| line.starts_with("hostssl replication ")))
 }
 
 /// The ObjectStore, and the directory in it, to which a Cluster archives.
 pub(super) fn archive_of(cluster: &Value) -> Option<(&str, &str)> {
-    let plugins = list_items(&cluster["spec"]["plugins"]);
+    let plugins = array_or_empty(&cluster["spec"]["plugins"]);
     let plugin = plugins.iter().find(|plugin| plugin["isWALArchiver"] == true && plugin["enabled"] != false)?;
     Some((string_at(plugin, "/parameters/barmanObjectName"), string_at(plugin, "/parameters/serverName")))
 }
@@ -222,7 +223,7 @@ fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<Ris
     let entries = field.before.as_array().map_or(std::slice::from_ref(field.before), Vec::as_slice);
     let is_region = |entry: &Value| {
         let login = &entry["connectionParameters"]["user"];
-        list_items(&old["managed"]["roles"]).iter().any(|role| role["name"] == *login)
+        array_or_empty(&old["managed"]["roles"]).iter().any(|role| role["name"] == *login)
     };
     let is_followed = field.item_of("externalClusters").is_some_and(|name| followed_region(field.new) == Some(name));
     match keys {

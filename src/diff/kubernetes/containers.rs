@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, StorePart, image_version, list_items, pod_template, string_at};
+use super::subject::{ChangedField, StorePart, image_version, pod_template, string_at};
 use crate::blueprint::fence;
 use crate::diff::content::settings::{changed_passphrase, other_database};
 use crate::diff::{Risk, RiskRating};
+use crate::kubernetes::tree::array_or_empty;
 
 /// The fields of a pod that decide where it runs and how it stops, but not what it does.
 const PLACEMENT: [&str; 10] = [
@@ -44,7 +45,7 @@ pub(super) fn rate_template_field(field: &ChangedField<'_>, keys: &[&str], resta
 }
 
 fn is_in_fence(field: &ChangedField<'_>, keys: &[&str]) -> bool {
-    let is_only_gate = |list: &Value| matches!(list_items(list), [only] if only["name"] == fence::GATE);
+    let is_only_gate = |list: &Value| matches!(array_or_empty(list), [only] if only["name"] == fence::GATE);
     field.item_of("containers") == Some(fence::SIDECAR)
         || field.item_of("initContainers") == Some(fence::GATE)
         || keys == ["spec", "initContainers"] && (is_only_gate(field.before) || is_only_gate(field.after))
@@ -74,11 +75,13 @@ fn loses_claim(field: &ChangedField<'_>, keys: &[&str]) -> bool {
 /// The volume, claim, path and subpath of each mount of a persistent volume.
 fn claim_mounts(object: &Value) -> BTreeSet<[&str; 4]> {
     let pod = &pod_template(object).unwrap_or(&Value::Null)["spec"];
-    let templates = list_items(&object["spec"]["volumeClaimTemplates"]);
+    let templates = array_or_empty(&object["spec"]["volumeClaimTemplates"]);
     let mut found = BTreeSet::new();
-    for mount in list_items(&pod["containers"]).iter().flat_map(|container| list_items(&container["volumeMounts"])) {
+    for mount in
+        array_or_empty(&pod["containers"]).iter().flat_map(|container| array_or_empty(&container["volumeMounts"]))
+    {
         let name = string_at(mount, "/name");
-        let volume = list_items(&pod["volumes"]).iter().find(|volume| volume["name"] == name);
+        let volume = array_or_empty(&pod["volumes"]).iter().find(|volume| volume["name"] == name);
         let claim = volume.map_or("", |volume| string_at(volume, "/persistentVolumeClaim/claimName"));
         if !claim.is_empty() || templates.iter().any(|template| template["metadata"]["name"] == name) {
             found.insert([name, claim, string_at(mount, "/mountPath"), string_at(mount, "/subPath")]);
@@ -170,7 +173,7 @@ fn rate_etcd_flags(field: &ChangedField<'_>, restart: RiskRating) -> Option<Risk
         "--quota-backend-bytes",
     ];
     let [old, new] = [field.before, field.after]
-        .map(|command| list_items(command).iter().filter_map(Value::as_str).collect::<BTreeSet<_>>());
+        .map(|command| array_or_empty(command).iter().filter_map(Value::as_str).collect::<BTreeSet<_>>());
     let flags: Vec<&str> = old.symmetric_difference(&new).filter_map(|word| word.split('=').next()).collect();
     if flags.iter().any(|flag| matches!(*flag, "--data-dir" | "--name" | "--initial-cluster-token")) {
         return Some(identity_rating());

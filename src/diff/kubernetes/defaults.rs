@@ -4,6 +4,8 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::knowledge::image::ImageName;
+
 /// The API groups whose defaults are known. In others, an unowned field may be a default.
 const KNOWN_GROUPS: [&str; 9] = [
     "",
@@ -278,9 +280,8 @@ fn fill_pod(spec: &mut Value) {
 
 fn fill_container(container: &mut Value) {
     let image = container.get("image").and_then(Value::as_str).unwrap_or_default();
-    let (name, digest) = image.split_once('@').map_or((image, false), |(name, _)| (name, true));
-    let tag = name.rsplit('/').next().and_then(|last| last.split_once(':')).map(|(_, tag)| tag);
-    let always = tag == Some("latest") || tag.is_none() && !digest;
+    let ImageName { tag, has_digest, .. } = ImageName::parse(image);
+    let always = tag == "latest" || tag.is_empty() && !has_digest;
     set_defaults(
         container,
         &[],

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::blueprint::quantities::{go_duration, kubernetes_quantity, prometheus_duration};
+use crate::knowledge::quantities::{go_duration, kubernetes_quantity, prometheus_duration};
 
 /// Whether a value equals an absent one. `false` and `0` do not: without `automountServiceAccountToken: false` there is
 /// a token.

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::subject::{RiskSubject, list_items, pod_template, string_at};
+use super::subject::{RiskSubject, pod_template, string_at};
 use super::{RenderedDiffObject, addresses, backups, cloudnative};
 use crate::diff::{Change, Risk, RiskRating};
+use crate::kubernetes::tree::array_or_empty;
 use crate::state::ObjectId as Id;
 
 const LEFTOVER_ADVICE: &str = "`kubectl apply` does not delete this object; check what it does before you delete it";
@@ -160,8 +161,8 @@ fn component_key(object: &Value) -> [&str; 4] {
 
 /// The Secrets in the variables and volumes of a pod template.
 fn secret_names(template: &Value) -> impl Iterator<Item = &str> {
-    let variables = list_items(&template["spec"]["containers"]).iter().flat_map(|it| list_items(&it["env"]));
-    let mounted = list_items(&template["spec"]["volumes"]).iter().map(|it| &it["secret"]["secretName"]);
+    let variables = array_or_empty(&template["spec"]["containers"]).iter().flat_map(|it| array_or_empty(&it["env"]));
+    let mounted = array_or_empty(&template["spec"]["volumes"]).iter().map(|it| &it["secret"]["secretName"]);
     variables.map(|it| &it["valueFrom"]["secretKeyRef"]["name"]).chain(mounted).filter_map(Value::as_str)
 }
 
@@ -203,7 +204,7 @@ impl<'a> RemainingObjects<'a> {
         let spec = &self.rendered.get(&target)?.value["spec"];
         let is_decided = self.scaled.contains(&target) || spec["replicas"].is_number() || spec["instances"].is_number();
         // KEDA works through an autoscaler of its own.
-        let owners = list_items(&object["metadata"]["ownerReferences"]);
+        let owners = array_or_empty(&object["metadata"]["ownerReferences"]);
         (is_decided && !owners.iter().any(|owner| owner["kind"] == "ScaledObject"))
             .then(|| second_autoscaler(&target).by("delete this autoscaler, and write its limits into the blueprint"))
     }

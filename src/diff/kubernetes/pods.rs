@@ -11,6 +11,7 @@ use super::RenderedDiffObject;
 use super::subject::{has_owner, pod_template, string_at};
 use crate::blueprint::pod_security::allows_pod;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
+use crate::kubernetes::selector::selects_labels;
 use crate::state::ObjectId as Id;
 
 /// A pod, or a workload's pod template.
@@ -288,26 +289,9 @@ fn matches_all(selector: &Value) -> bool {
     super::equal::is_empty(selector)
 }
 
-/// Whether labels fit a selector, as the API defines it.
+/// In a NetworkPolicy, a null selector is an empty one.
 fn matches_selector(selector: &Value, labels: Option<&Value>) -> bool {
-    let label = |key: &str| labels.and_then(|labels| labels.get(key));
-    let equal = selector.get("matchLabels").and_then(Value::as_object);
-    let expressions = selector.get("matchExpressions").and_then(Value::as_array);
-    equal.into_iter().flatten().all(|(key, value)| label(key) == Some(value))
-        && expressions.into_iter().flatten().all(|expression| {
-            let has = label(string_at(expression, "/key"));
-            let among = || {
-                let values = expression.get("values").and_then(Value::as_array);
-                values.is_some_and(|values| has.is_some_and(|has| values.contains(has)))
-            };
-            match string_at(expression, "/operator") {
-                "In" => among(),
-                "NotIn" => !among(),
-                "Exists" => has.is_some(),
-                "DoesNotExist" => has.is_none(),
-                _ => false,
-            }
-        })
+    selector.is_null() || selects_labels(selector, labels.unwrap_or(&Value::Null))
 }
 
 /// Whether a policy is about a direction: without `policyTypes`, always about ingress, and about egress if it has such

@@ -4,11 +4,12 @@ use serde_json::Value;
 
 use super::backups;
 use super::owners::{FieldOwner, Owners};
-use super::subject::{ARGO_OPTIONS, FLUX_PRUNE, RiskSubject, list_items};
+use super::subject::{ARGO_OPTIONS, FLUX_PRUNE, RiskSubject};
 use crate::blueprint::Blueprint;
 use crate::blueprint::raw::GitOpsTool;
 use crate::diff::path::format_path;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, Step, content};
+use crate::kubernetes::tree::array_or_empty;
 use crate::state::ObjectId;
 
 const UNDO: &str = "find out why it was set, then undo it on the deployed object";
@@ -120,7 +121,7 @@ fn collect_switches<'a>(
     };
     found.extend(rating.map(|rating| ProtectionSwitch { steps: steps.clone(), value: live, rating }));
     let fields = live.as_object().into_iter().flatten().map(|(key, it)| (Step::Key(key.clone()), &rendered[key], it));
-    let items = list_items(live).iter().enumerate().map(|(at, item)| (Step::Index(at), &rendered[at], item));
+    let items = array_or_empty(live).iter().enumerate().map(|(at, item)| (Step::Index(at), &rendered[at], item));
     for (step, rendered, live) in fields.chain(items) {
         steps.push(step);
         collect_switches(subject, steps, (rendered, live), found);

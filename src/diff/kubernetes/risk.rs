@@ -2,10 +2,11 @@
 
 use serde_json::Value;
 
-use super::subject::{ChangedField, list_items};
+use super::subject::ChangedField;
 use super::workloads::{self, immutable};
 use super::{addresses, backups, cloudnative, config_maps, protection};
 use crate::diff::{Risk, RiskRating};
+use crate::kubernetes::tree::array_or_empty;
 
 pub(super) fn rate_field(field: &ChangedField<'_>) -> RiskRating {
     let rating = match (field.subject.kind, field.keys) {
@@ -116,12 +117,13 @@ fn fetches_other_values(field: &ChangedField<'_>) -> bool {
     let [old, new] = [field.old, field.new].map(|object| &object["spec"]);
     // The API server adds defaults beside these.
     let place = |reference: &Value| ["key", "property", "version"].map(|key| reference[key].clone());
-    let entries = |spec: &Value| Vec::from_iter(list_items(&spec["dataFrom"]).iter().map(|it| place(&it["extract"])));
+    let entries =
+        |spec: &Value| Vec::from_iter(array_or_empty(&spec["dataFrom"]).iter().map(|it| place(&it["extract"])));
     let is_moved = |before: &Value| {
-        let after = list_items(&new["data"]).iter().find(|after| after["secretKey"] == before["secretKey"]);
+        let after = array_or_empty(&new["data"]).iter().find(|after| after["secretKey"] == before["secretKey"]);
         after.is_some_and(|after| place(&after["remoteRef"]) != place(&before["remoteRef"]))
     };
-    entries(old) != entries(new) || list_items(&old["data"]).iter().any(is_moved)
+    entries(old) != entries(new) || array_or_empty(&old["data"]).iter().any(is_moved)
 }
 
 /// Whether a namespace label controls admission or injection, judging by its domain and keywords.

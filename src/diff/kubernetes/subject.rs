@@ -4,6 +4,8 @@ use serde_json::Value;
 
 use crate::blueprint::names::{ADOPTED, COMPONENT};
 use crate::diff::{RiskRating, Step};
+use crate::knowledge::image::ImageName;
+use crate::kubernetes::tree::array_or_empty;
 
 pub(super) const FLUX_PRUNE: &str = "kustomize.toolkit.fluxcd.io/prune";
 pub(super) const ARGO_OPTIONS: &str = "argocd.argoproj.io/sync-options";
@@ -72,7 +74,7 @@ fn store_part(object: &Value) -> Option<StorePart> {
         "cache" => StorePart::Redis,
         "pool" | "router" => StorePart::Proxy,
         "job" if program == "export" && object["kind"] == "CronJob" => {
-            let command = list_items(&pod_template(object)?["spec"]["containers"][0]["command"]);
+            let command = array_or_empty(&pod_template(object)?["spec"]["containers"][0]["command"]);
             if command.last().is_some_and(|word| word == "test") { StorePart::RestoreTest } else { StorePart::Snapshot }
         }
         "job" if program == "redis" && container == "backup" => StorePart::Snapshot,
@@ -116,7 +118,8 @@ impl ChangedField<'_> {
 
     /// Whether both values are lists, and the new one has every item of the old one.
     pub(super) fn only_adds_items(&self) -> bool {
-        self.before.is_array() && list_items(self.before).iter().all(|item| list_items(self.after).contains(item))
+        self.before.is_array()
+            && array_or_empty(self.before).iter().all(|item| array_or_empty(self.after).contains(item))
     }
 
     pub(super) fn unrated(&self) -> RiskRating {
@@ -129,10 +132,6 @@ pub(super) fn string_at<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-pub(super) fn list_items(list: &Value) -> &[Value] {
-    list.as_array().map_or(&[], Vec::as_slice)
-}
-
 /// The template of the pods that an object makes.
 pub(super) fn pod_template(object: &Value) -> Option<&Value> {
     object.pointer("/spec/template").or_else(|| object.pointer("/spec/jobTemplate/spec/template"))
@@ -140,13 +139,13 @@ pub(super) fn pod_template(object: &Value) -> Option<&Value> {
 
 /// Whether a controller made the object.
 pub(super) fn has_owner(object: &Value) -> bool {
-    !list_items(&object["metadata"]["ownerReferences"]).is_empty()
+    !array_or_empty(&object["metadata"]["ownerReferences"]).is_empty()
 }
 
 /// The repository of an image, and the numbers with which its tag starts.
 pub(super) fn image_version(image: &Value) -> Option<(&str, Vec<u32>)> {
-    let (repository, tag) = image.as_str()?.split('@').next()?.rsplit_once(':')?;
+    let ImageName { repository, tag, .. } = ImageName::parse(image.as_str()?);
     let version = tag.trim_start_matches('v').split(|c: char| !c.is_ascii_digit() && c != '.').next()?;
     let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
-    (!numbers.is_empty() && !tag.contains('/')).then_some((repository, numbers))
+    (!numbers.is_empty()).then_some((repository, numbers))
 }

@@ -3,8 +3,8 @@
 use super::backups;
 use super::containers::rate_template_field;
 use super::subject::{ChangedField, RiskSubject, StorePart};
-use crate::blueprint::quantities::kubernetes_quantity;
 use crate::diff::{Risk, RiskRating};
+use crate::knowledge::quantities::kubernetes_quantity;
 
 pub(super) fn immutable() -> RiskRating {
     RiskRating::new(Risk::Recreate, "the API server refuses to change this field")

@@ -6,11 +6,11 @@ use super::conversion::Conversion;
 use crate::blueprint::block::{KeptPart, PROBES};
 use crate::blueprint::images::follows_latest;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
-use crate::blueprint::quantities::json_quantity;
 use crate::blueprint::units::{Bytes, Cpu};
 use crate::import::container::import_probes;
 use crate::import::objects::{array_or_empty, str_or_empty};
 use crate::import::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
+use crate::knowledge::quantities::json_quantity;
 
 /// An amount of `cpu` or `memory` as the language writes it, rounded up. Zero means none.
 fn amount_text(resource: &str, quantity: &Value) -> Option<String> {

@@ -17,7 +17,7 @@ use super::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
 use super::workload::ImportedWorkload;
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::names::{ARGO_WAVE, IDENTITY_LABELS};
-use crate::blueprint::raw::selects_labels;
+use crate::kubernetes::selector::selects_labels;
 use conversion::Conversion;
 pub(super) use conversion::{ManagedService, Misfit};
 

@@ -5,12 +5,13 @@ use serde_json::{Value, json};
 use super::conversion::{Conversion, Misfit};
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::names;
-use crate::blueprint::node_selection::NODE_LOSS_TAINTS;
-use crate::blueprint::raw::{Shutdown, selects_labels};
+use crate::blueprint::raw::Shutdown;
 use crate::import::container::duration_text;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::places::assumes_zones;
 use crate::import::rest::{insert_nonempty, take_map};
+use crate::kubernetes::node_selection::NODE_LOSS_TAINTS;
+use crate::kubernetes::selector::selects_labels;
 
 impl Conversion<'_> {
     pub(super) fn convert_placement(&mut self, objects: &NamespaceObjects<'_>) -> Result<(), Misfit> {

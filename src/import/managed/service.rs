@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use super::conversion::{Conversion, Misfit};
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::pod_fields::CONTAINER_LISTS;
-use crate::blueprint::raw::selects_labels;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::rest::{insert_nonempty, remove_nulls, take_map};
+use crate::kubernetes::selector::selects_labels;
 
 impl Conversion<'_> {
     pub(super) fn convert_service(&mut self, objects: &NamespaceObjects<'_>, draft: &Draft<'_>) -> Result<(), Misfit> {

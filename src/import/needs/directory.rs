@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use super::hosts::HostMention;
 use super::keys::has_word;
 use super::parties::{Parties, PartyId, string_entries};
-use crate::blueprint::engines::lists_word;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::engines::lists_word;
 
 /// First labels of the pod itself, of the platform, and of values that stand for no host.
 const NO_PEERS: &str = "localhost kubernetes metadata svc true false yes no on off none null nil auto any all default \

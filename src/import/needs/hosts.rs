@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::keys::{KeyMeaning, mentions_store};
-use crate::blueprint::engines::lists_word;
+use crate::knowledge::engines::lists_word;
 use crate::scan::stores::hosting::connection_names;
 
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";

@@ -1,6 +1,6 @@
 //! Tells from the name of a variable, setting or flag whether its value is an address.
 
-use crate::blueprint::engines::lists_word;
+use crate::knowledge::engines::lists_word;
 
 const HOST_WORDS: &str = "host hosts hostname hostnames hostaddr pghost pghostaddr dbhost addr addrs address addresses";
 const PEER_WORDS: &str = "url urls uri uris dsn server servers endpoint endpoints node nodes broker brokers seeds \

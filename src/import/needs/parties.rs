@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
-use crate::blueprint::engines::lists_word;
 use crate::import::draft::{Draft, ImportedStore};
 use crate::import::objects::{array_or_empty, str_or_empty};
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::engines::lists_word;
+use crate::kubernetes::selector::selects_labels;
 
 /// The writer of these engines works without its other workloads.
 const SINGLE_WRITER_ENGINES: &str = "postgres redis valkey mysql mariadb";
@@ -47,20 +48,11 @@ impl Party<'_> {
     }
 
     pub(super) fn is_selected(&self, selector: &Value) -> bool {
-        let fits = |term: &Value| {
-            let (value, listed) = (&self.labels[str_or_empty(&term["key"])], array_or_empty(&term["values"]));
-            match str_or_empty(&term["operator"]) {
-                "In" => listed.contains(value),
-                "NotIn" => !listed.contains(value),
-                "Exists" => !value.is_null(),
-                _ => value.is_null(),
-            }
-        };
         let mut own = string_entries(&self.labels);
         // An operator's pods have more labels than hagen knows.
         self.workload.is_none() && own.all(|(key, value)| selector["matchLabels"][key] == value)
-            || string_entries(&selector["matchLabels"]).all(|(key, value)| self.labels[key] == value)
-                && array_or_empty(&selector["matchExpressions"]).iter().all(fits)
+            || selector.is_null()
+            || selects_labels(selector, &self.labels)
     }
 }
 

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::zones::{node_zone, volume_zones};
-use crate::blueprint::node_selection::{NodeLabel, NodeSelection};
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeClaim, VolumeScope};
 use crate::import::objects::{NamespaceObjects, str_or_empty};
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
 
 pub(super) const CLAIM: &str = "PersistentVolumeClaim";
 

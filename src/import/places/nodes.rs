@@ -8,9 +8,9 @@ use super::pods::ready_condition;
 use super::zones::{is_place_name, node_zone};
 use crate::blueprint::cluster_nodes::{NodeRoom, ObservedNode};
 use crate::blueprint::names;
-use crate::blueprint::node_selection::{NodeSelection, REQUIRED};
 use crate::blueprint::raw::Fields;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};
 
 /// The kubelet's default for `maxPods`.
 const MAX_PODS: u32 = 110;

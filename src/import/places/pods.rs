@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use super::zones::{is_place_name, node_zone};
 use crate::blueprint::pod_place::PodPlace;
-use crate::blueprint::raw::selects_labels;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::kubernetes::selector::selects_labels;
 
 /// The condition `Ready` of a pod or a node, if it has one.
 pub(super) fn ready_condition(object: &Value) -> Option<bool> {

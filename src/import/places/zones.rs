@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::blueprint::names;
-use crate::blueprint::node_selection::{NodeLabel, NodeSelection};
 use crate::import::naming::is_name;
 use crate::import::objects::{NamespaceObjects, array_or_empty};
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
 
 /// The zones of a cluster about which the sources say nothing.
 const ASSUMED_ZONES: [&str; 3] = ["zone-a", "zone-b", "zone-c"];

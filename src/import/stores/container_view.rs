@@ -10,6 +10,7 @@ use serde_json::Value;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::origins::Origin;
 use crate::import::workload::ImportedWorkload;
+use crate::kubernetes::kinds::pod_field;
 use crate::scan::scripts::{Script, basename};
 
 /// The depth to which scripts that call scripts are followed.
@@ -92,7 +93,7 @@ impl<'a> ContainerView<'a> {
             let mut own = Self { container, variables: BTreeMap::new(), scripts, files, missing };
             own.read_variables(objects);
             own.read_files(objects, &workload.pod);
-            let field = format!("{}.{list}[{at}]", pod_field(workload));
+            let field = pod_field(&workload.kind, &format!("{list}[{at}]"));
             own.read_scripts(Origin::new(&workload.kind, &workload.name, field));
             own
         };
@@ -214,13 +215,4 @@ impl<'a> ContainerView<'a> {
 
 pub(super) fn is_within(path: &str, directory: &str) -> bool {
     !directory.is_empty() && std::path::Path::new(path).starts_with(directory)
-}
-
-/// The field of a workload's object that holds the pod's spec.
-pub(super) fn pod_field(workload: &ImportedWorkload) -> &'static str {
-    match workload.kind.as_str() {
-        "Pod" => "spec",
-        "CronJob" => "spec.jobTemplate.spec.template.spec",
-        _ => "spec.template.spec",
-    }
 }

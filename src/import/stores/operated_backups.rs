@@ -8,13 +8,13 @@ use super::conversion::{StoreConversion, whole_days};
 use super::object_store::locate_endpoint;
 use crate::blueprint::cron::schedule_gap;
 use crate::blueprint::declared_stores::DeclaredBackup;
-use crate::blueprint::quantities::postgres_time;
 use crate::blueprint::raw::Name;
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::naming::{is_name, unique_name};
 use crate::import::objects::{NamespaceObjects, array_or_empty};
 use crate::import::origins::Origin;
+use crate::knowledge::quantities::postgres_time;
 use crate::scan::stores::model::{
     BackupForm, BackupRetention, BackupSite, DataStore, StoreBackup, StoreDuty, StoreRunner,
 };

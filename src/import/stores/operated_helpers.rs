@@ -14,6 +14,7 @@ use crate::import::naming::unique_name;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::origins::Origin;
 use crate::import::places::{is_ready, pod_place};
+use crate::knowledge::image::image_program;
 use crate::scan::objects::{list_at, text_at};
 use crate::scan::stores::model::{DataStore, StoreDuty, StorePodRole, StorePods, StoreRunner};
 
@@ -154,7 +155,7 @@ fn runs_program(object: &Value, program: &str) -> bool {
         _ => return false,
     };
     let images = array_or_empty(&pod["spec"]["containers"]).iter().map(|container| str_or_empty(&container["image"]));
-    let mut names = images.filter_map(|image| image.rsplit('/').next()?.split([':', '@']).next());
+    let mut names = images.map(image_program);
     let labels = &pod["metadata"]["labels"];
     labels["cnpg.io/cluster"].is_null()
         && (labels["app.kubernetes.io/name"] == program || names.any(|it| it == program))

@@ -7,9 +7,10 @@ use serde_json::Value;
 
 use crate::diff::{Masks, Risk};
 use crate::env::process::{ProcessExit, ProcessOutput};
+use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::apply::is_manifest;
 use crate::procedure::call::{Expect, Members};
-use crate::recover::answers::{self, MemberStatus, array_items};
+use crate::recover::answers::{self, MemberStatus};
 
 /// The answer to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -201,7 +202,7 @@ fn low_risk(report: &Value, databases: &[String], demoted: bool) -> CheckResult 
     }
     // An apply deletes nothing, so objects that are left over carry no risk.
     let is_applied = |found: &&Value| found["what"] != "left" && found["artifact"].as_str().is_none_or(is_manifest);
-    let risky = array_items(&report["differences"]).filter(is_applied).filter_map(|found| {
+    let risky = array_or_empty(&report["differences"]).iter().filter(is_applied).filter_map(|found| {
         let subject = found["subject"].as_str().unwrap_or_default();
         let name = subject.rsplit('/').next().unwrap_or_default();
         let is_database = databases.iter().any(|object| name == object || name.starts_with(&format!("{object}-")));
@@ -214,7 +215,8 @@ fn low_risk(report: &Value, databases: &[String], demoted: bool) -> CheckResult 
             _ => is_database || subject.starts_with("NetworkPolicy "),
         };
         // An apply leaves the fields of others alone, and only a known risk may hold up a recovery.
-        let applied = array_items(&found["changes"]).filter(|it| it["what"] != "foreign" && it["rated"] != false);
+        let applied =
+            array_or_empty(&found["changes"]).iter().filter(|it| it["what"] != "foreign" && it["rated"] != false);
         let risks = applied.filter_map(|change| {
             let text = |key: &str| change[key].as_str().unwrap_or_default();
             let risk = Risk::from_str(text("risk"), false).unwrap_or(Risk::DataLoss);
@@ -237,7 +239,7 @@ fn is_staged_setting(at: &str) -> bool {
 }
 
 fn check_rollout(list: &Value) -> CheckResult {
-    let of_kind = |kind: &'static str| array_items(&list["items"]).filter(move |item| item["kind"] == kind);
+    let of_kind = |kind: &'static str| array_or_empty(&list["items"]).iter().filter(move |item| item["kind"] == kind);
     let count = |value: &Value| value.as_u64().unwrap_or(0);
     let least: BTreeMap<_, _> = of_kind("HorizontalPodAutoscaler")
         .map(|scaler| (scaler["spec"]["scaleTargetRef"]["name"].as_str(), count(&scaler["spec"]["minReplicas"])))

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::assess::region::SILENCE;
 use crate::document::url::UrlParts;
 use crate::env::process::{self, ProcessExit, ProcessOutput};
-use crate::recover::answers::array_items;
+use crate::kubernetes::tree::array_or_empty;
 
 /// The reason on this computer, if any, why a command got no answer.
 pub(super) fn find_obstacle(words: &[String], ran: &ProcessOutput) -> Option<String> {
@@ -67,11 +67,11 @@ fn check_proxy(proxy: &str) -> Option<String> {
 /// Runs the credential plugin as kubectl does. What it prints is a secret, and is dropped.
 fn check_login(context: &str, login: &Value, cluster: &Value, ran: &ProcessOutput) -> Option<String> {
     let program = login["command"].as_str()?;
-    let arguments = array_items(&login["args"]).filter_map(Value::as_str);
+    let arguments = array_or_empty(&login["args"]).iter().filter_map(Value::as_str);
     let words: Vec<String> = [program].into_iter().chain(arguments).map(str::to_owned).collect();
     let spec = json!({"interactive": false, "cluster": {"server": cluster["server"]}});
     let request = json!({"apiVersion": login["apiVersion"], "kind": "ExecCredential", "spec": spec}).to_string();
-    let own = array_items(&login["env"]).filter_map(|it| Some((it["name"].as_str()?, it["value"].as_str()?)));
+    let own = array_or_empty(&login["env"]).iter().filter_map(|it| Some((it["name"].as_str()?, it["value"].as_str()?)));
     let variables: Vec<(&str, &Path)> =
         own.chain([("KUBERNETES_EXEC_INFO", request.as_str())]).map(|(name, text)| (name, Path::new(text))).collect();
     let fault = match process::run(&words, Path::new("."), &variables, "", SILENCE).exit {

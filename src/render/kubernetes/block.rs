@@ -10,8 +10,8 @@ use super::block_pod::PodMerge;
 use super::common::drop_empty;
 use crate::blueprint::block::KeptPart;
 use crate::blueprint::block::layers::merge_value;
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::{Blueprint, Region, names};
+use crate::kubernetes::tree::array_or_empty;
 use crate::render::manifest::{Manifest, split_documents};
 
 /// The first minor version in which autoscalers surely take metrics of one container.
@@ -65,7 +65,7 @@ fn merge_workload(merge: PodMerge<'_>, object: &mut Value) {
     let has_own_name = object["metadata"]["name"] == name || object["metadata"]["labels"][names::NAME] == name;
     let pointer = if is_scheduled { "/spec/jobTemplate/spec/template" } else { "/spec/template" };
     let Some(template) = object.pointer_mut(pointer) else { return };
-    let containers = json_items(&template["spec"]["containers"]);
+    let containers = array_or_empty(&template["spec"]["containers"]);
     // A replaced template may rename the container, or add workloads of its own.
     let main = containers.iter().position(|it| it["name"] == name).or(has_own_name.then_some(0));
     let Some(main) = main.filter(|main| containers.get(*main).is_some_and(Value::is_object)) else { return };
@@ -97,7 +97,7 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     for target in ports.iter_mut().filter_map(|port| port.get_mut("targetPort")) {
         merge.resolve_port(target);
     }
-    for port in json_items(&written) {
+    for port in array_or_empty(&written) {
         match ports.iter_mut().find(|own| own["port"] == port["port"] && super::block_pod::is_tcp(port)) {
             Some(own) => {
                 *own = json!({"name": own["name"], "port": own["port"], "targetPort": own["targetPort"]});
@@ -110,7 +110,7 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     // A mesh takes a name for the protocol. A single port needs one only for hagen's routes and monitors.
     let service = merge.service;
     let needs_name = service.is_confined() || service.is_public() || service.scraped_port().is_some();
-    if let ([Value::Object(own)], [port]) = (&mut ports[..], json_items(&written))
+    if let ([Value::Object(own)], [port]) = (&mut ports[..], array_or_empty(&written))
         && port["name"].is_null()
         && !needs_name
     {

@@ -8,9 +8,9 @@ use super::common::{self, drop_empty};
 use super::variables::referenced_names;
 use crate::blueprint::block::layers::{MergedBlock, merge_value};
 use crate::blueprint::block::{KeptPart, PROBES};
-use crate::blueprint::node_selection::json_items;
 use crate::blueprint::pod_fields::{CONTAINER_LISTS, PodFields};
 use crate::blueprint::{Blueprint, Region, Service, raw};
+use crate::kubernetes::tree::array_or_empty;
 
 /// A service with a block, in one region.
 #[derive(Clone, Copy)]
@@ -121,7 +121,7 @@ impl<'a> PodMerge<'a> {
 
     /// The ports that the block declares, in any container.
     fn written_ports(self) -> impl Iterator<Item = &'a Value> {
-        let of_sidecars = self.fields.sidecars().flat_map(|sidecar| json_items(&sidecar["ports"]));
+        let of_sidecars = self.fields.sidecars().flat_map(|sidecar| array_or_empty(&sidecar["ports"]));
         self.fields.container.list("ports").iter().chain(of_sidecars)
     }
 
@@ -150,13 +150,13 @@ impl<'a> PodMerge<'a> {
 
 fn merge_container(container: &mut Value, written: &Value) {
     // The last source wins, and no Secret may hide an address that a failover changes.
-    let sources = json_items(&written["envFrom"]).iter().chain(json_items(&container["envFrom"]));
+    let sources = array_or_empty(&written["envFrom"]).iter().chain(array_or_empty(&container["envFrom"]));
     let sources: Value = sources.cloned().collect();
     // Kubernetes expands only the variables that come earlier.
-    let own = json_items(&container["env"]);
+    let own = array_or_empty(&container["env"]);
     let used: BTreeSet<&str> = own.iter().filter_map(|it| it["value"].as_str()).flat_map(referenced_names).collect();
     let is_used = |it: &&Value| it["name"].as_str().is_some_and(|name| used.contains(name));
-    let mut variables: Value = json_items(&written["env"]).iter().filter(is_used).cloned().collect();
+    let mut variables: Value = array_or_empty(&written["env"]).iter().filter(is_used).cloned().collect();
     merge_value(&mut variables, &own.into());
     container["env"] = variables;
     merge_value(container, written);

@@ -8,9 +8,9 @@ use std::net::IpAddr;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::blueprint::node_selection::NODE_LOSS_TAINTS;
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Blueprint, Region, names, raw};
+use crate::kubernetes::node_selection::NODE_LOSS_TAINTS;
 
 /// The label that says which region an object is for.
 pub(crate) const REGION: &str = "hagen.dev/region";

@@ -6,9 +6,9 @@ use super::words;
 use crate::assess::constants;
 use crate::assess::derivation::{Input, Term};
 use crate::assess::time::{Bound, Millis, Time};
-use crate::blueprint::date::days_between;
 use crate::blueprint::raw::Basis;
 use crate::blueprint::{Blueprint, ItemRef};
+use crate::knowledge::date::days_between;
 use crate::path;
 use crate::verdict::model::{Assessment, Row};
 

@@ -24,8 +24,8 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::blueprint::quantities::prometheus_duration;
 use crate::document::Node;
+use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::objects::text_at;
 use crate::scan::promql::bounds::{ValueBounds, value_bounds};

@@ -22,8 +22,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::blueprint::quantities::prometheus_duration;
 use crate::document::Node;
+use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::alertmanager::{AlertRoute, AlertRouting, KnownLabels};
 use crate::scan::objects::{list_at, text_at};

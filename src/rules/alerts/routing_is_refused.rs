@@ -22,9 +22,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::blueprint::quantities::prometheus_duration;
 use crate::diagnostics::nearest;
 use crate::document::Node;
+use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::alertmanager::{AlertMatcher, AlertRoute, AlertRouting, is_operator_spec, read_matchers};
 use crate::scan::objects::{list_at, text_at};

@@ -25,10 +25,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::quantities::prometheus_duration;
 use crate::diagnostics::nearest;
 use crate::document::node::{Entry, ScalarType};
 use crate::document::{Node, NodeKind, Span};
+use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::go_template::{TemplateFault, parse_template};
 use crate::scan::objects::{list_at, list_items, text_at};

@@ -30,10 +30,10 @@ use std::collections::BTreeMap;
 
 use super::schedules::most_frequent_full;
 use crate::blueprint::cron::schedule_gap;
-use crate::blueprint::quantities::go_duration;
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::{self, DAY};
 use crate::document::Path;
+use crate::knowledge::quantities::go_duration;
 use crate::plan::alerts::time::longest_gap;
 use crate::plan::backups;
 use crate::rules::prelude::*;

@@ -31,10 +31,10 @@
 use super::schedules::is_scheduled;
 use crate::assess::survival::backup::{expires_unnoticed, provider_retention};
 use crate::blueprint::backup_sets::Method;
-use crate::blueprint::quantities::go_duration;
 use crate::blueprint::units::Duration;
 use crate::blueprint::vendor::ManagedStore;
 use crate::document::Path;
+use crate::knowledge::quantities::go_duration;
 use crate::plan::backups;
 use crate::rules::prelude::*;
 use crate::rules::stores::{check_stores, doubted};

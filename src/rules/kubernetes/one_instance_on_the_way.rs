@@ -49,7 +49,7 @@ use super::needs::find_calls;
 use super::objects::text_at;
 use super::services::Pods;
 use super::traffic::TrafficIndex;
-use super::volumes::{has_shared_claim, is_console, is_store, keeps_data};
+use super::volumes::{has_shared_claim, image_name, is_console, is_store, keeps_data};
 use super::workloads::{ManifestWorkload, containers, object_label, workloads};
 use crate::blueprint::raw::{SpreadMode, Usage};
 use crate::blueprint::{ItemRef, NeedTarget, Postgres, Redis, Region, Service};
@@ -357,11 +357,7 @@ fn find_unspread_workloads(all: &[ManifestWorkload<'_>], traffic: &TrafficIndex<
 
 /// Whether a workload runs only a connection pooler and exporters.
 fn is_pool(workload: &ManifestWorkload<'_>) -> bool {
-    let images = containers(workload.template).map(|container| text_at(container, &["image"]).unwrap_or_default());
-    let names = images.map(|image| {
-        let last = image.rsplit('/').next().unwrap_or_default();
-        last.split([':', '@']).next().unwrap_or_default()
-    });
+    let names = containers(workload.template).map(image_name);
     let names: Vec<&str> = names.filter(|name| !name.contains("exporter")).collect();
     !names.is_empty() && names.iter().all(|name| POOLS.contains(name))
 }

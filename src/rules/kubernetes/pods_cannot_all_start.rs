@@ -29,11 +29,11 @@
 use std::collections::BTreeMap;
 
 use super::workloads::ZONES;
-use crate::blueprint::node_selection::REQUIRED;
 use crate::blueprint::raw::{SpreadMode, WorkloadKind};
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Region, Service};
 use crate::document::Path;
+use crate::kubernetes::node_selection::REQUIRED;
 use crate::plan::calls::kubernetes_workloads;
 use crate::plan::pod_profile::{DomainRuleKind, PodDomain, PodProfile};
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};

@@ -31,6 +31,7 @@ use super::services::core_services;
 use super::traffic::TrafficIndex;
 use super::volumes::{image_name, may_be_a_store};
 use super::workloads::{containers, object_label, unpatched_workloads};
+use crate::knowledge::image::ImageName;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -91,7 +92,7 @@ fn find_missing_readiness_probes(files: &View<'_>, findings: &mut Vec<Diagnostic
                 port.unwrap_or("PORT").escape_debug()
             ));
         found.level = if matters { Level::Warning } else { Level::Info };
-        let image = text_at(container, &["image"]).and_then(|image| image.split([':', '@']).next());
+        let image = text_at(container, &["image"]).map(|image| ImageName::parse(image).repository);
         if containers(workload.template).count() == 1 && matches!(image, Some("httpd" | "nginx")) {
             lower(&mut found, Level::Info, "a stock web server opens its port at once");
         }

@@ -2,8 +2,8 @@
 
 use super::objects::text_at;
 use super::workloads::containers;
-use crate::blueprint::quantities::kubernetes_quantity;
 use crate::document::Node;
+use crate::knowledge::quantities::kubernetes_quantity;
 
 /// One core, byte or pod in the unit of [`amount_at`].
 pub(super) const ONE: i128 = 1_000_000_000;

@@ -3,8 +3,9 @@
 use super::objects::{Object, command_option, list_at, node_at, objects_of_kind, text_at};
 use super::services::is_templated;
 use super::workloads::{ManifestWorkload, containers, may_share_namespace};
-use crate::blueprint::engines::KnownEngine;
 use crate::document::Node;
+use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::image::image_program;
 use crate::rules::view::View;
 
 /// A database whose data cannot be regenerated.
@@ -82,8 +83,7 @@ pub(super) fn other_store_mount(container: &Node) -> Option<(&'static str, &Node
 
 /// The last part of the name of a container's image, without tag and digest.
 pub(super) fn image_name(container: &Node) -> &str {
-    let last = text_at(container, &["image"]).unwrap_or_default().rsplit('/').next().unwrap_or_default();
-    last.split([':', '@']).next().unwrap_or_default()
+    image_program(text_at(container, &["image"]).unwrap_or_default())
 }
 
 impl KnownDatabase {

@@ -28,8 +28,8 @@
 use std::collections::BTreeSet;
 
 use super::config_files::{line_arguments, word_after};
-use crate::blueprint::quantities::haproxy_millis;
 use crate::blueprint::units::Duration;
+use crate::knowledge::quantities::haproxy_millis;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {

@@ -33,9 +33,9 @@
 //! X-PT-17, F-PT-09: HAProxy configuration manual, `inter`, `fall` and `timeout check`.
 
 use super::config_files::{HaproxySection, bootstrap_dcs, line_arguments, text_at, word_after};
-use crate::blueprint::quantities::haproxy_millis;
 use crate::blueprint::units::Duration;
 use crate::document::Node;
+use crate::knowledge::quantities::haproxy_millis;
 use crate::plan::router::{fall_count, max_detection_time};
 use crate::rules::prelude::*;
 use crate::scan::chain::routers::AdmittedMembers;

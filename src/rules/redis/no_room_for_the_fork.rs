@@ -30,10 +30,10 @@
 use super::config_files::first_argument;
 use super::servers::{RedisSettings, is_set_at_start, redis_settings};
 use crate::blueprint::Redis;
-use crate::blueprint::quantities::redis_size;
 use crate::blueprint::raw::AppendFsync;
 use crate::blueprint::units::Bytes;
 use crate::document::{Node, Span};
+use crate::knowledge::quantities::redis_size;
 use crate::rules::kubernetes::objects::{Object, all_objects, command_option, list_at, node_at};
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;

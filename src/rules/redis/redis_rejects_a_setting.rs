@@ -25,9 +25,9 @@ use std::collections::BTreeSet;
 
 use super::config_files::{directive_value, find_directive};
 use super::servers::{is_literal, redis_settings, sentinel_lines, sentinel_monitors};
-use crate::blueprint::quantities::redis_size;
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
+use crate::knowledge::quantities::redis_size;
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
 use crate::scan::objects::{Object, all_objects, command_option, list_at, text_at};

@@ -1,9 +1,9 @@
 //! Reads Istio objects: VirtualService routes, the `trafficPolicy` blocks of DestinationRules, and durations.
 
-use crate::blueprint::quantities::go_duration;
 use crate::blueprint::units::Duration;
 use crate::document::node::Entry;
 use crate::document::{Node, NodeKind};
+use crate::knowledge::quantities::go_duration;
 use crate::rules::kubernetes::objects::{Object, list_at, node_at, objects_of_kind, text_at};
 use crate::scan::FileSet;
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::index::CandidateIndex;
 use super::pgbackrest::{BackrestCall, BackrestStanza};
 use crate::document::{Node, Source, Span};
+use crate::knowledge::image::image_program;
 use crate::scan::objects::{Object, list_at, node_at, objects_of_kind, text_at};
 use crate::scan::scripts::basename;
 use crate::scan::shell::parse_crontab;
@@ -155,7 +156,7 @@ fn read_cron_job(object: Object<'_>) -> Option<RecurringBackup<'_>> {
         let words: Vec<&str> = nodes.filter_map(|node| text_at(node, &[])).collect();
         // Without `command`, an image that is named after the program runs it.
         let image = text_at(container, &["image"]).filter(|_| container.get("command").is_none());
-        let program = image.and_then(|image| basename(image).split([':', '@']).next());
+        let program = image.map(image_program);
         calls.extend(BackrestCall::from_words(program.into_iter().chain(words.iter().copied())));
         commands.extend(words);
     }

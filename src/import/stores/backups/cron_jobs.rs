@@ -7,8 +7,6 @@ use serde_json::Value;
 use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use super::job_steps::{DumpDestination, JobStep, StepDump, follow_dump, read_steps};
-use crate::blueprint::date::timestamp_seconds;
-use crate::blueprint::engines::{EngineFamily, image_program};
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
@@ -18,6 +16,9 @@ use crate::import::stores::container_view::{ContainerView, is_within};
 use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::date::timestamp_seconds;
+use crate::knowledge::engines::EngineFamily;
+use crate::knowledge::image::image_program;
 use crate::scan::chain::jobs::DUMP_WORDS;
 
 const UPLOAD: &str = "upload the copies to object storage in another region";

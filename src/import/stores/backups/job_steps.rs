@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::blueprint::engines::{EngineFamily, image_program, lists_word};
 use crate::blueprint::units::Duration;
 use crate::import::stores::container_view::{ContainerView, is_within};
 use crate::import::stores::lasting_volumes::LastingVolume;
+use crate::knowledge::engines::{EngineFamily, lists_word};
+use crate::knowledge::image::image_program;
 use crate::scan::dumps::{DumpCommand, is_local, is_upload, output_file};
 use crate::scan::scripts::basename;
 use crate::scan::shell::{ShellOptions, flatten_commands, parse_script};

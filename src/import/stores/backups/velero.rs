@@ -6,8 +6,6 @@ use serde_json::{Value, json};
 
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
 use crate::blueprint::declared_stores::MemberVolume;
-use crate::blueprint::quantities::go_duration;
-use crate::blueprint::raw::selects_labels;
 use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::VolumeScope;
 use crate::import::draft::Draft;
@@ -20,6 +18,8 @@ use crate::import::stores::charts::server::StoreServer;
 use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::quantities::go_duration;
+use crate::kubernetes::selector::selects_labels;
 use crate::scan::objects::text_at;
 use crate::scan::stores::velero::{VeleroDataGap, VeleroSchedule, velero_schedules};
 

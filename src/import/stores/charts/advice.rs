@@ -3,10 +3,10 @@
 use super::group::ServerGroup;
 use super::image_layout::ImageLayout;
 use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode};
-use crate::blueprint::engines::EngineFamily;
 use crate::import::objects::str_or_empty;
 use crate::import::origins::Origin;
-use crate::import::stores::container_view::pod_field;
+use crate::knowledge::engines::EngineFamily;
+use crate::kubernetes::kinds::pod_field;
 
 /// The key for the advice that gives a store replicas and a failover.
 const REDUNDANCY: &str = "redundancy";
@@ -70,7 +70,7 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
         ("backups", at("").advice(advised("backups", "add a dump CronJob or a Velero Schedule that covers it"))),
     ];
     if group.spec.volume.is_some() {
-        let origin = at(&format!("{}.volumes", pod_field(writer.workload)));
+        let origin = at(&pod_field(&writer.workload.kind, "volumes"));
         let layout = ImageLayout::find(&writer.main).filter(|it| it.directory.is_some());
         let path = layout.map(|it| format!(" (mountPath: {})", it.mount_path)).unwrap_or_default();
         all.push(("volume", origin.advice(advised("volume", &format!("mount a claim at its data directory{path}")))));

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use super::server::{StoreServer, started_programs};
 use super::settings::ServerSettings;
 use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
-use crate::blueprint::engines::{EngineFamily, image_program};
 use crate::blueprint::raw::Name;
 use crate::import::origins::Origin;
 use crate::import::stores::container_view::ContainerText;
 use crate::import::stores::host_index::HostIndex;
+use crate::knowledge::engines::EngineFamily;
+use crate::knowledge::image::image_program;
 
 /// The workloads of one store, and the entry that the readers fill in.
 pub(super) struct ServerGroup<'a> {

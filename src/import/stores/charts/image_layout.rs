@@ -1,8 +1,8 @@
 //! The data directories of the PostgreSQL images whose layout is known.
 
-use crate::blueprint::engines::lists_word;
 use crate::import::objects::array_or_empty;
 use crate::import::stores::container_view::{ContainerView, is_within};
+use crate::knowledge::engines::lists_word;
 
 const DIRECTORY_VARIABLES: &str = "PGDATA POSTGRESQL_DATA_DIR POSTGRES_DATA_DIR POSTGRESQL_VOLUME_DIR";
 /// From this version on, the official image has a data directory for each major version.

@@ -3,13 +3,12 @@
 use serde_json::Value;
 
 use super::image_layout::ImageLayout;
-use crate::blueprint::engines::{
-    ENGINES, EngineFamily, KnownEngine, ROLE_VARIABLES, image_program, is_dataless_role, lists_word,
-};
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::stores::container_view::{ContainerText, ContainerView, command_line, is_within};
 use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::engines::{ENGINES, EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
+use crate::knowledge::image::image_program;
 use crate::scan::scripts::basename;
 
 /// Words in the names of images that work beside a store.

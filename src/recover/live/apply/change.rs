@@ -6,10 +6,11 @@ use std::path::Path;
 use anyhow::{anyhow, ensure};
 use serde_json::{Value, json};
 
-use super::merge::{StageMerge, items};
+use super::merge::StageMerge;
 use crate::blueprint::names::EPOCH;
 use crate::diff::parse_objects;
 use crate::env::{Env, Os};
+use crate::kubernetes::tree::array_or_empty;
 
 /// The annotation from which a client-side apply learns which fields to remove.
 pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
@@ -52,7 +53,7 @@ pub(super) fn read_objects(directory: &Path) -> anyhow::Result<NamedObjects> {
         parse_objects(&file.display().to_string(), &String::from_utf8_lossy(&bytes)).map_err(anyhow::Error::msg)
     };
     let (index, mut objects) = (read("kustomization.yaml")?, NamedObjects::new());
-    for file in index.iter().flat_map(|index| items(&index["resources"])).filter_map(Value::as_str) {
+    for file in index.iter().flat_map(|index| array_or_empty(&index["resources"])).filter_map(Value::as_str) {
         for object in read(file)? {
             ensure!(object["metadata"]["name"].is_string(), "{file} has an object without a name");
             objects.insert(object_name(&object), object);

@@ -7,9 +7,10 @@ use anyhow::anyhow;
 use serde_json::{Value, json};
 
 use super::change::{LAST_APPLIED, NamedObjects, object_name, without_epoch};
-use super::merge::{items, merge_patch};
+use super::merge::merge_patch;
 use super::owners::{INTERIM_MANAGER, find_applier};
 use crate::env::Os;
+use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::call::{CommandCall, PATCH_FROM_INPUT};
 use crate::recover::live::executor::CommandExecutor;
 use crate::recover::live::judge::failure_reason;
@@ -117,7 +118,7 @@ pub(super) fn run_all(calls: &[CommandCall]) -> (NamedObjects, Option<anyhow::Er
                 failure.get_or_insert(anyhow!("kubectl did not print JSON"));
                 break;
             };
-            let listed = answer.get("items").map_or(std::slice::from_ref(&answer), items);
+            let listed = answer.get("items").map_or(std::slice::from_ref(&answer), array_or_empty);
             objects.extend(listed.iter().map(|object| (object_name(object), object.clone())));
         }
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value};
 
 use crate::diff::scalars_equal;
+use crate::kubernetes::tree::array_or_empty;
 
 /// Maps whose entries stand alone. Any other map is removed whole, with the defaults that a server has put into it.
 const OPEN_MAPS: [&str; 6] = ["metadata", "labels", "annotations", "data", "nodeSelector", "parameters"];
@@ -35,7 +36,7 @@ impl<'a> StageMerge<'a> {
             (Value::Object(_), Value::Object(map)) => self.merge_maps(old, new, map).into(),
             (Value::Null, Value::Object(map)) if is_open => self.merge_maps(old, new, map).into(),
             (Value::Array(_) | Value::Null, Value::Array(list)) => {
-                let list = self.merge_lists(items(old), items(new), list);
+                let list = self.merge_lists(array_or_empty(old), array_or_empty(new), list);
                 if list.is_empty() { new.clone() } else { list.into() }
             }
             (Value::Null, _) if self.is_repeat && !covers(live, old, true) => live.clone(),
@@ -132,10 +133,6 @@ impl<'a> ItemMatches<'a> {
             *place = found.and_then(|at| self.free.take(&at));
         }
     }
-}
-
-pub(super) fn items(list: &Value) -> &[Value] {
-    list.as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
 fn item_text(item: &Value) -> Option<String> {

@@ -3,8 +3,9 @@
 
 use serde_json::{Map, Value};
 
-use super::merge::{covers, items};
+use super::merge::covers;
 use crate::blueprint::names::MANAGED_BY;
+use crate::kubernetes::tree::array_or_empty;
 
 /// The manager of the changed fields until they are handed over.
 pub(super) const INTERIM_MANAGER: &str = "hagen-stage";
@@ -12,7 +13,7 @@ pub(super) const INTERIM_MANAGER: &str = "hagen-stage";
 /// The entry in `managedFields` of whoever applies the tree. Among several, that is `preferred`, or else the latest.
 pub(super) fn find_applier<'a>(object: &'a Value, preferred: &str) -> Option<&'a Value> {
     let label = format!("f:{MANAGED_BY}");
-    items(&object["metadata"]["managedFields"])
+    array_or_empty(&object["metadata"]["managedFields"])
         .iter()
         .filter(|entry| entry["fieldsV1"]["f:metadata"]["f:labels"].get(&label).is_some())
         .max_by_key(|entry| (entry["manager"] == preferred, entry["operation"] == "Apply", entry["time"].as_str()))
@@ -29,7 +30,7 @@ pub(super) fn hand_over(old: &Value, new: &Value, live: &Value, preferred: &str)
     let applier = find_applier(live, preferred)?;
     let (mut heir, mut entries, mut is_needed) = (applier.clone(), Vec::new(), false);
     let mut is_changed = false;
-    for entry in items(&live["metadata"]["managedFields"]).iter().filter(|entry| *entry != applier) {
+    for entry in array_or_empty(&live["metadata"]["managedFields"]).iter().filter(|entry| *entry != applier) {
         let mut rest = entry.clone();
         let taken = take_changed(&mut rest["fieldsV1"], [old, new, live]);
         // The rest of the interim manager's fields are defaults and an autoscaler's replicas, which no tree has.
@@ -75,7 +76,7 @@ fn find_member<'a>(value: &'a Value, key: &str) -> Option<&'a Value> {
         return value.get(name);
     }
     let wanted: Value = serde_json::from_str(name).ok()?;
-    items(value).iter().find(|item| match wanted.as_object() {
+    array_or_empty(value).iter().find(|item| match wanted.as_object() {
         // A rendered item may leave a key to its default, such as a port's protocol.
         Some(keys) => keys.iter().all(|(key, value)| item.get(key).is_none_or(|own| own == value)),
         None => **item == wanted,

@@ -9,9 +9,9 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::result::{ReadyResult, ReadyTopic};
-use crate::blueprint::quantities::kubernetes_quantity;
+use crate::knowledge::quantities::kubernetes_quantity;
+use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::site::{RecoverySite, jsonpath_per_item};
-use crate::recover::answers::array_items;
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
 const RESOURCES: [&str; 3] = ["cpu", "memory", "pods"];
@@ -37,22 +37,26 @@ fn object_name(object: &Value) -> &str {
 impl PodDemand {
     /// The `requests` or `limits` of one pod.
     fn amount(&self, side: &str, resource: &str) -> i128 {
-        let sidecars = array_items(&self.pod["initContainers"]).filter(|it| it["restartPolicy"] == "Always");
-        let all = array_items(&self.pod["containers"]).chain(sidecars);
+        let sidecars = array_or_empty(&self.pod["initContainers"]).iter().filter(|it| it["restartPolicy"] == "Always");
+        let all = array_or_empty(&self.pod["containers"]).iter().chain(sidecars);
         if resource == "pods" { ONE } else { all.map(|it| parse_amount(&it["resources"][side][resource])).sum() }
     }
 
     fn may_run_on(&self, node: &Value) -> bool {
         let is_tolerated = |taint: &Value| {
-            array_items(&self.pod["tolerations"]).any(|it| {
+            array_or_empty(&self.pod["tolerations"]).iter().any(|it| {
                 ["key", "effect"].iter().all(|key| it[key].is_null() || it[key] == taint[key])
                     && (it["operator"] == "Exists" || it["value"] == taint["value"])
             })
         };
         let mut selector = self.pod["nodeSelector"].as_object().into_iter().flatten();
         node["spec"]["unschedulable"] != true
-            && array_items(&node["status"]["conditions"]).any(|it| it["type"] == "Ready" && it["status"] == "True")
-            && array_items(&node["spec"]["taints"]).all(|it| it["effect"] == "PreferNoSchedule" || is_tolerated(it))
+            && array_or_empty(&node["status"]["conditions"])
+                .iter()
+                .any(|it| it["type"] == "Ready" && it["status"] == "True")
+            && array_or_empty(&node["spec"]["taints"])
+                .iter()
+                .all(|it| it["effect"] == "PreferNoSchedule" || is_tolerated(it))
             && selector.all(|(key, value)| node["metadata"]["labels"][key] == *value)
     }
 }

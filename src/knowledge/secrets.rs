@@ -9,8 +9,8 @@ use std::sync::LazyLock;
 
 use regex_lite::{Match, Regex};
 
-use crate::blueprint::code;
-use crate::blueprint::credential::{
+use crate::knowledge::code;
+use crate::knowledge::credential::{
     SettingOwner, find_tokens, has_credential_stem, is_credential_name, is_escaped_password, is_reference,
     may_hold_credential, may_hold_credential_variable, starts_with_slot,
 };

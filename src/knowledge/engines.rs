@@ -1,5 +1,7 @@
 //! The programs that keep data, and the marks by which their containers are recognised.
 
+use crate::knowledge::image::image_program;
+
 /// The engines of one family share their clients and their settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum EngineFamily {
@@ -111,11 +113,6 @@ pub(crate) const ROLE_VARIABLES: [&str; 3] = ["NODE_TYPE", "SHARDING_MODE", "REP
 /// Whether a member in this role only votes or routes.
 pub(crate) fn is_dataless_role(role: &str) -> bool {
     matches!(role, "witness" | "arbiter" | "mongos")
-}
-
-/// The last part of an image's name, without tag and digest.
-pub(crate) fn image_program(image: &str) -> &str {
-    image.rsplit('/').next().and_then(|name| name.split([':', '@']).next()).unwrap_or_default()
 }
 
 pub(crate) fn lists_word(list: &str, word: &str) -> bool {

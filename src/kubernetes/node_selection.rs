@@ -2,14 +2,11 @@
 
 use serde_json::{Map, Value};
 
-use super::names;
+use crate::kubernetes::tree::array_or_empty;
 
 pub(crate) const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
+pub(crate) const HOSTNAME: &str = "kubernetes.io/hostname";
 const NODE_NAME: &str = "metadata.name";
-
-pub(crate) fn json_items(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
-}
 
 /// The taints of a lost node.
 pub(crate) const NODE_LOSS_TAINTS: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
@@ -34,7 +31,7 @@ pub(crate) enum NodeLabel {
 impl NodeLabel {
     pub(crate) fn from_key(key: &str) -> Self {
         match key.rsplit('/').next() {
-            _ if [names::HOSTNAME, NODE_NAME].contains(&key) => Self::Host,
+            _ if [HOSTNAME, NODE_NAME].contains(&key) => Self::Host,
             Some("zone") if key.contains('/') => Self::Zone,
             Some("region") if key.contains('/') => Self::Region,
             Some("os" | "arch") => Self::Machine,
@@ -79,7 +76,7 @@ impl<'a> NodeCondition<'a> {
 
     fn from_expression(expression: &'a Value) -> Self {
         let [key, operator] = ["key", "operator"].map(|key| expression[key].as_str().unwrap_or_default());
-        Self { key, operator, values: json_items(&expression["values"]), field: "affinity" }
+        Self { key, operator, values: array_or_empty(&expression["values"]), field: "affinity" }
     }
 }
 
@@ -90,10 +87,11 @@ impl<'a> NodeSelection<'a> {
     /// Reads a map with `nodeSelectorTerms`.
     pub(crate) fn from_terms(required: &'a Value) -> Self {
         let term = |term: &'a Value| -> Vec<NodeCondition<'a>> {
-            let expressions = json_items(&term["matchExpressions"]).iter().chain(json_items(&term["matchFields"]));
+            let expressions =
+                array_or_empty(&term["matchExpressions"]).iter().chain(array_or_empty(&term["matchFields"]));
             expressions.map(NodeCondition::from_expression).collect()
         };
-        match json_items(&required["nodeSelectorTerms"]) {
+        match array_or_empty(&required["nodeSelectorTerms"]) {
             [] => Self(vec![Vec::new()]),
             terms => Self(terms.iter().map(term).collect()),
         }

@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
 use durations::days_of_months;
-pub(super) use durations::{calendar_days, duration_pattern};
+pub(crate) use durations::{calendar_days, duration_pattern};
 
 /// An error in parsing a quantity, with a suggested fix.
 #[derive(Debug, Clone, PartialEq, Eq)]

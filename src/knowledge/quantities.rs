@@ -24,7 +24,7 @@ pub(crate) fn postgres_time(text: &str, unit: u64) -> Option<Result<Duration, Un
 }
 
 /// The milliseconds in a time unit of PostgreSQL.
-pub(super) fn postgres_time_unit(unit: &str, default: u64) -> Option<f64> {
+pub(crate) fn postgres_time_unit(unit: &str, default: u64) -> Option<f64> {
     Some(match unit {
         "" => default as f64,
         "us" => 0.001,
@@ -52,7 +52,7 @@ pub(crate) fn postgres_size(text: &str, unit: u64) -> Option<Result<u64, Unlimit
 }
 
 /// The bytes in a size unit of PostgreSQL.
-pub(super) fn postgres_size_unit(unit: &str, default: u64) -> Option<u64> {
+pub(crate) fn postgres_size_unit(unit: &str, default: u64) -> Option<u64> {
     Some(match unit {
         "" => default,
         "B" => 1,

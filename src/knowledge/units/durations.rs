@@ -23,7 +23,7 @@ fn unit_millis(unit: &str) -> Option<u64> {
 }
 
 /// The pattern for editors. JSON Schema has no flag that ignores case.
-pub(in crate::blueprint) fn duration_pattern() -> String {
+pub(crate) fn duration_pattern() -> String {
     let any_case = |name: &str| name.chars().map(|c| format!("[{}{c}]", c.to_ascii_uppercase())).collect::<String>();
     let names: Vec<String> = UNIT_NAMES.iter().flat_map(|(names, _)| names.split(' ')).map(any_case).collect();
     format!(r"^\s*([0-9]+(\.[0-9]+)?\s*(m|{})\s*)+$", names.join("|"))
@@ -83,7 +83,7 @@ pub(super) const fn days_of_months(months: u64) -> u64 {
 }
 
 /// Converts months or years to days: `6M`, `6 months`, `1y`.
-pub(in crate::blueprint) fn calendar_days(text: &str) -> Option<u64> {
+pub(crate) fn calendar_days(text: &str) -> Option<u64> {
     let (digits, unit) = split_unit(text);
     let months = match unit.to_ascii_lowercase().as_str() {
         "m" if unit == "M" => 1,

@@ -7,8 +7,8 @@ use aho_corasick::{AhoCorasick, MatchKind};
 
 use super::randomness::{has_mixed_run, has_random_run};
 use super::references::{is_literal, starts_with_slot};
-use crate::blueprint::code;
 use crate::document::url::UrlParts;
+use crate::knowledge::code;
 
 /// How further vendors begin their tokens. An ordinary name may begin so too.
 const TOKEN_PREFIXES: &str = "AGE-SECRET-KEY- GOCSPX- NRAK- SG. dapi dckr_pat_ dop_v1_ dp.st. glc_ glrt- glsa_ gsk_ \

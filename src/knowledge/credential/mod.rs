@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn a_connection_text_with_a_slot_has_no_password() {
         let is_found =
-            |text: &str| in_text(text).is_some() || !crate::blueprint::secrets::find_in_text(text).is_empty();
+            |text: &str| in_text(text).is_some() || !crate::knowledge::secrets::find_in_text(text).is_empty();
         for form in ["host=db password=# user=a", "pwd='#';uid=a", "password=#,ssl=true", "postgres://a:#@db/shop"] {
             for slot in ["{password}", "{0}", "${X}", "$(X)", "%s", "%(pw)s", "<password>", "[YOUR-PASSWORD]"] {
                 assert!(!is_found(&form.replace('#', slot)), "{form} with {slot}");
@@ -167,7 +167,7 @@ mod tests {
             assert!(in_text(&form.replace('#', "hunter2")).is_some(), "{form}");
         }
         for text in ["postgres://a:%23horse@db/shop", "Uid=a;Pwd={Xk9;mQ2vLp};", "Uid=a;Password=%Xk9mQ2vLp;"] {
-            let found = crate::blueprint::secrets::find_in_text(text);
+            let found = crate::knowledge::secrets::find_in_text(text);
             let rest = found.last().map(|range| &text[range.end..]);
             assert!(matches!(rest, Some("@db/shop" | ";")), "{text}: {found:?}");
         }

@@ -1,0 +1,11 @@
+//! Facts about other programs that both a blueprint and the readers of files need.
+
+pub(crate) mod code;
+pub mod credential;
+pub mod cron;
+pub(crate) mod date;
+pub(crate) mod engines;
+pub(crate) mod image;
+pub(crate) mod quantities;
+pub mod secrets;
+pub mod units;

@@ -1,0 +1,6 @@
+//! The meaning that Kubernetes gives to the fields of its objects.
+
+pub(crate) mod kinds;
+pub(crate) mod node_selection;
+pub(crate) mod selector;
+pub(crate) mod tree;
