@@ -60,6 +60,10 @@ impl<'a> NamespaceObjects<'a> {
         all.get(&(kind, name)).copied().unwrap_or(&Value::Null)
     }
 
+    pub(super) fn finder(&self) -> impl Fn(&str, &str) -> &'a Value {
+        move |kind: &str, name: &str| self.find(kind, name)
+    }
+
     pub(super) fn of_kind<'s>(&'s self, kind: &'s str) -> impl Iterator<Item = (&'a str, &'a Value)> + 's {
         self.all
             .range((kind, "")..)

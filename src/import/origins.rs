@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::objects::NamespaceObjects;
 use crate::document::{Node, Path, Span};
+use crate::scan::containers::ObjectField;
 use crate::scan::objects::all_objects;
 
 /// The field of an object that sets a field of the blueprint, or would set it.
@@ -32,6 +33,12 @@ impl Origin {
     /// Sets the position of something that is no object of Kubernetes.
     pub(super) fn at(self, span: Span) -> Self {
         Self { span: Some(span), ..self }
+    }
+}
+
+impl ObjectField {
+    pub(super) fn advice(self, advice: impl Into<String>) -> Origin {
+        Origin::new(self.kind, self.name, self.field).advice(advice)
     }
 }
 

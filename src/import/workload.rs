@@ -12,6 +12,7 @@ use super::{NamespaceObjects, array_or_empty, credentials, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::raw::{SpreadMode, anti_affinity_mode};
+use crate::scan::containers::WorkloadPod;
 
 /// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
 const HELM_HANDOVER: &str = "Helm manages it, and its next upgrade undoes what you apply. Helm deletes whatever leaves \
@@ -183,6 +184,11 @@ impl ImportedWorkload {
             own.notes.push(HELM_HANDOVER.to_owned());
         }
         Ok(own)
+    }
+
+    pub(super) fn pod_in<'a>(&'a self, objects: &NamespaceObjects<'a>) -> WorkloadPod<'a, Value> {
+        let object = objects.find(&self.kind, &self.name);
+        WorkloadPod { kind: &self.kind, name: &self.name, namespace: objects.namespace, object, spec: &self.pod }
     }
 
     fn extract_credentials(&mut self, pod: &mut JsonFields, name: &str) {

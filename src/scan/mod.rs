@@ -6,8 +6,10 @@
 
 pub(crate) mod alertmanager;
 pub(crate) mod aliases;
+pub(crate) mod backups;
 pub(crate) mod chain;
 mod clusters;
+pub(crate) mod containers;
 pub(crate) mod coverage;
 mod directives;
 pub(crate) mod dumps;

@@ -1,7 +1,8 @@
 //! Finds the containers that mount a file from a ConfigMap or Secret.
 
 use super::FileSet;
-use super::objects::{Object, all_objects, list_at, objects_of_kind, text_at};
+use super::containers::WorkloadPod;
+use super::objects::{Object, all_objects, list_at, objects_of_kind};
 use crate::document::Node;
 
 #[derive(Clone, Copy)]
@@ -30,31 +31,14 @@ pub(crate) fn mounting_containers<'a>(files: &'a FileSet, file: &Node) -> Vec<Mo
     let mut readers = Vec::new();
     for object in all_objects(files).filter(|object| object.namespace() == holder.namespace()) {
         let Some(template) = object.template() else { continue };
-        let volumes: Vec<(&str, &str)> = list_at(template, &["spec", "volumes"])
-            .filter_map(|volume| Some((text_at(volume, &["name"])?, path_in_volume(volume, holder, key)?)))
-            .collect();
-        let shows_file = |mount: &Node| {
-            let (name, part) = (text_at(mount, &["name"]), text_at(mount, &["subPath"]).unwrap_or_default());
-            volumes.iter().any(|(volume, path)| name == Some(volume) && path.starts_with(part))
+        let pod = WorkloadPod::new(object, template);
+        let shows_file = |mount: &'a Node| {
+            let mut named = pod.mounted_objects(mount).filter(|source| source.name == holder.name());
+            named.any(|source| source.kind == holder.kind() && source.file_name(mount, key).is_some())
         };
-        let mounts = |container: &&Node| list_at(container, &["volumeMounts"]).any(shows_file);
+        let mounts = |container: &&'a Node| list_at(container, &["volumeMounts"]).any(shows_file);
         let containers = list_at(template, &["spec", "containers"]).filter(mounts);
         readers.extend(containers.map(|container| MountingContainer { object, template, container }));
     }
     readers
-}
-
-/// The path at which a volume shows one entry of a ConfigMap or a Secret. With `items`, a volume shows only those
-/// entries.
-fn path_in_volume<'a>(volume: &'a Node, holder: Object<'_>, key: &'a str) -> Option<&'a str> {
-    let (kind, name) = if holder.kind() == "Secret" { ("secret", "secretName") } else { ("configMap", "name") };
-    let named = |part: &'a Node, name| part.get(kind).filter(|source| text_at(source, &[name]) == Some(holder.name()));
-    let projected = list_at(volume, &["projected", "sources"]).filter_map(|part| named(part, "name"));
-    named(volume, name).into_iter().chain(projected).find_map(|source| {
-        let mut items = list_at(source, &["items"]).peekable();
-        if items.peek().is_none() {
-            return Some(key);
-        }
-        text_at(items.find(|item| text_at(item, &["key"]) == Some(key))?, &["path"])
-    })
 }

@@ -3,12 +3,10 @@
 use serde_json::Value;
 
 use crate::blueprint::volume_claims::own_claim_name;
-use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::import::objects::NamespaceObjects;
 use crate::import::workload::ImportedWorkload;
 
 const CLAIM: &str = "PersistentVolumeClaim";
-const POD_BOUND: [&str; 8] =
-    ["name", "emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
 
 pub(super) struct LastingVolume<'a> {
     /// The name in the pod.
@@ -24,20 +22,15 @@ pub(super) fn lasting_volumes<'a>(
     service: &str,
     workload: &'a ImportedWorkload,
 ) -> Vec<LastingVolume<'a>> {
-    let templates = array_or_empty(&objects.find(&workload.kind, &workload.name)["spec"]["volumeClaimTemplates"]);
-    let own = templates.iter().map(|template| {
-        let name = str_or_empty(&template["metadata"]["name"]);
-        let first = objects.find(CLAIM, &format!("{name}-{}-0", workload.name));
-        let claim = if first.is_null() { template } else { first };
-        LastingVolume { name, key: Some(own_claim_name(name, service)), claim }
-    });
-    let lasts = |volume: &&Value| {
-        volume.as_object().into_iter().flatten().any(|(key, it)| !it.is_null() && !POD_BOUND.contains(&key.as_str()))
+    let pod = workload.pod_in(objects);
+    let describe = |name: &'a str| {
+        if let Some(template) = pod.claim_template(name) {
+            let first = objects.find(CLAIM, &format!("{name}-{}-0", workload.name));
+            let claim = if first.is_null() { template } else { first };
+            return LastingVolume { name, key: Some(own_claim_name(name, service)), claim };
+        }
+        let key = pod.volume(name)["persistentVolumeClaim"]["claimName"].as_str();
+        LastingVolume { name, key: key.map(str::to_owned), claim: objects.find(CLAIM, key.unwrap_or_default()) }
     };
-    let shared = array_or_empty(&workload.pod["volumes"]).iter().filter(lasts).map(|volume| {
-        let key = volume["persistentVolumeClaim"]["claimName"].as_str();
-        let claim = objects.find(CLAIM, key.unwrap_or_default());
-        LastingVolume { name: str_or_empty(&volume["name"]), key: key.map(str::to_owned), claim }
-    });
-    own.chain(shared).collect()
+    pod.lasting_volumes().map(describe).collect()
 }

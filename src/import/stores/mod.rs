@@ -2,7 +2,6 @@
 
 pub(super) mod backups;
 pub(super) mod charts;
-mod container_view;
 mod conversion;
 mod host_index;
 mod lasting_volumes;

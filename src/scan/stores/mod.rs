@@ -11,6 +11,7 @@ pub(crate) mod providers;
 mod redis;
 pub(crate) mod references;
 mod resources;
+pub(crate) mod servers;
 pub(crate) mod velero;
 mod zalando;
 

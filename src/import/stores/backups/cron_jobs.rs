@@ -6,20 +6,20 @@ use serde_json::Value;
 
 use super::dump_targets::DumpTargets;
 use super::found::{BackupFindings, BackupSubject, FoundBackup};
-use super::job_steps::{DumpDestination, JobStep, StepDump, follow_dump, read_steps};
 use crate::blueprint::units::Duration;
 use crate::import::draft::Draft;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::import::origins::Origin;
 use crate::import::stores::charts::server::StoreServer;
-use crate::import::stores::container_view::{ContainerView, is_within};
 use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
+use crate::scan::backups::steps::{DumpDestination, JobStep, StepDump, follow_dump, read_steps};
 use crate::scan::chain::jobs::DUMP_WORDS;
+use crate::scan::containers::{ContainerView, is_within};
 
 const UPLOAD: &str = "upload the copies to object storage in another region";
 
@@ -41,7 +41,9 @@ pub(super) fn read_cron_jobs(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
         let mut is_suspect = images.any(|image| image_program(image).contains("backup"));
         if workload.kind == "CronJob" {
             let lists = ["initContainers", "containers"].into_iter();
-            let views = Vec::from_iter(lists.flat_map(|list| ContainerView::read_all(objects, workload, list)));
+            let views = Vec::from_iter(
+                lists.flat_map(|list| ContainerView::read_all(&workload.pod_in(objects), &objects.finder(), list)),
+            );
             let steps = Vec::from_iter(views.iter().flat_map(read_steps));
             let volumes = lasting_volumes(objects, service, workload);
             let job = BackupCronJob { objects, draft, workload, views: &views, steps: &steps, volumes: &volumes };
@@ -142,11 +144,13 @@ impl BackupCronJob<'_> {
         }
         // A container without a visible command may upload the dump.
         let is_visible = |view: &ContainerView<'_>| self.steps.iter().any(|step| step.view.container == view.container);
-        match follow_dump(step, &self.steps[at + 1..], self.volumes) {
+        match follow_dump(step, &self.steps[at + 1..], &self.workload.pod_in(self.objects)) {
             DumpDestination::Remote => self.locate_upload(&mut backup),
             DumpDestination::Volume(volume) => {
-                (backup.spec.claim, backup.spec.in_cluster) = (volume.key.clone(), volume.key.is_none());
-                backup.spec.retention = self.steps.iter().filter_map(|it| it.retention(volume.name)).min();
+                let lasting = self.volumes.iter().find(|lasting| lasting.name == volume);
+                backup.spec.claim = lasting.and_then(|lasting| lasting.key.clone());
+                backup.spec.in_cluster = backup.spec.claim.is_none();
+                backup.spec.retention = self.steps.iter().filter_map(|it| it.retention(volume)).min();
             }
             DumpDestination::Pod if self.views.iter().all(is_visible) => {
                 backup.reject("the dump is deleted with the job's pod", &field, UPLOAD);
@@ -171,7 +175,7 @@ impl BackupCronJob<'_> {
         let defaults = ["PGDATABASE", "PGUSER"].into_iter().filter_map(|name| step.view.variables.get(name));
         let words = step.words.iter().map(|it| Some(it.as_str())).chain(defaults.map(Option::as_deref));
         let may_name = |word: &str| word.contains('$') || word.split(['=', '/', '?', ' ']).any(|it| it == created);
-        step.view.missing.iter().all(|(.., path)| !path.is_empty())
+        !step.view.has_hidden_variables()
             && !words.filter(|word| !word.is_some_and(is_output)).any(|word| word.is_none_or(may_name))
     }
 

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::job_steps::{JobStep, StepDump};
 use crate::blueprint::ItemRef;
 use crate::import::draft::Draft;
 use crate::import::objects::NamespaceObjects;
 use crate::import::stores::host_index::HostIndex;
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::engines::KnownEngine;
+use crate::scan::backups::steps::{JobStep, StepDump};
 use crate::scan::scripts::basename;
 
 /// A store is known by its position in the draft.

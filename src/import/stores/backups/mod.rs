@@ -3,7 +3,6 @@
 mod cron_jobs;
 mod dump_targets;
 mod found;
-mod job_steps;
 mod velero;
 
 use std::collections::BTreeSet;

@@ -1,19 +1,19 @@
 //! Names the field behind each part of a store that workloads run, and the change to advise.
 
 use super::group::ServerGroup;
-use super::image_layout::ImageLayout;
 use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode};
 use crate::import::objects::str_or_empty;
 use crate::import::origins::Origin;
 use crate::knowledge::engines::EngineFamily;
 use crate::kubernetes::kinds::pod_field;
+use crate::scan::stores::servers::layout::ImageLayout;
 
 /// The key for the advice that gives a store replicas and a failover.
 const REDUNDANCY: &str = "redundancy";
 
 /// The change to a chart's values, by the field of the store.
 fn chart_values(group: &ServerGroup<'_>, field: &str) -> Option<String> {
-    let (labels, main) = (&group.writer.object["metadata"]["labels"], &group.writer.main);
+    let (labels, main) = (&group.writer.pod.object["metadata"]["labels"], &group.writer.main);
     let label = labels["helm.sh/chart"].as_str().unwrap_or(str_or_empty(&labels["chart"]));
     let chart = label.split(|c: char| c.is_ascii_digit()).next()?.trim_end_matches('-');
     // Many charts are called redis or postgresql, and each has other values.
@@ -86,7 +86,8 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
     }
     for field in ["lag", "failover.detection", "failover.retry"] {
         if let Some(advice) = chart_values(group, field) {
-            group.origins.entry(field).or_insert_with(|| writer.main.origin("env")).advice = Some(advice);
+            group.origins.entry(field).or_insert_with(|| writer.main.origin("env").advice(&advice)).advice =
+                Some(advice.clone());
         }
     }
 }

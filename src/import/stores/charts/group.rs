@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::server::{StoreServer, started_programs};
-use super::settings::ServerSettings;
+use super::server::StoreServer;
 use crate::blueprint::declared_stores::{DeclaredStore, FailoverMode, MemberVolume, ReplicationMode};
 use crate::blueprint::raw::Name;
 use crate::import::origins::Origin;
-use crate::import::stores::container_view::ContainerText;
 use crate::import::stores::host_index::HostIndex;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
+use crate::scan::containers::{ContainerText, ServerSettings};
+use crate::scan::stores::servers::started_programs;
 
 /// The workloads of one store, and the entry that the readers fill in.
 pub(super) struct ServerGroup<'a> {

@@ -2,16 +2,13 @@
 
 mod advice;
 mod group;
-mod image_layout;
 mod postgres;
 mod redis;
 pub(super) mod server;
-mod settings;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::container_view::ContainerView;
 use super::host_index::HostIndex;
 use crate::blueprint::declared_stores::{FailoverMode, HelperRole, SpreadRule, StoreHelper, StoreSpread};
 use crate::blueprint::raw::{Name, SpreadMode};
@@ -22,9 +19,9 @@ use crate::import::origins::{Origin, Origins, helm_release};
 use crate::import::places::PodsByLabel;
 use crate::knowledge::engines::EngineFamily;
 use crate::path;
+use crate::scan::containers::{ContainerView, ServerSettings};
 use group::{ServerGroup, group_servers};
 use server::StoreServer;
-use settings::ServerSettings;
 
 pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
     let mut servers =
@@ -59,7 +56,7 @@ pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, 
 
 /// A search cluster or a broker may have nodes without a volume, which only pass requests on to those with one.
 fn drop_routers(servers: &mut Vec<StoreServer<'_>>) {
-    let key = |server: &StoreServer<'_>| (server.engine.name, helm_release(server.object).map(str::to_owned));
+    let key = |server: &StoreServer<'_>| (server.engine.name, helm_release(server.pod.object).map(str::to_owned));
     let lasting = BTreeSet::from_iter(servers.iter().filter(|server| !server.volumes.is_empty()).map(key));
     servers
         .retain(|it| it.engine.family != EngineFamily::Other || !it.volumes.is_empty() || !lasting.contains(&key(it)));
@@ -69,7 +66,7 @@ fn drop_routers(servers: &mut Vec<StoreServer<'_>>) {
 fn created_clusters(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, index: &HostIndex<'_>) -> BTreeMap<usize, u32> {
     let mut created = BTreeMap::new();
     for job in draft.services.values().filter(|workload| workload.kind == "Job") {
-        let views = ContainerView::read_all(objects, job, "containers");
+        let views = ContainerView::read_all(&job.pod_in(objects), &objects.finder(), "containers");
         if let Some(replicas) = redis::cluster_replicas(&ServerSettings::new(views.iter())) {
             let named = views.iter().flat_map(ContainerView::words).flat_map(|word| index.resolve(word));
             created.extend(named.map(|server| (server, replicas)));

@@ -1,9 +1,9 @@
 //! Reads the replication and failover of PostgreSQL in plain workloads.
 
 use super::group::{ServerGroup, runs_patroni};
-use super::settings::ServerSettings;
 use crate::blueprint::declared_stores::{FailoverMode, ReplicationMode, RunBy};
 use crate::blueprint::units::Duration;
+use crate::scan::containers::ServerSettings;
 
 pub(super) fn read_postgres(group: &mut ServerGroup<'_>) {
     let writer = group.writer;

@@ -1,10 +1,9 @@
 //! Reads the persistence, Sentinels and shards of Redis and Valkey in plain workloads.
 
 use super::group::ServerGroup;
-use super::server::StoreServer;
-use super::settings::{ServerSettings, is_on};
 use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
 use crate::blueprint::units::Duration;
+use crate::scan::containers::{ServerSettings, is_on};
 
 /// F-RD-15.
 const DEFAULT_MAX_LAG_SECONDS: u32 = 10;
@@ -112,7 +111,7 @@ fn read_sentinels(group: &mut ServerGroup<'_>) {
     group.spec.run_by = Some(RunBy::Sentinel);
     group.spec.replication = Some(ReplicationMode::Async);
     group.spec.failover.mode = Some(FailoverMode::Automatic);
-    group.spec.unread.extend(group.sentinels.iter().copied().flat_map(StoreServer::unread_settings));
+    group.spec.unread.extend(group.sentinels.iter().flat_map(|sentinel| sentinel.unread_settings()));
     let quorum = settings.find_all(&["monitor"]).iter().find_map(|found| found.number(3));
     let quorum = quorum.or_else(|| variable("quorum")).or_else(|| settings.find(&["QUORUM"])?.number(0)).unwrap_or(1);
     // A Sentinel beside the primary is lost with it.

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use crate::blueprint::units::Duration;
-use crate::import::stores::container_view::{ContainerView, is_within};
-use crate::import::stores::lasting_volumes::LastingVolume;
 use crate::knowledge::engines::{EngineFamily, lists_word};
 use crate::knowledge::image::image_program;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::{ContainerView, WorkloadPod, is_within};
 use crate::scan::dumps::{DumpCommand, is_local, is_upload, output_file};
 use crate::scan::scripts::basename;
 use crate::scan::shell::{ShellOptions, flatten_commands, parse_script};
@@ -22,7 +22,7 @@ const FILE_FILTERS: &str = "--include --exclude --iexclude --rinclude --rexclude
 const DISPENSABLE: &str = "lost+found template template0 template1 rdsadmin cloudsqladmin azure_maintenance azure_sys";
 const SECONDS_PER_DAY: u64 = 86_400;
 
-pub(super) struct StepDump {
+pub(crate) struct StepDump {
     pub family: EngineFamily,
     pub host: Option<String>,
     /// `None` if it goes into a pipe.
@@ -35,8 +35,8 @@ pub(super) struct StepDump {
 }
 
 /// A command whose known variables are substituted.
-pub(super) struct JobStep<'v> {
-    pub view: &'v ContainerView<'v>,
+pub(crate) struct JobStep<'v, T = serde_json::Value> {
+    pub view: &'v ContainerView<'v, T>,
     /// The last one is the file that receives its output, if there is one.
     pub words: Vec<String>,
     directory: String,
@@ -45,9 +45,10 @@ pub(super) struct JobStep<'v> {
     is_local: bool,
 }
 
-pub(super) enum DumpDestination<'v> {
+pub(crate) enum DumpDestination<'v> {
     Remote,
-    Volume(&'v LastingVolume<'v>),
+    /// A volume that outlives the pod.
+    Volume(&'v str),
     Pod,
     Unknown,
 }
@@ -108,13 +109,13 @@ fn absolute_path(directory: &str, path: &str) -> String {
     if path.starts_with(['/', '$']) { path.to_owned() } else { format!("{directory}/{path}") }
 }
 
-pub(super) fn read_steps<'v>(view: &'v ContainerView<'v>) -> Vec<JobStep<'v>> {
+pub(crate) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> Vec<JobStep<'v, T>> {
     let (mut steps, mut assigned) = (Vec::new(), BTreeMap::new());
-    let mut directory = view.container["workingDir"].as_str().unwrap_or("$PWD").to_owned();
+    let mut directory = view.container.at("workingDir").string().unwrap_or("$PWD").to_owned();
     // The image of a transfer tool runs that tool on the arguments.
     let tool = Some(image_program(view.image())).filter(|it| lists_word("aws-cli mc rclone restic s3cmd", it));
     for script in &view.scripts {
-        let tool = tool.filter(|_| script.name.is_empty() && view.container["command"].is_null());
+        let tool = tool.filter(|_| script.name.is_empty() && !view.container.at("command").is_set());
         let text = format!("{} {}", tool.unwrap_or_default(), script.text);
         let Some(list) = parse_script(&text) else { continue };
         for run in flatten_commands(&text, &list, ShellOptions::default()) {
@@ -137,8 +138,8 @@ pub(super) fn read_steps<'v>(view: &'v ContainerView<'v>) -> Vec<JobStep<'v>> {
     steps
 }
 
-impl JobStep<'_> {
-    pub(super) fn program(&self) -> &str {
+impl<T: ObjectTree> JobStep<'_, T> {
+    pub(crate) fn program(&self) -> &str {
         self.words.first().map_or("", |word| basename(word))
     }
 
@@ -148,7 +149,7 @@ impl JobStep<'_> {
     }
 
     /// Whether it sends files to another machine. A download, or a copy between volumes, ends with a local path.
-    pub(super) fn is_sending(&self) -> bool {
+    pub(crate) fn is_sending(&self) -> bool {
         let names_target = lists_word("aws aws-cli gsutil mc rclone rsync s3cmd scp", self.program());
         let last = self.words.iter().rfind(|word| word.contains(['/', ':', '$']) && !word.starts_with(['-']));
         self.is_transfer
@@ -157,7 +158,7 @@ impl JobStep<'_> {
             && !(names_target && last.is_some_and(|word| word.starts_with('/')))
     }
 
-    pub(super) fn skips_files(&self) -> bool {
+    pub(crate) fn skips_files(&self) -> bool {
         let short = match self.program() {
             "restic" | "borg" => "-e",
             "rclone" | "rsync" => "-f",
@@ -180,7 +181,7 @@ impl JobStep<'_> {
     }
 
     /// The age at which it deletes files from a volume.
-    pub(super) fn retention(&self, volume: &str) -> Option<Duration> {
+    pub(crate) fn retention(&self, volume: &str) -> Option<Duration> {
         let deletes = self.program() == "find" && self.paths().any(|it| self.view.volume_at(&it) == Some(volume));
         let pair = self.words.windows(2).find(|pair| deletes && lists_word("-mtime -mmin", &pair[0]))?;
         let count = u64::from(pair[1].strip_prefix('+')?.parse::<u16>().ok()?);
@@ -190,10 +191,10 @@ impl JobStep<'_> {
 }
 
 /// The safest place that the dump of `step` reaches through the `later` steps.
-pub(super) fn follow_dump<'v>(
-    step: &JobStep<'v>,
-    later: &[JobStep<'v>],
-    volumes: &'v [LastingVolume<'v>],
+pub(crate) fn follow_dump<'v, T: ObjectTree>(
+    step: &JobStep<'v, T>,
+    later: &[JobStep<'v, T>],
+    pod: &WorkloadPod<'_, T>,
 ) -> DumpDestination<'v> {
     let Some(path) = step.dump.as_ref().and_then(|dump| dump.path.as_ref()) else { return DumpDestination::Remote };
     let mut copies = vec![(step, absolute_path(&step.directory, path))];
@@ -209,9 +210,11 @@ pub(super) fn follow_dump<'v>(
         }
     }
     let mut names = copies.iter().filter_map(|(writer, file)| writer.view.volume_at(file));
-    match names.find_map(|name| volumes.iter().find(|volume| volume.name == name)) {
+    match names.find(|name| pod.outlives_pod(name)) {
         Some(volume) => DumpDestination::Volume(volume),
-        None if later.iter().all(|it| it.is_local) && (volumes.is_empty() || copies[0].1.starts_with('/')) => {
+        None if later.iter().all(|it| it.is_local)
+            && (pod.lasting_volumes().next().is_none() || copies[0].1.starts_with('/')) =>
+        {
             DumpDestination::Pod
         }
         None => DumpDestination::Unknown,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::import::origins::Origin;
-use crate::import::stores::container_view::{ContainerText, ContainerView};
+use super::view::{ContainerText, ContainerView, ObjectField};
+use crate::kubernetes::tree::ObjectTree;
 
 const FILE_ENDINGS: [&str; 5] = [".conf", "-config", ".yml", ".yaml", ".tpl"];
 /// Variables with these endings hold flags or a whole file.
@@ -11,23 +11,23 @@ const VARIABLE_ENDINGS: [&str; 3] = ["_FLAGS", "_ARGS", "_CONFIGURATION"];
 /// A setting's name follows one of these words, unless it begins its line or is a flag.
 const LEADING_WORDS: [&str; 7] = ["echo", "printf", "-e", "-c", "%s", "sentinel", "export"];
 
-pub(super) struct FoundSetting {
+pub(crate) struct FoundSetting {
     /// The rest of the line, without quotes. An empty string is a word.
     pub words: Vec<String>,
-    pub origin: Origin,
+    pub origin: ObjectField,
 }
 
 impl FoundSetting {
-    pub(super) fn word(&self, at: usize) -> &str {
+    pub(crate) fn word(&self, at: usize) -> &str {
         self.words.get(at).map_or("", String::as_str)
     }
 
-    pub(super) fn number(&self, at: usize) -> Option<u32> {
+    pub(crate) fn number(&self, at: usize) -> Option<u32> {
         self.word(at).parse().ok()
     }
 }
 
-pub(super) fn is_on(value: &str) -> bool {
+pub(crate) fn is_on(value: &str) -> bool {
     ["yes", "true", "on", "1", "quorum"].iter().any(|word| value.eq_ignore_ascii_case(word))
 }
 
@@ -45,17 +45,17 @@ fn words_after(line: &str, name: &str) -> Option<Vec<String>> {
 }
 
 /// The texts that configure a program. A later one overrides an earlier one.
-pub(super) struct ServerSettings<'v>(Vec<(&'v ContainerView<'v>, ContainerText<'v>)>);
+pub(crate) struct ServerSettings<'v, T = serde_json::Value>(Vec<(&'v ContainerView<'v, T>, ContainerText<'v>)>);
 
-impl<'v> ServerSettings<'v> {
-    pub(super) fn new<'a: 'v>(views: impl Iterator<Item = &'v ContainerView<'a>>) -> Self {
-        let views: Vec<&'v ContainerView<'a>> = views.collect();
+impl<'v, T: ObjectTree> ServerSettings<'v, T> {
+    pub(crate) fn new<'a: 'v>(views: impl Iterator<Item = &'v ContainerView<'a, T>>) -> Self {
+        let views: Vec<&'v ContainerView<'a, T>> = views.collect();
         let borrow = |it: &'v ContainerText<'a>| ContainerText {
             name: it.name,
             text: (&*it.text).into(),
             origin: it.origin.clone(),
         };
-        let mut texts: Vec<(&'v ContainerView<'v>, ContainerText<'v>)> = Vec::new();
+        let mut texts: Vec<(&'v ContainerView<'v, T>, ContainerText<'v>)> = Vec::new();
         for &view in &views {
             let files = view.files.iter().filter(|file| FILE_ENDINGS.iter().any(|end| file.name.ends_with(end)));
             texts.extend(files.map(|file| (view, borrow(file))));
@@ -77,7 +77,7 @@ impl<'v> ServerSettings<'v> {
     }
 
     /// Every line that sets one of a setting's spellings, the deciding one first.
-    pub(super) fn find_all(&self, names: &[&str]) -> Vec<FoundSetting> {
+    pub(crate) fn find_all(&self, names: &[&str]) -> Vec<FoundSetting> {
         let mut all = Vec::new();
         for (view, text) in self.0.iter().rev() {
             for name in names.iter().filter(|name| text.text.contains(**name)) {
@@ -89,11 +89,11 @@ impl<'v> ServerSettings<'v> {
         all
     }
 
-    pub(super) fn find(&self, names: &[&str]) -> Option<FoundSetting> {
+    pub(crate) fn find(&self, names: &[&str]) -> Option<FoundSetting> {
         self.find_all(names).into_iter().next()
     }
 
-    pub(super) fn is_enabled(&self, name: &str) -> bool {
+    pub(crate) fn is_enabled(&self, name: &str) -> bool {
         self.find(&[name]).is_some_and(|found| is_on(found.word(0)))
     }
 }

@@ -1,14 +1,14 @@
 //! The data directories of the PostgreSQL images whose layout is known.
 
-use crate::import::objects::array_or_empty;
-use crate::import::stores::container_view::{ContainerView, is_within};
 use crate::knowledge::engines::lists_word;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::{ContainerView, is_within};
 
 const DIRECTORY_VARIABLES: &str = "PGDATA POSTGRESQL_DATA_DIR POSTGRES_DATA_DIR POSTGRESQL_VOLUME_DIR";
 /// From this version on, the official image has a data directory for each major version.
 const VERSIONED_SINCE: u32 = 18;
 
-pub(super) struct ImageLayout {
+pub(crate) struct ImageLayout {
     /// The data directory, unless a variable may move it.
     pub directory: Option<String>,
     /// The path at which the image expects a claim.
@@ -19,11 +19,11 @@ pub(super) struct ImageLayout {
 
 impl ImageLayout {
     /// `None` for an unknown image or tag, and if a command or a configuration may move the data.
-    pub(super) fn find(view: &ContainerView<'_>) -> Option<Self> {
+    pub(crate) fn find<T: ObjectTree>(view: &ContainerView<'_, T>) -> Option<Self> {
         let mut texts = view.scripts.iter().chain(&view.files);
         let may_move = texts.any(|it| ["data_directory", "PGDATA", "-D"].iter().any(|word| it.mentions(word)))
             || view.mentions("config_file") && !view.missing.is_empty();
-        if may_move || !array_or_empty(&view.container["command"]).is_empty() {
+        if may_move || !view.container.at("command").items().is_empty() {
             return None;
         }
         let mut parts = view.image().split('@').next()?.rsplit('/');
@@ -42,13 +42,13 @@ impl ImageLayout {
             }
             _ => return None,
         };
-        let is_default = view.missing.iter().all(|(.., path)| !path.is_empty())
-            && !view.variables.keys().any(|name| lists_word(DIRECTORY_VARIABLES, name));
+        let is_default =
+            !view.has_hidden_variables() && !view.variables.keys().any(|name| lists_word(DIRECTORY_VARIABLES, name));
         Some(Self { directory: is_default.then_some(directory), mount_path, is_volume })
     }
 
     /// Whether a directory lies on the image's own volume, which is deleted with the container.
-    pub(super) fn hides(&self, view: &ContainerView<'_>, directory: &str) -> bool {
+    pub(crate) fn hides<T: ObjectTree>(&self, view: &ContainerView<'_, T>, directory: &str) -> bool {
         self.is_volume
             && is_within(directory, self.mount_path)
             && !view.mounts().any(|(_, path)| is_within(directory, path) && is_within(path, self.mount_path))

@@ -1,0 +1,3 @@
+//! Reads the jobs that make backups.
+
+pub(crate) mod steps;

@@ -1,0 +1,9 @@
+//! Reads a pod as its programs see it.
+
+mod pod;
+mod settings;
+mod view;
+
+pub(crate) use pod::{FindObject, WorkloadPod, is_within};
+pub(crate) use settings::{ServerSettings, is_on};
+pub(crate) use view::{ContainerText, ContainerView, ObjectField, command_line};

@@ -1,0 +1,176 @@
+//! Finds the container of a workload that runs a store, and tells it from clients with the same image.
+
+pub(crate) mod layout;
+
+use crate::knowledge::engines::{ENGINES, EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
+use crate::knowledge::image::image_program;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::{ContainerText, ContainerView, FindObject, WorkloadPod, command_line, is_within};
+use crate::scan::scripts::basename;
+use layout::ImageLayout;
+
+/// Words in the names of images that work beside a store.
+const TOOL_WORDS: &str = "exporter metrics proxy proxyv2 haproxy pgbouncer pgpool pooler router operator backup client";
+const PROXIES: &str = "pgbouncer pgpool haproxy socat mongos mysqlrouter";
+const CLIENTS: &str = "sleep tail cat cron crond psql pg_dump pg_dumpall pg_isready pg_receivewal pgbench redis-cli \
+    valkey-cli redis-benchmark mysql mariadb mysqldump mongosh mongodump mc";
+/// Words that may stand before the program of a command.
+const LAUNCHERS: &str = "exec env tini dumb-init then else do while until if ! --";
+/// The prefixes of the variables of Bitnami's and the official images.
+const PREFIXES: [&str; 8] = ["REPMGR", "POSTGRESQL", "POSTGRES", "REDIS", "VALKEY", "MYSQL", "MARIADB", "MONGODB"];
+
+/// A workload that runs a store's server, a Sentinel, or both.
+pub(crate) struct ServerPod<'a, T> {
+    pub pod: WorkloadPod<'a, T>,
+    pub engine: &'static KnownEngine,
+    /// The container of the server, or of the Sentinel if `is_sentinel`.
+    pub main: ContainerView<'a, T>,
+    pub is_sentinel: bool,
+    /// A Sentinel beside the server.
+    pub sentinel: Option<ContainerView<'a, T>>,
+    pub init: Vec<ContainerView<'a, T>>,
+}
+
+/// The first word of each command. Start scripts are read by lines, so that one unusual construct hides nothing.
+pub(crate) fn started_programs<'v, T: ObjectTree>(view: &'v ContainerView<'_, T>) -> impl Iterator<Item = &'v str> {
+    let lines = view.scripts.iter().flat_map(ContainerText::code_lines);
+    lines.flat_map(|line| line.split([';', '&', '|'])).filter_map(|command| {
+        let words = command.split_whitespace().filter(|word| !word.contains('='));
+        let mut words = words.map(|word| basename(word.trim_matches(['"', '\'']))).peekable();
+        while words.next_if(|word| lists_word(LAUNCHERS, word)).is_some() {}
+        let switches_user = words.next_if(|word| matches!(*word, "gosu" | "su-exec")).is_some();
+        words.nth(usize::from(switches_user))
+    })
+}
+
+fn image_has<T: ObjectTree>(container: &T, test: impl Fn(&str) -> bool) -> bool {
+    image_program(container.text("image")).split(['-', '_']).any(test)
+}
+
+pub(crate) fn is_tool<T: ObjectTree>(container: &T) -> bool {
+    image_has(container, |word| lists_word(TOOL_WORDS, word))
+}
+
+fn declares_port<T: ObjectTree>(container: &T, engine: &KnownEngine) -> bool {
+    container.at("ports").items().iter().any(|port| port.at("containerPort").literal().parse() == Ok(engine.port))
+}
+
+/// An image that is not listed needs the server's program, or two other marks.
+fn find_engine<T: ObjectTree>(container: &T) -> Option<&'static KnownEngine> {
+    let program = basename(container.at("command").items().first().map_or("", |word| word.text("")));
+    let has_marks = |engine: &&KnownEngine| {
+        let mut paths = container.at("volumeMounts").items().iter().map(|it| it.text("mountPath"));
+        let marks = [
+            declares_port(container, engine),
+            image_has(container, |word| engine.is_plain_image(word)),
+            paths.any(|path| engine.data_directories().any(|own| own != "/data" && is_within(path, own))),
+            engine.family == EngineFamily::Postgres
+                && container.at("env").items().iter().any(|variable| variable.text("name") == "PGDATA"),
+        ];
+        engine.is_started_by(program) || marks.into_iter().filter(|mark| *mark).count() >= 2
+    };
+    let listed = KnownEngine::from_image(container.text("image"));
+    listed.or_else(|| ENGINES.iter().find(has_marks).filter(|_| !is_tool(container)))
+}
+
+fn runs_sentinel<T: ObjectTree>(view: &ContainerView<'_, T>) -> bool {
+    image_has(view.container, |word| word == "sentinel")
+        || view.words().any(|word| word == "--sentinel")
+        || started_programs(view).any(|program| matches!(program, "redis-sentinel" | "valkey-sentinel"))
+}
+
+fn runs_server<T: ObjectTree>(view: &ContainerView<'_, T>, engine: &KnownEngine) -> bool {
+    let starts = |list: &str| started_programs(view).any(|program| lists_word(list, program));
+    let has_ports = !view.container.at("ports").items().is_empty();
+    let has_data = view.mounts().any(|(_, path)| engine.data_directories().any(|own| is_within(path, own)));
+    let keeps_entrypoint = view.container.at("command").items().is_empty()
+        && command_line(view.container).first().is_none_or(|word| !word.ends_with("sh"));
+    started_programs(view).any(|program| engine.is_started_by(program) || program.contains("entrypoint"))
+        || !starts(PROXIES)
+            && (declares_port(view.container, engine)
+                || !starts(CLIENTS) && (keeps_entrypoint || has_ports || has_data))
+}
+
+impl<'a, T: ObjectTree> ServerPod<'a, T> {
+    /// Reads the server of this container's engine, from this container on.
+    pub(crate) fn read(pod: WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>, first: &T) -> Option<Self> {
+        let engine = find_engine(first)?;
+        let (mut sentinels, others): (Vec<_>, Vec<_>) = ContainerView::read_all(&pod, find, "containers")
+            .into_iter()
+            .skip_while(|view| !std::ptr::eq(view.container, first))
+            .filter(|view| find_engine(view.container).is_some_and(|other| other.family == engine.family))
+            .partition(|view| engine.family == EngineFamily::Redis && runs_sentinel(view));
+        let main = others.into_iter().find(|view| runs_server(view, engine));
+        let server = Self {
+            engine,
+            is_sentinel: main.is_none(),
+            main: main.or_else(|| sentinels.pop())?,
+            sentinel: sentinels.pop(),
+            init: ContainerView::read_all(&pod, find, "initContainers"),
+            pod,
+        };
+        let is_dataless = ROLE_VARIABLES.iter().filter_map(|name| server.variable(&[*name])).any(is_dataless_role);
+        (!is_dataless).then_some(server)
+    }
+
+    /// The first variable that has one of these names after the prefix of an image.
+    pub(crate) fn variable(&self, names: &[&str]) -> Option<&str> {
+        let mut all = names.iter().flat_map(|name| PREFIXES.map(|prefix| format!("{prefix}_{name}")));
+        all.find_map(|name| self.main.variable(&name).filter(|value| !value.is_empty()))
+    }
+
+    /// The containers that configure the server, in the order in which they run.
+    pub(crate) fn views(&self) -> impl Iterator<Item = &ContainerView<'a, T>> {
+        self.init.iter().chain([&self.main])
+    }
+
+    /// The lasting volumes that may hold its data.
+    pub(crate) fn data_volume_names(&self) -> Vec<&'a str> {
+        let usual = |path: &str| self.engine.data_directories().any(|own| is_within(path, own) || is_within(own, path));
+        let stated = self.variable(&["DATA_DIR"]).or(self.main.variable("PGDATA")).filter(|it| !it.contains('$'));
+        let mounts = |test: &dyn Fn(&str) -> bool| {
+            Vec::from_iter(self.main.mounts().filter(|(_, path)| test(path)).map(|(name, _)| name))
+        };
+        // A setting that names a mount may move the data there.
+        let is_named = |path: &str| self.main.mentions(path) || self.main.files.iter().any(|it| it.mentions(path));
+        let has_usual_layout = self.engine.is_plain_image(self.main.image())
+            && self.engine.family != EngineFamily::Other
+            && self.main.missing.is_empty();
+        let layout = ImageLayout::find(&self.main);
+        let names = match stated.or(layout.as_ref().and_then(|it| it.directory.as_deref())) {
+            Some(path) if layout.as_ref().is_some_and(|it| it.hides(&self.main, path)) => Vec::new(),
+            Some(path) => Vec::from_iter(self.main.volume_at(path)),
+            None if has_usual_layout || !mounts(&usual).is_empty() => mounts(&|path| usual(path) || is_named(path)),
+            None => mounts(&|_| true),
+        };
+        self.pod.lasting_volumes().filter(|name| names.contains(name)).collect()
+    }
+
+    /// A sentence for each object that may configure the server and that the sources lack.
+    pub(crate) fn unread_settings(&self) -> Vec<String> {
+        let missing = self.views().chain(&self.sentinel).flat_map(|view| &view.missing);
+        let configures = |path: &str| {
+            let mut words = command_line(self.main.container).into_iter();
+            path.contains("conf") || words.any(|word| is_within(word, path) && word.ends_with(".conf"))
+        };
+        let missing = missing.filter(|object| object.kind == "ConfigMap" || configures(object.mount_path));
+        let mut all = Vec::from_iter(
+            missing.map(|object| format!("its settings in {} {} were not read", object.kind, object.name)),
+        );
+        all.sort();
+        all.dedup();
+        all
+    }
+
+    /// Whether the sources show all of its settings, so that an absent one has its default.
+    pub(crate) fn is_transparent(&self) -> bool {
+        let is_hidden = |program: &str| {
+            program.ends_with(".sh")
+                && program != "docker-entrypoint.sh"
+                && self.main.scripts.iter().all(|script| script.name != program)
+        };
+        self.engine.is_plain_image(self.main.image())
+            && self.unread_settings().is_empty()
+            && !started_programs(&self.main).any(is_hidden)
+    }
+}
