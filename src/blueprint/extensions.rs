@@ -88,6 +88,12 @@ pub(crate) struct PlatformExtensions {
     pub(crate) secrets: super::secret_entries::SecretsExtensions,
 }
 
+impl super::Blueprint {
+    pub(crate) const fn extensions(&self) -> &Extensions {
+        &self.extensions
+    }
+}
+
 impl Extensions {
     pub(crate) fn external_region(&self, name: &str) -> Option<&str> {
         self.external.get(name)?.region.as_deref()

@@ -84,7 +84,7 @@ pub struct Blueprint {
     /// The fields as written, with constant defaults.
     pub spec: raw::Blueprint,
     /// The written fields that the released structs of `spec` cannot hold.
-    pub(crate) extensions: extensions::Extensions,
+    extensions: extensions::Extensions,
     /// The environment that was chosen, if any.
     pub environment: Option<String>,
     /// The system's name.

@@ -81,7 +81,7 @@ impl RiskRating {
     /// Sets the instructions.
     #[must_use]
     pub fn by(mut self, how: impl Into<Cow<'static, str>>) -> Self {
-        self.how = Some(how.into());
+        self.set_how(how);
         self
     }
 }

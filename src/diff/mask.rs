@@ -1,7 +1,6 @@
 //! Masks credentials in diffs. Each gets a number by first appearance: equal ones are recognizable, value and length
 //! are hidden, and the output is deterministic.
 
-use std::borrow::Cow;
 use std::collections::HashMap;
 
 use aho_corasick::{AhoCorasick, MatchKind};
@@ -76,13 +75,13 @@ impl Masks {
         let Ok(search) = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(&values) else { return };
         let placeholders: Vec<String> = values.iter().map(|value| self.placeholder_for(value)).collect();
         let lines = difference.hunks.iter_mut().flat_map(|hunk| [&mut hunk.before, &mut hunk.after]);
-        let ratings = difference.changes.iter_mut().flat_map(|change| {
-            // The instructions of an unrated change are its marker.
-            let is_rated = change.graded.is_rated();
-            let how = change.graded.how.as_mut().filter(|_| is_rated);
-            how.into_iter().chain([&mut change.graded.why]).map(Cow::to_mut)
-        });
-        for text in lines.chain(ratings) {
+        for rating in difference.changes.iter_mut().map(|change| &mut change.graded) {
+            rating.why = search.replace_all(&rating.why, &placeholders).into();
+            if let Some(how) = &rating.how {
+                rating.set_how(search.replace_all(how, &placeholders));
+            }
+        }
+        for text in lines {
             *text = search.replace_all(text, &placeholders);
         }
     }

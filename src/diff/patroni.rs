@@ -175,7 +175,7 @@ fn add_command(change: &mut Change) {
         None if plain => format!("`patronictl edit-config --set {at}=null`, unless you need the setting"),
         _ => "`patronictl edit-config`".to_owned(),
     };
-    change.graded.how.get_or_insert(command.into());
+    change.graded.default_how(command);
 }
 
 fn command_value(value: &Value) -> String {

@@ -29,11 +29,9 @@ pub(super) fn add_order(blueprint: &Blueprint, difference: &mut Difference) {
     }
     let moves: Vec<_> = difference.changes.iter().map(|change| moved_limits(cluster, change)).collect();
     let Some(order) = ordering_advice(cluster, &moves.concat()) else { return };
-    for (change, _) in
-        difference.changes.iter_mut().zip(moves).filter(|(change, moves)| change.graded.is_rated() && !moves.is_empty())
-    {
-        let how = change.graded.how.take().map(|how| format!("{how}; ")).unwrap_or_default();
-        change.graded.how = Some(format!("{how}{order}").into());
+    for (change, _) in difference.changes.iter_mut().zip(moves).filter(|(_, moves)| !moves.is_empty()) {
+        let how = change.graded.how.as_ref().map(|how| format!("{how}; ")).unwrap_or_default();
+        change.graded.set_how(format!("{how}{order}"));
     }
 }
 

@@ -15,6 +15,18 @@ impl RiskRating {
         Self::new(Risk::DataLoss, why).by(UNRATED)
     }
 
+    /// Keeps the instructions of an unrated change, because others would make it look rated.
+    pub(crate) fn set_how(&mut self, how: impl Into<Cow<'static, str>>) {
+        if self.is_rated() {
+            self.how = Some(how.into());
+        }
+    }
+
+    /// Sets the instructions if there are none.
+    pub(crate) fn default_how(&mut self, how: impl Into<Cow<'static, str>>) {
+        self.how.get_or_insert(how.into());
+    }
+
     /// Whether a rule gave this rating.
     pub(crate) fn is_rated(&self) -> bool {
         !matches!(self.how.as_deref(), Some(UNRATED | ACCEPTED))

@@ -115,7 +115,7 @@ pub(crate) fn s3_stores(blueprint: &Blueprint) -> BTreeMap<String, S3Store<'_>> 
         });
     let backups =
         spec.backup.iter().filter(|(_, config)| config.kind == DestinationKind::S3 && config.endpoint.is_none());
-    let backups = backups.filter(|(name, _)| !blueprint.extensions.destination(name.as_str()).is_in_other_account());
+    let backups = backups.filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
     let backups = backups.filter_map(|(name, config)| {
         Some(S3Store {
             origin: path!["backup", name],

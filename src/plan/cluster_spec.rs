@@ -29,7 +29,7 @@ fn refusal(at: Path, title: &str, fix: &str) -> Diagnostic {
 pub(super) fn check_clusters(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
     for cluster in blueprint.cnpg_clusters() {
-        let block = blueprint.extensions.cnpg_block(&cluster.name);
+        let block = blueprint.extensions().cnpg_block(&cluster.name);
         check_node_counts(blueprint, cluster, block, &mut problems);
         let Some(CnpgBlock { spec, .. }) = block else { continue };
         let at = path!["postgres", &cluster.name, "kubernetes", "spec"];

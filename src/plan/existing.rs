@@ -22,7 +22,7 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
         }
     }
     for cluster in blueprint.cnpg_clusters() {
-        let Some(block) = blueprint.extensions.cnpg_block(&cluster.name) else { continue };
+        let Some(block) = blueprint.extensions().cnpg_block(&cluster.name) else { continue };
         let labels: Vec<_> =
             block.spec.affinity.node_selector.iter().map(|(key, value)| format!("{key}={value}")).collect();
         if !labels.is_empty() {
@@ -55,7 +55,7 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         return all;
     }
     let settings = &blueprint.spec.edge;
-    let added = &blueprint.extensions.edge;
+    let added = &blueprint.extensions().edge;
     let proxies = settings.namespace.as_ref().map_or("", |namespace| namespace.as_str());
     let tls = match settings.tls.minimum {
         TlsVersion::Tls12 => "1.2",
@@ -83,7 +83,7 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
         all.push((path!["edge", "gateway", "namespace"], text));
     }
     for edge::PublicService { service, host, .. } in public {
-        for alias in blueprint.extensions.route_aliases(&service.name) {
+        for alias in blueprint.extensions().route_aliases(&service.name) {
             let text = format!("A CNAME or alias record from {alias} to {host}. The certificate must cover both.");
             all.push((path!["services", &service.name, "route", "aliases"], text));
         }

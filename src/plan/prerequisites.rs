@@ -159,7 +159,7 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let edge = &blueprint.spec.edge;
     let nginx = effective_ingress(blueprint) == Ingress::Nginx;
     let mut all = Vec::new();
-    if nginx && !blueprint.extensions.edge.is_plain {
+    if nginx && !blueprint.extensions().edge.is_plain {
         let text = "The nginx ingress controller.".to_owned();
         all.push((path!["edge", "ingress"], kubernetes_regions(blueprint), text));
     }
@@ -176,7 +176,7 @@ fn edge_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 fn registry_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     for region in kubernetes_regions(blueprint) {
-        for (from, to) in blueprint.extensions.regions.get(&region).into_iter().flat_map(|own| &own.registries) {
+        for (from, to) in blueprint.extensions().regions.get(&region).into_iter().flat_map(|own| &own.registries) {
             let text = format!("The registry {to}, with the images of {from} under the same tags and digests.");
             all.push((path!["regions", &region, "registries"], vec![region.clone()], text));
         }
@@ -459,7 +459,7 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let in_terraform = super::aws::s3_stores(blueprint);
     let describe = |(name, destination): (&raw::Name, &raw::Destination)| {
         let mut wants = Vec::new();
-        if blueprint.extensions.destination(name.as_str()).is_in_other_account() {
+        if blueprint.extensions().destination(name.as_str()).is_in_other_account() {
             wants.push("it belongs to another account, and both accounts let the backup jobs use it".to_owned());
         }
         if let Some(to) = &destination.replicate_to {

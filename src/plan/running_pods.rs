@@ -30,7 +30,7 @@ impl RunningPods {
         }
         let follows_replicas = rest.kind != WorkloadKind::DaemonSet && rest.autoscaler.is_none();
         let surplus = if follows_replicas { (pods.len() as u64).saturating_sub(service.max().into()) } else { 0 };
-        let has_nodes = blueprint.extensions.cluster.as_ref().is_some_and(|cluster| !cluster.nodes.is_empty());
+        let has_nodes = blueprint.extensions().cluster.as_ref().is_some_and(|cluster| !cluster.nodes.is_empty());
         Some(Self { has_nodes: has_nodes && pods.iter().all(|pod| pod.node.is_some()), pods, surplus })
     }
 

@@ -163,7 +163,7 @@ pub(crate) fn account_target(
     item: &Item<'_>,
     objective: ObjectiveKind,
 ) -> Option<DeclaredTarget> {
-    let written = Some(&blueprint.extensions.account_targets.0).filter(|all| !all.is_empty())?;
+    let written = Some(&blueprint.extensions().account_targets.0).filter(|all| !all.is_empty())?;
     let tier = item.tier.map(|name| path!["objectives", "tiers", name]);
     [item.at.key("objectives")].into_iter().chain(tier).chain([path!["objectives"]]).find_map(|owner| {
         let target = written.get(&owner)?;

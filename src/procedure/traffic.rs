@@ -68,7 +68,7 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     let known = script.intent.new.as_ref().and_then(|new| new.balancer.as_deref());
     let gateway = format!("gateways.gateway.networking.k8s.io/{}", script.blueprint.spec.edge.gateway.name);
     let mut owner = site.clone();
-    if let Some(namespace) = &script.blueprint.extensions.edge.gateway.namespace {
+    if let Some(namespace) = &script.blueprint.extensions().edge.gateway.namespace {
         owner.namespace = namespace.to_string();
     }
     let address = match effective_ingress(script.blueprint) {

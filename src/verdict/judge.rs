@@ -187,7 +187,7 @@ fn collect_scenarios(system: &System<'_>, scenarios: Vec<model::Scenario>) -> As
     let services = blueprint.services.iter().chain(&blueprint.jobs);
     Assessment {
         schema: SCHEMA,
-        unread: blueprint.extensions.assessment.unread.clone(),
+        unread: blueprint.extensions().assessment.unread.clone(),
         availability: Vec::new(),
         unjudged: Vec::new(),
         unread_references: find_unread_references(blueprint, system.call_graph()),

@@ -19,7 +19,8 @@ pub(super) fn plan_recovery(plan: &Plan<'_>, lost: &str) -> RegionRecovery {
 
 /// The steps that build a region after the loss of all that run.
 pub(super) fn plan_rebuild(blueprint: &Blueprint, new: NewRegion) -> RegionRecovery {
-    let alone = Blueprint { regions: vec![blueprint.primary().clone()], ..blueprint.clone() };
+    let mut alone = blueprint.clone();
+    alone.regions = vec![blueprint.primary().clone()];
     derive_recovery(
         &Plan::new(&alone),
         Intent { lost: Some(alone.primary().name.clone()), to: None, new: Some(new), restore: None },

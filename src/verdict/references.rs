@@ -44,7 +44,7 @@ pub(super) fn find_uncalled_stores(blueprint: &Blueprint) -> Vec<String> {
             callers.entry(need.reference).or_default().push(&service.name);
         }
     }
-    let uncalled = blueprint.extensions.stores.iter().filter_map(|(name, store)| {
+    let uncalled = blueprint.extensions().stores.iter().filter_map(|(name, store)| {
         let (item, members) = (format!("stores.{name}"), Vec::from_iter(store.services.iter().map(|it| it.as_str())));
         let entries = members.iter().map(|member| ItemRef::Service(member).to_string()).chain([item.clone()]);
         let is_called = entries.filter_map(|entry| callers.get(&entry)).flatten().any(|it| !members.contains(it));

@@ -39,7 +39,7 @@ struct Trials<'a> {
 impl Trials<'_> {
     fn run(&self, failure: &FailureScenario, tunable: &Tunable, position: u64) -> Option<TrialTimes> {
         let spec = &self.blueprint.spec;
-        let mut extensions = self.blueprint.extensions.clone();
+        let mut extensions = self.blueprint.extensions().clone();
         let items = spec.services.len() + extensions.stores.len();
         self.spent.set(self.spent.get() + items + 20 * (spec.postgres.len() + spec.redis.len()).max(1));
         let mut written = self.written.get_or_init(|| serde_json::to_value(spec).unwrap_or_default()).clone();

@@ -77,7 +77,7 @@ impl TargetBlock<'_> {
     fn recovery_targets(&self, blueprint: &Blueprint) -> Vec<WrittenTarget> {
         let named = self.written.scenarios.iter();
         let named = named.map(|(scenario, own)| (Some(targets::scenario_name(*scenario)), own.rto, own.rpo));
-        let account = blueprint.extensions.account_targets.0.get(&self.at);
+        let account = blueprint.extensions().account_targets.0.get(&self.at);
         let named = named.chain(account.map(|own| (Some(ACCOUNT_LOSS), own.rto, own.rpo)));
         let mut all = Vec::new();
         for (scenario, rto, rpo) in [(None, self.written.rto, self.written.rpo)].into_iter().chain(named) {

@@ -60,7 +60,7 @@ pub(super) fn account_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
             .collect();
         let volumes: Vec<_> = claims::struck_volumes(system, VolumeFault::Account).collect();
         let keeps_data = !volumes.is_empty() || data.iter().any(|(_, effect)| effect.loss.is_some());
-        (keeps_data || !blueprint.extensions.account_targets.0.is_empty()).then(|| {
+        (keeps_data || !blueprint.extensions().account_targets.0.is_empty()).then(|| {
             let mut services = BTreeMap::from_iter(recovery.service_effects(system));
             for (pods, volumes) in volumes {
                 let started = services.remove(&pods.item).map_or_else(|| recovery.rebuilt.clone(), |it| it.outage);

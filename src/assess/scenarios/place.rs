@@ -115,7 +115,7 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let second = (zones.len() > 1).then(|| FaultCase::second_failure("a second zone is lost", effects(2)));
     let mut first = FaultCase::new(format!("one zone of {} is lost", home.name), effects(1));
     // The report on a running cluster has its own advice, which names the objects.
-    if zones.len() == 1 && system.blueprint.extensions.cluster.is_none() {
+    if zones.len() == 1 && system.blueprint.extensions().cluster.is_none() {
         require_second_zone(&mut first, home);
     }
     let is_worse = |case: &FaultCase| {

@@ -131,7 +131,7 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
     }
     let (region, at) = (&pods.region.spec, path!["regions", &pods.region.name, "nodes", "count"]);
     let each = region.nodes.map_or(4, |nodes| u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64));
-    let listed = pods.blueprint.extensions.cluster.iter().flat_map(|cluster| &cluster.nodes);
+    let listed = pods.blueprint.extensions().cluster.iter().flat_map(|cluster| &cluster.nodes);
     let listed = listed.filter(|it| it.zone.as_deref() == site.lost_zones.last().copied()).count() as u64;
     let each = if listed > 0 { listed } else { each };
     let time = Time::between(0, each.saturating_sub(1) * 10_000);

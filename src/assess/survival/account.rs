@@ -97,7 +97,7 @@ impl LostAccount<'_> {
     pub(crate) fn destination_requirement(self, name: &str, full_gap: Option<Duration>) -> Option<Requirement> {
         let (destination, owner) = (self.blueprint.spec.backup.get(name)?, path!["backup", name]);
         let at = owner.key("otherAccount");
-        let is_outside = (self.blueprint.extensions.destination(name).other_account)
+        let is_outside = (self.blueprint.extensions().destination(name).other_account)
             .or(self.is_outside(AccountProvider::of_destination(destination)))
             .or((destination.kind == DestinationKind::Directory).then_some(false));
         let elsewhere = "send copies to a destination in another account, and write `otherAccount: true` in it";
@@ -131,7 +131,7 @@ impl LostAccount<'_> {
     }
 
     fn lock_mode(self, name: &str, destination: &Destination) -> Requirement {
-        let (at, written) = (path!["backup", name, "lock"], self.blueprint.extensions.destination(name));
+        let (at, written) = (path!["backup", name, "lock"], self.blueprint.extensions().destination(name));
         let (platform, firm) = (&self.blueprint.spec.platform, format!("nobody can lift the lock of backup.{name}"));
         let fix = "make the lock permanent at the provider, and write `lock: compliance`";
         match (written.lock, AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account())) {

@@ -178,7 +178,7 @@ impl CopySearch<'_> {
             VolumeFault::Regions(lost) => {
                 let location = self.store.vendor().map(|vendor| vendor.offer().backup_location);
                 let is_home = is_local || location == Some(BackupLocation::StoreRegion);
-                let claim = backup.claim.as_deref().and_then(|name| self.blueprint.extensions.claims.get(name));
+                let claim = backup.claim.as_deref().and_then(|name| self.blueprint.extensions().claims.get(name));
                 let survives = match &backup.region {
                     Some(region) => Some(!lost.contains(region)),
                     None if claim.is_some_and(|claim| claim.scope == Some(VolumeScope::Global)) => Some(true),
@@ -210,7 +210,7 @@ impl CopySearch<'_> {
             }
             return Backup.assumed(at, format!("{subject} does not depend on one {place}"));
         };
-        let claim = self.blueprint.extensions.claims.get(name.as_str()).cloned().unwrap_or_default();
+        let claim = self.blueprint.extensions().claims.get(name.as_str()).cloned().unwrap_or_default();
         let (at, subject) = (at.key("claim"), format!("{subject} is on the claim {name}"));
         let only = if let [zone] = claim.zones.as_slice() { Some(zone.as_str()) } else { None };
         match claim.zone.as_deref().or(only).filter(|_| !self.lost_zones.is_empty()) {

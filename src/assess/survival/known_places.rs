@@ -93,7 +93,7 @@ impl<'a> PodSite<'a> {
             let at = path!["regions", &self.region.name, "nodes"];
             all.push(Placement.assumed(&at, format!("all node pools of {} have one node size", self.region.name)));
         }
-        let Some(cluster) = blueprint.extensions.cluster.as_ref().filter(|_| self.region.is_primary()) else {
+        let Some(cluster) = blueprint.extensions().cluster.as_ref().filter(|_| self.region.is_primary()) else {
             return all;
         };
         let is_zone = !self.lost_zones.is_empty();

@@ -15,7 +15,7 @@ pub(crate) struct DatabaseNodes<'a> {
 impl<'a> DatabaseNodes<'a> {
     /// `None` if the members may run on any node.
     pub(crate) fn new(blueprint: &'a Blueprint, cluster: &Postgres) -> Option<Self> {
-        let block = blueprint.extensions.cnpg_block(&cluster.name)?;
+        let block = blueprint.extensions().cnpg_block(&cluster.name)?;
         let is_narrowed = !block.spec.affinity.node_selector.is_empty() || !block.eligible_nodes.is_empty();
         is_narrowed.then(|| Self { block, item: path!["postgres", &cluster.name] })
     }

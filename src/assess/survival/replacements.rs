@@ -73,7 +73,7 @@ fn shared_claims(blueprint: &Blueprint) -> BTreeMap<String, (String, String)> {
 
 impl PlacedCluster {
     pub(crate) fn new(blueprint: &Blueprint) -> Self {
-        let mut cluster = blueprint.extensions.cluster.clone().unwrap_or_default();
+        let mut cluster = blueprint.extensions().cluster.clone().unwrap_or_default();
         for node in &mut cluster.nodes {
             node.zone = node.zone.take().filter(|zone| blueprint.primary().spec.zones.contains(zone));
         }

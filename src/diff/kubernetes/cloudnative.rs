@@ -194,7 +194,7 @@ pub(super) fn add_split_advice(rendered: &Value, changes: &mut [Change]) {
         && let Some(image) = changes.iter_mut().find(|change| change.at == "spec.imageName")
     {
         let advice = "the operator refuses a new image together with new parameters: apply one of them first";
-        image.graded.how.get_or_insert(advice.into());
+        image.graded.default_how(advice);
     }
 }
 

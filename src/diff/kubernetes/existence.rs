@@ -18,10 +18,10 @@ pub(crate) fn pruned_by(manager: &str, change: &mut Change) {
         return;
     }
     let is_kept = change.before.as_ref().is_some_and(|object| RiskSubject::of(object).is_kept);
-    change.graded.how = Some(if is_kept {
-        "its annotations keep Argo CD and Flux from deleting it; decide yourself whether to delete it".into()
+    change.graded.set_how(if is_kept {
+        "its annotations keep Argo CD and Flux from deleting it; decide yourself whether to delete it".to_owned()
     } else {
-        format!("the next sync of {manager} deletes it, if pruning is on").into()
+        format!("the next sync of {manager} deletes it, if pruning is on")
     });
 }
 
@@ -252,7 +252,7 @@ impl<'a> RemainingObjects<'a> {
             _ if subject.group == "monitoring.coreos.com" => harmless,
             kind => RiskRating::unrated(format!("hagen has no rule for the removal of this {kind}")),
         };
-        rating.how.get_or_insert(LEFTOVER_ADVICE.into());
+        rating.default_how(LEFTOVER_ADVICE);
         rating
     }
 

@@ -151,7 +151,7 @@ pub(super) fn add_drift(
         let at = format_path(&steps);
         let was_rendered = former.and_then(|former| super::keys::value_at(former, &steps)) == Some(value);
         let owner = owners.owner_at(&steps.into_iter().map(|step| (step, None)).collect::<Vec<_>>());
-        rating.how.get_or_insert(UNDO.into());
+        rating.default_how(UNDO);
         match changes.iter_mut().find(|change| change.at == at) {
             // The last tree set it and this one does not: that is an edit of the blueprint, not drift.
             Some(_) if was_rendered || owner == FieldOwner::Hagen => {}

@@ -58,7 +58,7 @@ pub(crate) fn memorystore_export<'a>(blueprint: &'a Blueprint, store: &'a Redis)
 pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
     let spec = &blueprint.spec;
     let own =
-        spec.backup.iter().filter(|(name, _)| !blueprint.extensions.destination(name.as_str()).is_in_other_account());
+        spec.backup.iter().filter(|(name, _)| !blueprint.extensions().destination(name.as_str()).is_in_other_account());
     let of_backups = own.filter(|(_, config)| config.kind == raw::DestinationKind::Gcs).filter_map(|(name, config)| {
         Some(GcsBucket {
             name: config.bucket.as_deref()?,

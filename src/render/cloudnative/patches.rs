@@ -7,7 +7,7 @@ use crate::render::Jobs;
 
 /// The written fields, without the maps that hold none.
 fn written_spec(site: &CnpgSite<'_>) -> Option<Value> {
-    let mut spec = json!(site.blueprint.extensions.cnpg_block(&site.cluster.name)?.spec);
+    let mut spec = json!(site.blueprint.extensions().cnpg_block(&site.cluster.name)?.spec);
     remove_empty_maps(&mut spec);
     Some(spec)
 }

@@ -103,7 +103,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let mut origins = vec![path!["edge"]];
     origins.extend(public.iter().map(|p| path!["services", &p.service.name, "route"]));
     let file = |template| ("20-edge".to_owned(), template);
-    let added = &blueprint.extensions.edge;
+    let added = &blueprint.extensions().edge;
     match blueprint.spec.edge.ingress {
         raw::Ingress::GatewayApi if added.shares_gateway() => {
             let context = SharedGatewayContext {
@@ -146,7 +146,7 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
 pub(crate) fn route_annotations(blueprint: &Blueprint, region: &Region) -> BTreeMap<String, ObjectLabels> {
     let public = public_services(blueprint);
     let context = match blueprint.spec.edge.ingress {
-        raw::Ingress::Nginx if !blueprint.extensions.edge.is_plain => nginx_context(blueprint, region, &public),
+        raw::Ingress::Nginx if !blueprint.extensions().edge.is_plain => nginx_context(blueprint, region, &public),
         raw::Ingress::Alb => alb_context(blueprint, region, &public),
         raw::Ingress::Nginx | raw::Ingress::GatewayApi | raw::Ingress::None | raw::Ingress::GoogleGlobal => {
             return BTreeMap::new();
@@ -190,7 +190,7 @@ struct RouteHost {
 /// (F-DN-14). The aliases follow.
 fn route_hosts(blueprint: &Blueprint, region: &Region, public: &PublicService<'_>) -> Vec<RouteHost> {
     let host = public.host;
-    let aliases = blueprint.extensions.route_aliases(&public.service.name).iter().map(ToString::to_string);
+    let aliases = blueprint.extensions().route_aliases(&public.service.name).iter().map(ToString::to_string);
     let records = dns::records(&blueprint.spec, &blueprint.regions);
     let own = records.iter().any(|record| record.host == host).then(|| names::regional_host(host, &region.name));
     let hosts = std::iter::once(host.to_owned()).chain(own).chain(aliases);

@@ -226,7 +226,7 @@ impl SystemDiagram {
                 name.as_str(),
                 GraphNodeRole::External,
                 names::host_and_port(external.url.as_str()).0.to_owned(),
-                Vec::from_iter(blueprint.extensions.external_region(name.as_str()).map(str::to_owned)),
+                Vec::from_iter(blueprint.extensions().external_region(name.as_str()).map(str::to_owned)),
             );
         }
     }

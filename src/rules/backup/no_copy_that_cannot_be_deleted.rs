@@ -71,7 +71,7 @@ fn check_destinations(
         .collect();
     let (first, destination) = *stores.first()?;
     let another = stores.iter().any(|(_, other)| other.kind != destination.kind);
-    let written = |name: &str| blueprint.extensions.destination(name);
+    let written = |name: &str| blueprint.extensions().destination(name);
     let is_locked = stores
         .iter()
         .any(|(name, store)| store.immutable.is_some() && written(name).lock != Some(LockMode::Governance));

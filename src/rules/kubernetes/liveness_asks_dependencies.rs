@@ -83,7 +83,8 @@ fn check_declared_dependencies(service: &Service) -> Option<Diagnostic> {
 
 fn check_shared_path(blueprint: &Blueprint, service: &Service) -> Option<Diagnostic> {
     let probes = &service.spec.probes;
-    if blueprint.extensions.independent_liveness.contains(&service.name) && probes.readiness.as_ref()?.asks.is_empty() {
+    if blueprint.extensions().independent_liveness.contains(&service.name) && probes.readiness.as_ref()?.asks.is_empty()
+    {
         return None;
     }
     let live = probes.liveness.as_ref()?.http.as_ref()?;

@@ -72,7 +72,7 @@ fn served_hosts(blueprint: &Blueprint) -> BTreeMap<String, Path> {
         }
     }
     for service in blueprint.services.iter().filter(|service| service.is_public()) {
-        let aliases = blueprint.extensions.route_aliases(&service.name).iter().map(ToString::to_string);
+        let aliases = blueprint.extensions().route_aliases(&service.name).iter().map(ToString::to_string);
         for host in service.host.iter().cloned().chain(aliases) {
             hosts.entry(host).or_insert_with(|| path!["services", service.name, "route"]);
         }
