@@ -18,11 +18,11 @@
 //! | [`diagnostics`] | defines the one type of finding, and explains every id | `location` |
 //! | [`document`] | reads YAML into a tree that keeps every position, and applies overlays | `diagnostics`, `location` |
 //! | `knowledge` | knows units, schedules, images, engines and credentials | `document` |
-//! | `kubernetes` | interprets selectors, requests and kinds as Kubernetes does, in either form of tree | `document` |
+//! | `kubernetes` | interprets selectors, requests and kinds as Kubernetes does, in either form of tree | `document`, `knowledge` |
 //! | [`blueprint`] | defines the language (`raw`) and its schema, and resolves references and defaults | `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`plan`] | derives what will exist: components in their order of start, connections, secrets, prerequisites, alerts | `blueprint`, `document`, `diagnostics`, `knowledge`, `kubernetes` |
 //! | [`loading`] | turns texts into a valid blueprint or all of its problems; every command begins here | `admission`, `assess`, `blueprint`, `diagnostics`, `document`, `plan`, `rules` |
-//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan`, `knowledge`, `kubernetes` |
+//! | `admission` | refuses Kubernetes fields that the API server would reject, or that would undo a guarantee | `blueprint`, `diagnostics`, `document`, `plan`, `render`, `scan`, `kubernetes` |
 //! | `assess` | derives how long things take, each time with its source | `blueprint`, `diagnostics`, `document`, `plan`, `knowledge`, `kubernetes` |
 //! | `procedure` | derives the steps of a region's recovery, with their commands and checks | `assess`, `blueprint`, `document`, `plan` |
 //! | `verdict` | compares the derived times with the targets, and finds what would fix them | `assess`, `blueprint`, `document`, `plan`, `procedure` |

@@ -10,7 +10,7 @@ use crate::blueprint::names::is_dns_label;
 use crate::blueprint::pod_fields::{FieldMap, ReferencedKind};
 use crate::diagnostics::{Diagnostic, nearest};
 use crate::document::Path;
-use crate::knowledge::quantities::json_quantity;
+use crate::kubernetes::requests::quantity;
 use crate::kubernetes::tree::{array_or_empty, str_or_empty};
 use crate::path;
 use crate::render::blocks::{DerivedPod, is_tcp};
@@ -142,10 +142,10 @@ impl BlockReview<'_> {
     fn check_resources(&mut self, at: &Path, resources: &Value) {
         for (key, request) in FieldMap::new(&resources["requests"]).0 {
             let at = at.key("resources").key("requests").key(key);
-            let limit = json_quantity(&resources["limits"][key]);
-            if key.contains('/') && json_quantity(request) != limit {
+            let limit = quantity(&resources["limits"][key]);
+            if key.contains('/') && quantity(request) != limit {
                 self.reject(&at, "a device needs a limit that equals its request", "move it to `limits`");
-            } else if limit.is_some() && json_quantity(request) > limit {
+            } else if limit.is_some() && quantity(request) > limit {
                 self.reject(&at, "this request exceeds its limit", "lower the request, or raise the limit");
             }
         }

@@ -6,7 +6,6 @@ use serde_json::Value;
 
 use super::names;
 use super::raw::Fields;
-use crate::knowledge::quantities::kubernetes_quantity;
 use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
 use crate::kubernetes::tree::array_or_empty;
 
@@ -73,10 +72,9 @@ pub(crate) struct NodeRoom {
 
 impl NodeRoom {
     /// Reads the quantities that Kubernetes calls `cpu`, `memory` and `pods`.
-    pub(crate) fn from_quantities<'a>(quantity: impl Fn(&str) -> &'a Value) -> Self {
+    pub(crate) fn from_quantities(billionths: impl Fn(&str) -> i128) -> Self {
         let read = |key: &str, unit: i128| {
-            let billionths = kubernetes_quantity(quantity(key).to_string().trim_matches('"')).unwrap_or(0).max(0);
-            u32::try_from(billionths.saturating_add(unit - 1) / unit).unwrap_or(u32::MAX)
+            u32::try_from(billionths(key).max(0).saturating_add(unit - 1) / unit).unwrap_or(u32::MAX)
         };
         Self {
             millicores: read("cpu", 1_000_000),

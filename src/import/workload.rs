@@ -12,6 +12,7 @@ use super::{NamespaceObjects, array_or_empty, credentials, str_or_empty};
 use crate::blueprint::credential::is_placeholder;
 use crate::blueprint::cron::{self, Schedule};
 use crate::blueprint::raw::{SpreadMode, anti_affinity_mode};
+use crate::kubernetes::node_selection::has_topology;
 use crate::scan::containers::WorkloadPod;
 
 /// An upgrade reads the annotation from the live object, but an uninstall only from the stored manifest.
@@ -367,7 +368,7 @@ impl ImportedWorkload {
     fn import_placement(&mut self, (pod, labels): (&JsonFields, &Value), container: &JsonFields) {
         let constraints = pod.get("topologySpreadConstraints").map_or(&[][..], array_or_empty);
         let mode = |key: &str| match (
-            constraints.iter().find(|item| item["topologyKey"] == key),
+            constraints.iter().find(|item| has_topology(item, key)),
             anti_affinity_mode(pod, labels, key),
         ) {
             (Some(found), _) if found["whenUnsatisfiable"] == "DoNotSchedule" => SpreadMode::Hard,

@@ -187,11 +187,6 @@ pub(crate) fn kubernetes_quantity(text: &str) -> Option<i128> {
     Some(if negative { -sum } else { sum })
 }
 
-/// [`kubernetes_quantity`] for a text or a number of JSON.
-pub(crate) fn json_quantity(value: &serde_json::Value) -> Option<i128> {
-    kubernetes_quantity(value.to_string().trim_matches('"'))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,5 +2,6 @@
 
 pub(crate) mod kinds;
 pub(crate) mod node_selection;
+pub(crate) mod requests;
 pub(crate) mod selector;
 pub(crate) mod tree;

@@ -13,8 +13,8 @@ use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Region, Service, names};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::document::Path;
-use crate::knowledge::quantities::json_quantity;
 use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED};
+use crate::kubernetes::requests::quantity;
 use crate::kubernetes::tree::array_or_empty;
 use crate::path;
 
@@ -244,7 +244,7 @@ pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic
 fn requested_device(fields: PodFields<'_>) -> Option<Path> {
     fields.containers().into_iter().find_map(|(container, at)| {
         let mut limits = container.field("resources")["limits"].as_object()?.iter();
-        let has_device = limits.any(|(key, amount)| key.contains('/') && json_quantity(amount) > Some(0));
+        let has_device = limits.any(|(key, amount)| key.contains('/') && quantity(amount) > Some(0));
         has_device.then(|| at.key("resources").key("limits"))
     })
 }

@@ -13,7 +13,7 @@ use crate::blueprint::pod_fields::FieldMap;
 use crate::blueprint::raw::{self, SpreadMode, WorkloadKind};
 use crate::blueprint::units::{Bytes, Cpu, Duration};
 use crate::blueprint::{Blueprint, Redis, Region, Service, cloudnative, fence};
-use crate::knowledge::quantities::json_quantity;
+use crate::kubernetes::requests::{ONE, stated_amount, with_init_containers};
 
 /// The highest priority that is given where none is written; an RTO takes its seconds off.
 const HIGHEST_PRIORITY: u64 = 1_000_000;
@@ -58,31 +58,20 @@ impl ResourceRequest {
             merge_value(&mut resources, &Value::Object(FieldMap::new(fields.container.field("resources")).0.clone()));
             total = usual.overridden_by(&resources);
         }
-        let requested = |container: &Value| usual.overridden_by(&container["resources"]);
-        fields.sidecars().for_each(|sidecar| total.add(1, requested(sidecar)));
-        // The scheduler reserves the peak of the start for the pod's whole life.
-        let mut started = Self::default();
-        for container in fields.pod.list("initContainers") {
-            let mut peak = started;
-            peak.add(1, requested(container));
-            total = Self { cpu: total.cpu.max(peak.cpu), memory: total.memory.max(peak.memory) };
-            if container["restartPolicy"] == "Always" {
-                started = peak;
-            }
-        }
-        total
+        let reserved = |part: fn(Self) -> u64| {
+            let amount = |container: &Value| i128::from(part(usual.overridden_by(&container["resources"])));
+            let running = i128::from(part(total)) + fields.pod.list("containers").iter().map(amount).sum::<i128>();
+            with_init_containers(running, fields.pod.list("initContainers"), amount).try_into().unwrap_or(u64::MAX)
+        };
+        Self { cpu: reserved(|request| request.cpu), memory: reserved(|request| request.memory) }
     }
 
     /// The requests in a container's `resources`, with these as defaults. Kubernetes takes a limit as the request.
     fn overridden_by(self, resources: &Value) -> Self {
-        let amount = |key: &str, unit: i128| {
-            let quantity =
-                json_quantity(&resources["requests"][key]).or_else(|| json_quantity(&resources["limits"][key]));
-            u64::try_from(quantity? / unit).ok()
-        };
+        let amount = |key: &str, unit: i128| u64::try_from(stated_amount(resources, key)? / unit).ok();
         Self {
-            cpu: amount("cpu", 1_000_000).unwrap_or(self.cpu),
-            memory: amount("memory", 1_000_000_000).unwrap_or(self.memory),
+            cpu: amount("cpu", ONE / 1000).unwrap_or(self.cpu),
+            memory: amount("memory", ONE).unwrap_or(self.memory),
         }
     }
 

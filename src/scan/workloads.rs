@@ -15,6 +15,7 @@ use super::scalers::Scaler;
 use super::selector::Selector;
 use crate::diagnostics::Place;
 use crate::document::Node;
+pub(crate) use crate::kubernetes::node_selection::is_zone;
 use crate::scan::FileSet;
 use crate::scan::kustomize::Kustomize;
 use crate::scan::places::Places;
@@ -364,11 +365,6 @@ impl<'a> ManifestWorkload<'a> {
         self.required_anti_affinity()
             .find(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone) && self.is_selected_by_term(term))
     }
-}
-
-/// Whether a topology key is that of zones.
-pub(crate) fn is_zone(key: &str) -> bool {
-    key.ends_with("/zone")
 }
 
 impl ManifestWorkload<'_> {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{ObjectName, SpreadMode};
+use crate::kubernetes::node_selection::has_topology;
 use crate::kubernetes::selector::selects_labels;
 use crate::kubernetes::tree::array_or_empty;
 
@@ -125,7 +126,7 @@ impl JsonSchema for Fields {
 
 /// The strength of the anti-affinity between pods with these labels, for the topology `key`.
 pub(crate) fn anti_affinity_mode(pod: &Map<String, Value>, labels: &Value, key: &str) -> SpreadMode {
-    let selects_self = |term: &Value| term["topologyKey"] == key && selects_labels(&term["labelSelector"], labels);
+    let selects_self = |term: &Value| has_topology(term, key) && selects_labels(&term["labelSelector"], labels);
     let Some(rules) = pod.get("affinity").map(|entry| &entry["podAntiAffinity"]) else { return SpreadMode::None };
     if array_or_empty(&rules["requiredDuringSchedulingIgnoredDuringExecution"]).iter().any(selects_self) {
         SpreadMode::Hard

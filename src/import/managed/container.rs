@@ -10,11 +10,11 @@ use crate::blueprint::units::{Bytes, Cpu};
 use crate::import::container::import_probes;
 use crate::import::objects::{array_or_empty, str_or_empty};
 use crate::import::rest::{JsonFields, insert_nonempty, remove_defaults, take_map};
-use crate::knowledge::quantities::json_quantity;
+use crate::kubernetes::requests::quantity;
 
 /// An amount of `cpu` or `memory` as the language writes it, rounded up. Zero means none.
-fn amount_text(resource: &str, quantity: &Value) -> Option<String> {
-    let billionths = u128::try_from(json_quantity(quantity)?).ok().filter(|amount| *amount > 0)?;
+fn amount_text(resource: &str, written: &Value) -> Option<String> {
+    let billionths = u128::try_from(quantity(written)?).ok().filter(|amount| *amount > 0)?;
     if resource == "cpu" {
         return Some(Cpu::from_millis(billionths.div_ceil(1_000_000).try_into().ok()?).to_string());
     }
@@ -70,7 +70,7 @@ impl Conversion<'_> {
         let mut others = take_map(&mut self.container, "resources");
         for part in ["requests", "limits"] {
             let mut amounts = take_map(&mut others, part);
-            amounts.retain(|key, amount| !matches!(key.as_str(), "cpu" | "memory") || json_quantity(amount).is_none());
+            amounts.retain(|key, amount| !matches!(key.as_str(), "cpu" | "memory") || quantity(amount).is_none());
             insert_nonempty(&mut others, part, amounts);
         }
         insert_nonempty(&mut self.container, "resources", others);

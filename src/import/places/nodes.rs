@@ -11,6 +11,7 @@ use crate::blueprint::names;
 use crate::blueprint::raw::Fields;
 use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
 use crate::kubernetes::node_selection::{NodeSelection, REQUIRED};
+use crate::kubernetes::requests::{pod_amount, quantity};
 
 /// The kubelet's default for `maxPods`.
 const MAX_PODS: u32 = 110;
@@ -25,24 +26,11 @@ pub(super) fn used_labels(pod: &Value) -> Vec<&str> {
     terms.filter_map(|term| term["topologyKey"].as_str()).chain(selected).collect()
 }
 
-/// The scheduler reserves the largest init container for the pod's whole life.
-fn pod_requests(spec: &Value) -> NodeRoom {
-    let requests = |container: &Value| {
-        let resources = &container["resources"];
-        NodeRoom::from_quantities(|key| resources["requests"].get(key).unwrap_or(&resources["limits"][key]))
-    };
-    let initial = array_or_empty(&spec["initContainers"]);
-    let sidecars = initial.iter().filter(|container| container["restartPolicy"] == "Always");
-    let running = array_or_empty(&spec["containers"]).iter().chain(sidecars).map(requests);
-    let sum = running.fold(NodeRoom { pods: 1, ..NodeRoom::default() }, |sum, it| sum.combine(it, u32::saturating_add));
-    initial.iter().map(requests).fold(sum, |most, it| most.combine(it, u32::max))
-}
-
 fn requests_by_node<'a>(pods: impl Iterator<Item = &'a Value>) -> BTreeMap<&'a str, NodeRoom> {
     let mut all: BTreeMap<&str, NodeRoom> = BTreeMap::new();
     for pod in pods.filter(|pod| !matches!(str_or_empty(&pod["status"]["phase"]), "Succeeded" | "Failed")) {
         let sum = all.entry(str_or_empty(&pod["spec"]["nodeName"])).or_default();
-        *sum = sum.combine(pod_requests(&pod["spec"]), u32::saturating_add);
+        *sum = sum.combine(NodeRoom::from_quantities(|key| pod_amount(&pod["spec"], key)), u32::saturating_add);
     }
     all
 }
@@ -69,7 +57,7 @@ pub(super) fn ready_nodes(objects: &NamespaceObjects<'_>, used: &BTreeSet<&str>)
             used.contains(key.as_str()) && key != names::ZONE && (key != names::HOSTNAME || *value != name)
         });
         let free = node["status"].get("allocatable").map(|allocatable| {
-            let all = NodeRoom::from_quantities(|key| &allocatable[key]);
+            let all = NodeRoom::from_quantities(|key| quantity(&allocatable[key]).unwrap_or(0));
             let all = NodeRoom { pods: allocatable.get("pods").map_or(MAX_PODS, |_| all.pods), ..all };
             all.combine(taken.get(name).copied().unwrap_or_default(), u32::saturating_sub)
         });

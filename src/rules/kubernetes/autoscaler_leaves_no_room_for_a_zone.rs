@@ -29,11 +29,12 @@
 //! # Source
 //! X-K8-6 (arithmetic); the controller's formula: Kubernetes, Horizontal Pod Autoscaling, algorithm details (F-K8-16).
 
-use super::objects::{node_at, text_at};
+use super::objects::text_at;
 use super::scalers::{Scaler, UtilizationMetric};
 use super::workloads::{ManifestWorkload, ZONES, containers, workloads};
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::document::Node;
+use crate::kubernetes::requests::{ONE, stated_amount};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -138,17 +139,8 @@ fn check_metric(
 
 /// The CPU that a container requests and its limit, in thousandths of a core; none where it has no limit.
 fn cpu_resources(container: &Node) -> Option<(i64, i64)> {
-    let amount = |key: &str| {
-        let text = text_at(node_at(container, &["resources", key])?, &["cpu"])?;
-        match text.strip_suffix('m') {
-            Some(thousandths) => thousandths.parse::<i32>().ok().map(i64::from),
-            None => {
-                text.parse::<f64>().ok().filter(|cores| (0.0..1e6).contains(cores)).map(|cores| (cores * 1000.0) as i64)
-            }
-        }
-    };
-    let limit = amount("limits")?;
-    Some((amount("requests").unwrap_or(limit), limit))
+    let amount = |key| i32::try_from(stated_amount(container.get("resources")?, key)? / (ONE / 1000)).ok();
+    Some((amount("cpu")?.into(), amount("limits.cpu")?.into()))
 }
 
 #[cfg(test)]

@@ -28,6 +28,8 @@ use super::services::is_templated;
 use super::volumes::keeps_data;
 use super::workloads::{ManifestWorkload, object_label, workloads};
 use crate::document::Node;
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection};
+use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -41,8 +43,6 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["nodeSelector", "affinity", "nodeAffinity", "nodeName"])];
-
-const HOST: &str = "kubernetes.io/hostname";
 
 fn find_pods_pinned_to_one_node(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files).iter().filter(|workload| workload.has_replica_count()) {
@@ -78,24 +78,13 @@ fn find_pods_pinned_to_one_node(files: &View<'_>, findings: &mut Vec<Diagnostic>
 
 /// The one host that a template names.
 pub(super) fn pinned_host(template: &Node) -> Option<&Node> {
-    pinned_value(template, HOST).or_else(|| node_at(template, &["spec", "nodeName"]))
+    pinned_value(template, NodeLabel::Host).or_else(|| node_at(template, &["spec", "nodeName"]))
 }
 
 /// The only value of a node label that a template allows.
-pub(super) fn pinned_value<'a>(template: &'a Node, label: &str) -> Option<&'a Node> {
-    if let Some(node) = node_at(template, &["spec", "nodeSelector", label]) {
-        return Some(node);
-    }
-    let path =
-        ["spec", "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"];
-    // Terms are alternatives: with a second one there are other nodes.
-    let mut terms = list_at(template, &path);
-    let term = terms.next().filter(|_| terms.next().is_none())?;
-    let expression = list_at(term, &["matchExpressions"]).find(|expression| {
-        text_at(expression, &["key"]) == Some(label) && text_at(expression, &["operator"]) == Some("In")
-    })?;
-    let mut values = list_at(expression, &["values"]);
-    values.next().filter(|_| values.next().is_none())
+pub(super) fn pinned_value(template: &Node, label: NodeLabel) -> Option<&Node> {
+    let selection = NodeSelection::new(template.at("spec.nodeSelector"), template.at("spec.affinity.nodeAffinity"));
+    selection.pinned_value(label).map(|(value, _)| value)
 }
 
 /// Whether its pods use a directory or device that other nodes do not have.

@@ -24,10 +24,10 @@
 //! PodDisruptionBudgetSpec.
 
 use super::objects::{Object, int_at, list_at, node_at, objects_of_kind, text_at};
-use super::resources::amount_at;
 use super::services::{Pods, is_templated};
 use super::workloads::{container_label, doubt_if_patched, object_label, workloads};
 use crate::document::Node;
+use crate::kubernetes::requests::quantity;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -97,7 +97,7 @@ fn check_limit(name: &str, container: &Node, resource: &str) -> Option<Diagnosti
         );
     }
     let request = node_at(container, &["resources", "requests", resource])?;
-    (amount_at(request, &[])? > amount_at(limit, &[])?).then(|| {
+    (quantity(request)? > quantity(limit)?).then(|| {
         rejection(
             request,
             format!("`{name}` requests more {resource} than its limit"),

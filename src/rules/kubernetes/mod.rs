@@ -6,7 +6,6 @@ mod needs;
 mod network;
 mod probes;
 mod references;
-mod resources;
 mod times;
 mod traffic;
 mod versions;

@@ -50,7 +50,7 @@ use super::objects::text_at;
 use super::services::Pods;
 use super::traffic::TrafficIndex;
 use super::volumes::{has_shared_claim, image_name, is_console, is_store, keeps_data};
-use super::workloads::{ManifestWorkload, containers, object_label, workloads};
+use super::workloads::{ManifestWorkload, containers, is_zone, object_label, workloads};
 use crate::blueprint::raw::{SpreadMode, Usage};
 use crate::blueprint::{ItemRef, NeedTarget, Postgres, Redis, Region, Service};
 use crate::document::Path;
@@ -331,9 +331,7 @@ fn find_single_points_of_failure_in_files(files: &View<'_>, findings: &mut Vec<D
 fn find_unspread_workloads(all: &[ManifestWorkload<'_>], traffic: &TrafficIndex<'_>) -> Vec<Diagnostic> {
     let is_spread = |workload: &&ManifestWorkload<'_>| {
         let terms = workload.required_anti_affinity().chain(workload.preferred_anti_affinity());
-        terms
-            .chain(workload.spread_constraints())
-            .any(|term| text_at(term, &["topologyKey"]).is_some_and(|key| key.contains("zone")))
+        terms.chain(workload.spread_constraints()).any(|term| text_at(term, &["topologyKey"]).is_some_and(is_zone))
     };
     let (spread, others): (Vec<_>, Vec<_>) = all.iter().partition(is_spread);
     let zonal: BTreeSet<&str> = spread.iter().map(|own| own.object.namespace()).collect();

@@ -32,10 +32,11 @@
 use std::collections::BTreeMap;
 
 use super::objects::{Object, node_at, objects_of_kind};
-use super::resources::{ONE, amount_at, quota_usage};
 use super::workloads::{ManifestWorkload, are_together, doubt_if_patched, object_label, workloads};
 use crate::blueprint::Region;
 use crate::document::Node;
+use crate::kubernetes::requests::{ONE, pod_amount, quantity};
+use crate::kubernetes::tree::ObjectTree;
 use crate::plan::workloads::ResourceRequest;
 use crate::rules::prelude::*;
 
@@ -168,10 +169,10 @@ fn find_exceeded_quotas(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         // Two definitions of one workload count once.
         let here: BTreeMap<_, _> = here.map(|own| ((own.object.kind(), own.object.name()), *own)).collect();
         for entry in node_at(quota.node, &["spec", "hard"]).and_then(Node::map).unwrap_or_default() {
-            let Some(allowed) = amount_at(&entry.value, &[]) else { continue };
+            let Some(allowed) = quantity(&entry.value) else { continue };
             let [least, most] = [ManifestWorkload::min_replicas, ManifestWorkload::max_replicas].map(|replicas| {
                 let each = here.values().filter_map(|own| {
-                    Some(quota_usage(own.template, &entry.key).saturating_mul(replicas(own)?.count.into()))
+                    Some(pod_amount(own.template.at("spec"), &entry.key).saturating_mul(replicas(own)?.count.into()))
                 });
                 each.fold(0, i128::saturating_add)
             });

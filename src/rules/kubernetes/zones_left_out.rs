@@ -36,6 +36,7 @@ use super::objects::{Object, list_at, objects_of_kind, text_at};
 use super::volumes::image_name;
 use super::workloads::{containers, is_zone, object_label, workloads};
 use crate::document::Node;
+use crate::kubernetes::node_selection::NodeLabel;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {
@@ -84,14 +85,12 @@ fn find_unused_zones(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-const ZONE: &str = "topology.kubernetes.io/zone";
-
 fn find_unused_zones_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     // A workload may be one of several, each for its own zone.
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for workload in workloads(files) {
         let image = containers(workload.template).next().map(image_name);
-        let pin = pinned_value(workload.template, ZONE).map(|zone| (workload, zone));
+        let pin = pinned_value(workload.template, NodeLabel::Zone).map(|zone| (workload, zone));
         groups.entry((workload.object.namespace(), image)).or_default().extend(pin);
     }
     for group in groups.values().filter(|group| group.iter().all(|(_, zone)| zone.same(group[0].1))) {

@@ -3,11 +3,10 @@
 use super::fields::{field, items, text};
 use super::model::{DataStore, MemberSpread, Stated, StorePodRole, StorePods};
 use crate::document::Node;
+pub(super) use crate::kubernetes::node_selection::{HOSTNAME as NODE, ZONE};
+use crate::kubernetes::node_selection::{NodeLabel, NodeSelection, REQUIRED, is_zone};
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::selector::Selector;
-
-pub(super) const NODE: &str = "kubernetes.io/hostname";
-pub(super) const ZONE: &str = "topology.kubernetes.io/zone";
-const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 
 /// The scheduling fields of pods, wherever an operator keeps them.
 #[derive(Default)]
@@ -58,7 +57,7 @@ impl<'a> SchedulingFields<'a> {
             // Pods in different zones or racks are on different nodes too. Two racks may share a zone.
             nodes = nodes.max(spread);
             if key != NODE {
-                zones = zones.max(if key.ends_with("zone") { spread } else { spread.min(MemberSpread::Preferred) });
+                zones = zones.max(if is_zone(key) { spread } else { spread.min(MemberSpread::Preferred) });
             }
         }
         [nodes, zones]
@@ -74,16 +73,8 @@ impl<'a> SchedulingFields<'a> {
     }
 
     fn pinned_value(&self, label: &str) -> Option<(&'a Node, &'static str)> {
-        if let Some(value) = self.node_selector.and_then(|selector| selector.get(label)) {
-            return Some((value, "nodeSelector"));
-        }
-        let mut allowed = Vec::new();
-        for term in items(self.node_affinity?.get(REQUIRED)?, "nodeSelectorTerms") {
-            let limits = |test: &&Node| text(test, "key") == Some(label) && text(test, "operator") == Some("In");
-            allowed.extend(items(items(term, "matchExpressions").find(limits)?, "values"));
-        }
-        let only = allowed.first().filter(|first| allowed.iter().all(|value| value.same(first)))?;
-        Some((*only, "nodeAffinity"))
+        let [selector, affinity] = [self.node_selector, self.node_affinity].map(|field| field.unwrap_or(Node::null()));
+        NodeSelection::new(selector, affinity).pinned_value(NodeLabel::from_key(label))
     }
 
     /// A rule is required only if it certainly keeps the pods of `groups` apart.
@@ -116,5 +107,5 @@ fn selects_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
 
 /// Whether a pod's specification spreads it over zones.
 pub(crate) fn spreads_over_zones(spec: &Node) -> bool {
-    SchedulingFields::from_pod(spec).rules(&[]).into_iter().any(|(key, _)| key == ZONE)
+    SchedulingFields::from_pod(spec).rules(&[]).into_iter().any(|(key, _)| is_zone(key))
 }

@@ -1,6 +1,6 @@
 //! Whether the pods that a stage adds fit on the survivor's nodes and into its quotas.
 //!
-//! It counts requests, node selectors and taints. It does not model affinities, spread constraints or volumes.
+//! It counts requests, node selection and taints. It does not model pod affinities, spread constraints or volumes.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -10,13 +10,13 @@ use serde_json::{Value, json};
 
 use super::result::{ReadyResult, ReadyTopic};
 use crate::knowledge::quantities::kubernetes_quantity;
+use crate::kubernetes::node_selection::NodeSelection;
+use crate::kubernetes::requests::{pod_amount, quantity};
 use crate::kubernetes::tree::array_or_empty;
 use crate::procedure::site::{RecoverySite, jsonpath_per_item};
 use crate::recover::live::executor::{CheckResult, CommandExecutor};
 
 const RESOURCES: [&str; 3] = ["cpu", "memory", "pods"];
-/// Quantities are counted in billionths.
-const ONE: i128 = 1_000_000_000;
 
 /// The pods that a workload lacks.
 struct PodDemand {
@@ -26,22 +26,11 @@ struct PodDemand {
     pod: Value,
 }
 
-fn parse_amount(value: &Value) -> i128 {
-    kubernetes_quantity(&value.as_str().map_or_else(|| value.to_string(), str::to_owned)).unwrap_or(0)
-}
-
 fn object_name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
 impl PodDemand {
-    /// The `requests` or `limits` of one pod.
-    fn amount(&self, side: &str, resource: &str) -> i128 {
-        let sidecars = array_or_empty(&self.pod["initContainers"]).iter().filter(|it| it["restartPolicy"] == "Always");
-        let all = array_or_empty(&self.pod["containers"]).iter().chain(sidecars);
-        if resource == "pods" { ONE } else { all.map(|it| parse_amount(&it["resources"][side][resource])).sum() }
-    }
-
     fn may_run_on(&self, node: &Value) -> bool {
         let is_tolerated = |taint: &Value| {
             array_or_empty(&self.pod["tolerations"]).iter().any(|it| {
@@ -49,7 +38,7 @@ impl PodDemand {
                     && (it["operator"] == "Exists" || it["value"] == taint["value"])
             })
         };
-        let mut selector = self.pod["nodeSelector"].as_object().into_iter().flatten();
+        let Some(selection) = self.pod.as_object().map(NodeSelection::from_pod) else { return false };
         node["spec"]["unschedulable"] != true
             && array_or_empty(&node["status"]["conditions"])
                 .iter()
@@ -57,7 +46,7 @@ impl PodDemand {
             && array_or_empty(&node["spec"]["taints"])
                 .iter()
                 .all(|it| it["effect"] == "PreferNoSchedule" || is_tolerated(it))
-            && selector.all(|(key, value)| node["metadata"]["labels"][key] == *value)
+            && selection.allows(|condition| condition.accepts(node["metadata"]["labels"][condition.key].as_str()))
     }
 }
 
@@ -125,18 +114,16 @@ fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
         (count > 0).then(|| PodDemand { name: name.to_owned(), count: count.into(), pod })
     });
     let mut demands: Vec<PodDemand> = demands.collect();
-    demands.sort_by_cached_key(|demand| Reverse(RESOURCES.map(|resource| demand.amount("requests", resource))));
+    demands.sort_by_cached_key(|demand| Reverse(RESOURCES.map(|resource| pod_amount(&demand.pod, resource))));
     demands
 }
 
 /// A quota with scopes may not apply to these pods, and counts all the same.
 fn exceeded_quota(quota: &Value, demands: &[PodDemand]) -> Option<String> {
     quota["status"]["hard"].as_object()?.iter().find_map(|(key, hard)| {
-        let bare = key.trim_start_matches("count/");
-        let (side, resource) = bare.split_once('.').unwrap_or(("requests", bare));
-        let added: i128 = demands.iter().map(|demand| demand.count * demand.amount(side, resource)).sum();
+        let added: i128 = demands.iter().map(|demand| demand.count * pod_amount(&demand.pod, key)).sum();
         let used = &quota["status"]["used"][key];
-        (added > 0 && parse_amount(used) + added > parse_amount(hard)).then(|| {
+        (added > 0 && quantity(used).unwrap_or(0) + added > quantity(hard).unwrap_or(0)).then(|| {
             format!("the ResourceQuota {} allows {hard} of {key}, and {used} are used; raise it", object_name(quota))
         })
     })
@@ -165,12 +152,12 @@ fn ask_requests(executor: &CommandExecutor, site: &RecoverySite) -> anyhow::Resu
 fn place_pods(demands: &[PodDemand], nodes: &[Value], requested: &BTreeMap<String, [i128; 3]>) -> Vec<String> {
     let free_on = |node: &Value| -> [i128; 3] {
         let used = requested.get(object_name(node)).copied().unwrap_or_default();
-        std::array::from_fn(|at| parse_amount(&node["status"]["allocatable"][RESOURCES[at]]) - used[at])
+        std::array::from_fn(|at| quantity(&node["status"]["allocatable"][RESOURCES[at]]).unwrap_or(0) - used[at])
     };
     let mut free: Vec<[i128; 3]> = nodes.iter().map(free_on).collect();
     let mut left_over = Vec::new();
     for demand in demands {
-        let (size, mut count) = (RESOURCES.map(|resource| demand.amount("requests", resource)), demand.count);
+        let (size, mut count) = (RESOURCES.map(|resource| pod_amount(&demand.pod, resource)), demand.count);
         for (_, free) in nodes.iter().zip(&mut free).filter(|(node, _)| demand.may_run_on(node)) {
             let fitting = free.iter().zip(size).filter_map(|(free, size)| free.checked_div(size)).min();
             let placed = fitting.unwrap_or(0).clamp(0, count);
