@@ -85,7 +85,7 @@ impl DeclaredStore {
             let engine = self.engine.as_ref().and_then(|name| KnownEngine::from_name(&name.to_ascii_lowercase()));
             self.vendor().is_none()
                 && self.failover_mode() == Some(FailoverMode::Automatic)
-                && engine.is_some_and(KnownEngine::elects_by_majority)
+                && engine.is_some_and(|engine| engine.elects_by_majority)
         })
     }
 

@@ -1,13 +1,17 @@
 //! A cluster's files with cached data that several rules share.
 
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::level;
 use crate::diagnostics::{Diagnostic, SideTable};
 use crate::document::Node;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::alertmanager::AlertRouting;
 use crate::scan::chain::DatabaseChain;
+use crate::scan::containers::WorkloadPod;
+use crate::scan::objects::Object;
 use crate::scan::places::Places;
 use crate::scan::prometheus::{Alert, Written};
 use crate::scan::route53::HostedZones;
@@ -15,7 +19,8 @@ use crate::scan::scripts::{Script, backup_scripts};
 use crate::scan::services::Cluster;
 use crate::scan::stores::model::DataStore;
 use crate::scan::stores::read_stores;
-use crate::scan::workloads::Workloads;
+use crate::scan::stores::servers::ServerPod;
+use crate::scan::workloads::{Workloads, containers};
 use crate::scan::{FileSet, Kind};
 
 /// A cluster's files with lazily computed indexes. Initializers must not use the thread pool, because waiting rules may
@@ -28,6 +33,8 @@ pub struct View<'a> {
     chain: OnceLock<DatabaseChain<'a>>,
     cluster: OnceLock<Cluster<'a>>,
     stores: OnceLock<Vec<DataStore<'a>>>,
+    /// By the address of the container, because aliases share a span.
+    servers: OnceLock<BTreeMap<usize, ServerPod<'a, Node>>>,
     workloads: OnceLock<Workloads<'a>>,
     places: OnceLock<Arc<Places>>,
     scripts: OnceLock<Vec<Script<'a>>>,
@@ -46,6 +53,7 @@ impl<'a> View<'a> {
             chain: OnceLock::new(),
             cluster: OnceLock::new(),
             stores: OnceLock::new(),
+            servers: OnceLock::new(),
             workloads: OnceLock::new(),
             places: OnceLock::new(),
             scripts: OnceLock::new(),
@@ -110,6 +118,31 @@ impl<'a> View<'a> {
     /// The stores that operators and providers run.
     pub(crate) fn stores(&self) -> &[DataStore<'a>] {
         self.stores.get_or_init(|| read_stores(self.file_set))
+    }
+
+    /// The object that a workload means by a kind and a name, or null.
+    pub(super) fn referenced_by(&self, workload: Object<'_>, kind: &str, name: &str) -> &'a Node {
+        let file = workload.node.span.file;
+        let named = self.cluster().names().find(kind, workload.namespace(), name).into_iter().map(|object| object.node);
+        let together = named.filter(|node| !self.places().are_apart(file, node.span.file));
+        together.min_by_key(|node| node.span.file.abs_diff(file)).unwrap_or(Node::null())
+    }
+
+    /// The server of a store that a container runs.
+    pub(super) fn server_in(&self, container: &Node) -> Option<&ServerPod<'a, Node>> {
+        self.servers.get_or_init(|| self.read_servers()).get(&std::ptr::from_ref(container).addr())
+    }
+
+    fn read_servers(&self) -> BTreeMap<usize, ServerPod<'a, Node>> {
+        let mut servers = BTreeMap::new();
+        for &(object, template) in &self.workloads().long_running {
+            let find = |kind: &str, name: &str| self.referenced_by(object, kind, name);
+            let read = |container| ServerPod::read(WorkloadPod::new(object, template), &find, container);
+            for server in containers(template).filter_map(read).filter(|server| !server.is_sentinel) {
+                servers.insert(std::ptr::from_ref(server.main.container).addr(), server);
+            }
+        }
+        servers
     }
 
     /// The files of a kind, and the settings of stores in that form. The latter lack what their runner adds, so a rule

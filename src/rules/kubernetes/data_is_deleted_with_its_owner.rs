@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 
 use super::objects::{Object, list_at, node_at, objects_of_kind, text_at};
 use super::services::annotation;
-use super::volumes::KnownDatabase;
+use super::volumes::plain_database;
 use super::workloads::{containers, object_label, workloads};
 use crate::document::Node;
 use crate::rules::prelude::*;
@@ -55,7 +55,7 @@ fn find_cascading_deletions(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
     for workload in workloads(files).iter().filter(|workload| workload.has_own_volumes()) {
         findings.extend(check_retention(workload.object));
-        if containers(workload.template).any(|own| KnownDatabase::from_container(own).is_some()) {
+        if containers(workload.template).any(|own| plain_database(files, own).is_some()) {
             let claims = list_at(workload.object.node, &["spec", "volumeClaimTemplates"]);
             databases
                 .extend(claims.filter_map(|own| Some((text_at(own, &["spec", "storageClassName"])?, workload.object))));

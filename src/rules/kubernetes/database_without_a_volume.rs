@@ -1,13 +1,13 @@
 //! A database has no persistent volume.
 //!
 //! # What it finds
-//! A PostgreSQL, MySQL, MariaDB or MongoDB container has its data directory on an `emptyDir` or on no volume. If an
-//! environment variable sets the directory, or the volumes come from claim templates, the rule looks for the directory
-//! among the mounts. It skips a container that mounts a claim elsewhere, if its image is not the official one or it
-//! also mounts a ConfigMap.
+//! A database, broker or search engine has its data directory on an `emptyDir`, on no volume, or on a `VOLUME` of its
+//! image that hides the claim. `hagen assess --from` recognises the same servers. Redis and Valkey count only if they are
+//! told to keep an append-only file.
 //!
-//! The finding is a warning if the data on an `emptyDir` may be replicated or a cache: Spilo, Cassandra, ClickHouse,
-//! CouchDB, etcd, RabbitMQ, Elasticsearch, OpenSearch, and Redis with `--appendonly yes`.
+//! The finding is an error for PostgreSQL, MySQL, MariaDB and MongoDB. It is a warning if other pods may have a copy, if
+//! only ports and mounts suggest the engine, or if the files do not prove where the data lies. It is an info for an
+//! engine that usually runs in memory, and for a node that may only route to others with volumes.
 //!
 //! # Why it matters
 //! An `emptyDir` is deleted with its pod. After a node drain, an eviction or a rollout, the database is empty. Data outside any
@@ -30,12 +30,15 @@
 //! Kubernetes, Volumes, emptyDir: "When a Pod is removed from a node for any reason, the data in the emptyDir is deleted
 //! permanently."
 
-use super::objects::{command_words, list_at, node_at, text_at};
+use std::collections::BTreeSet;
+
 use super::services::is_templated;
-use super::volumes::{KnownDatabase, find_volume, other_store_mount};
 use super::workloads::{ManifestWorkload, containers, object_label, workloads};
 use crate::document::Node;
+use crate::knowledge::engines::{EngineFamily, KnownEngine};
+use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
+use crate::scan::stores::servers::ServerPod;
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8101",
@@ -51,90 +54,60 @@ const PREMISES: &[Premise] =
     &[Premise::WholeObject, Premise::WorkloadFields(&["volumes", "volumeMounts", "volumeClaimTemplates"])];
 
 fn find_databases_without_volumes(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for workload in workloads(files) {
-        findings.extend(containers(workload.template).filter_map(|container| check_database(workload, container)));
+    let servers_of = |workload: &ManifestWorkload<'_>| -> Vec<_> {
+        containers(workload.template).filter_map(|container| files.server_in(container)).collect()
+    };
+    let lasting =
+        workloads(files).iter().flat_map(servers_of).filter(|server| server.pod.lasting_volumes().count() > 0);
+    let lasting = BTreeSet::from_iter(lasting.map(|server| (server.pod.namespace, &server.engine.name)));
+    // Only `rs.addArb` makes a plain MongoDB an arbiter, so its name is all that the files show.
+    for workload in workloads(files).iter().filter(|workload| !workload.object.name().contains("arbiter")) {
+        for server in servers_of(workload) {
+            let Some(mut finding) = check_server(files, workload, server) else { continue };
+            let may_route = server.engine.family == EngineFamily::Other && server.pod.lasting_volumes().count() == 0;
+            if may_route && lasting.contains(&(server.pod.namespace, &server.engine.name)) {
+                lower(&mut finding, Level::Info, "it may only route to the nodes that have volumes");
+            } else if server.engine.runs_in_memory {
+                lower(&mut finding, Level::Info, "this engine usually keeps nothing");
+            }
+            findings.push(finding);
+        }
     }
 }
 
-fn check_database(workload: &ManifestWorkload<'_>, container: &Node) -> Option<Diagnostic> {
-    let Some(store) = KnownDatabase::from_container(container) else { return check_other_store(workload, container) };
-    // The router and the arbiter of MongoDB keep no data.
-    if command_words(container).any(|(_, word)| word == "mongos") || workload.object.name().contains("arbiter") {
+fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &ServerPod<'_, Node>) -> Option<Diagnostic> {
+    let ServerPod { pod, engine, main, .. } = server;
+    let data = server.data_place();
+    let is_cache = engine.family == EngineFamily::Redis && server.appends_to_log() != Some(true);
+    let empty_dir = data.intended.and_then(|name| pod.volume(name).entry("emptyDir"));
+    let is_incomplete = main.mounts().any(|(name, path)| !pod.volume(name).is_set() || is_templated(path));
+    if !data.lasting.is_empty() || is_cache || is_incomplete && empty_dir.is_none() {
         return None;
     }
-    let mount = store.data_mount(container);
-    let (place, label, why) = match mount {
-        Some(mount) => {
-            let name = text_at(mount, &["name"])?;
-            let empty = find_volume(workload, name)?.entry("emptyDir")?;
-            (
-                empty.key_span,
-                "deleted with the pod",
-                "a drain, an eviction or a rollout deletes the pod and its emptyDir",
-            )
-        }
-        None => {
-            // A directory of its own may be on any volume, and a command may run no server at all.
-            let moved = list_at(container, &["env"]).filter_map(|variable| text_at(variable, &["name"]));
-            let moved = moved.into_iter().any(|name| matches!(name, "PGDATA" | "MYSQL_DATADIR"));
-            let runs = container.get("command").is_none() && container.get("args").is_none();
-            if moved || !runs || container.get("envFrom").is_some() || workload.has_own_volumes() {
-                return None;
-            }
-            let image = node_at(container, &["image"])?;
-            if may_write_elsewhere(workload, container) {
-                return None;
-            }
-            (
-                image.span,
-                "no volume for its data",
-                "data outside a volume is lost with the container, even after a crash",
-            )
-        }
+    let title = format!("{} of `{}` loses its data with its pod", engine.title, object_label(workload.object));
+    let finding = match empty_dir {
+        Some(entry) => RULE
+            .finding(Place::Span(entry.key_span), title)
+            .label("deleted with the pod")
+            .because("a drain, an eviction or a rollout deletes the pod and its emptyDir"),
+        None => RULE
+            .finding(Place::Span(main.container.get("image")?.span), title)
+            .label("no volume for its data")
+            .because("data outside a volume is lost with the container, even after a crash"),
     };
-    Some(
-        RULE.finding(
-            Place::Span(place),
-            format!("{} of `{}` loses its data with its pod", store.name, object_label(workload.object)),
-        )
-        .label(label)
-        .because(why)
-        .fix(if workload.object.kind() == "StatefulSet" {
-            "add `volumeClaimTemplates`, and mount the claim at the data directory"
-        } else {
-            "make it a StatefulSet with `volumeClaimTemplates`"
-        }),
-    )
-}
-
-/// Whether a container mounts a claim, and its image, its configuration or a placeholder may put the data there.
-fn may_write_elsewhere(workload: &ManifestWorkload<'_>, container: &Node) -> bool {
-    // Scripts for the first start move no directory.
-    let is_init = |mount: &&Node| text_at(mount, &["mountPath"]).is_some_and(|path| path.contains("initdb"));
-    let mounts = || list_at(container, &["volumeMounts"]).filter(|mount| !is_init(mount));
-    let mounts_a = |kind: &str| {
-        mounts()
-            .any(|mount| text_at(mount, &["name"]).and_then(|name| find_volume(workload, name)?.get(kind)).is_some())
-    };
-    // The part before the name is a registry, or an owner.
-    let owner = text_at(container, &["image"]).and_then(|image| image.rsplit('/').nth(1));
-    let is_official = owner.is_none_or(|owner| owner == "library" || owner.contains('.'));
-    let has_gap = mounts().any(|mount| text_at(mount, &["mountPath"]).is_some_and(is_templated));
-    mounts_a("persistentVolumeClaim") && (!is_official || has_gap || mounts_a("configMap"))
-}
-
-/// The finding for a store whose data may be elsewhere as well.
-fn check_other_store(workload: &ManifestWorkload<'_>, container: &Node) -> Option<Diagnostic> {
-    let (name, mount) = other_store_mount(container)?;
-    let empty = find_volume(workload, text_at(mount, &["name"])?)?.entry("emptyDir")?;
-    let mut finding = RULE
-        .finding(
-            Place::Span(empty.key_span),
-            format!("{name} of `{}` loses its data with its pod", object_label(workload.object)),
-        )
-        .label("deleted with the pod")
-        .because("an emptyDir is deleted with its pod; only data replicated to another pod survives")
-        .fix("claim a volume for each pod, with `volumeClaimTemplates` of a StatefulSet");
-    finding.level = Level::Warning;
+    let directory = data.mount_path.map_or_else(|| "the data directory".to_owned(), |path| format!("`{path}`"));
+    let mut finding = finding.fix(match pod.kind {
+        _ if pod.lasting_volumes().count() > 0 => format!("mount a claim at exactly {directory}"),
+        "StatefulSet" => format!("add `volumeClaimTemplates`, and mount the claim at {directory}"),
+        _ => "make it a StatefulSet with `volumeClaimTemplates`".to_owned(),
+    });
+    let is_single = workload.max_replicas().is_some_and(|most| most.count == 1);
+    if KnownEngine::from_image(main.image()).is_none() {
+        files.mark_doubted(&mut finding, "the image is unknown, and may run another program");
+    } else if let Some(doubt) = data.doubt {
+        files.mark_doubted(&mut finding, doubt);
+    } else if !(engine.is_database && engine.locks_data && (is_single || engine.is_plain_image(main.image()))) {
+        lower(&mut finding, Level::Warning, "the data may have a copy elsewhere");
+    }
     Some(finding)
 }

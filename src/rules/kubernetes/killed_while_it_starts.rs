@@ -35,7 +35,7 @@
 //! F-K8-04, X-K8-1: Kubernetes, Configure Liveness, Readiness and Startup Probes.
 
 use super::probes::ProbeEntry;
-use super::volumes::{KnownDatabase, keeps_own_data, starts_at_once, starts_slowly};
+use super::volumes::{keeps_own_data, plain_database, starts_at_once, starts_slowly};
 use super::workloads::{container_label, containers, long_running_pods};
 use crate::assess::survival::readiness::StartupLimit;
 use crate::blueprint::service::STARTUP;
@@ -96,7 +96,7 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             let Some(live) = startup.or_else(|| ProbeEntry::from_container(container, "livenessProbe")) else {
                 continue;
             };
-            let store = KnownDatabase::from_container(container);
+            let store = plain_database(files, container);
             let slow = starts_slowly(container);
             let is_tcp_probe = live.entry.value.get("tcpSocket").is_some() && !slow;
             if is_tcp_probe && startup.is_none() || starts_at_once(container) {
@@ -113,7 +113,7 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             let why = match store {
                 Some(store) => format!(
                     "{} replays its log after a crash before it responds, and starts over after each kill",
-                    store.name
+                    store.title
                 ),
                 None => "startup is slower when the whole node starts, and each kill increases the back-off".to_owned(),
             };

@@ -27,7 +27,7 @@
 
 use super::objects::{node_at, objects_of_kind};
 use super::traffic::TrafficIndex;
-use super::volumes::KnownDatabase;
+use super::volumes::plain_database;
 use super::workloads::{containers, object_label, unpatched_workloads};
 use crate::document::Node;
 use crate::rules::prelude::*;
@@ -57,15 +57,15 @@ fn find_missing_requests(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         if has_requests || scaled || given || !runs {
             continue;
         }
-        let store = containers(workload.template)
-            .find_map(|container| Some((KnownDatabase::from_container(container)?, container)));
+        let store =
+            containers(workload.template).find_map(|container| Some((plain_database(files, container)?, container)));
         let mut found = match store {
             Some((store, container)) => RULE
                 .finding(
                     Place::Span(node_at(container, &["image"]).unwrap_or(container).span),
                     format!(
                         "{} of `{}` is the first to be killed when memory runs out",
-                        store.name,
+                        store.title,
                         object_label(object)
                     ),
                 )

@@ -1,27 +1,12 @@
-//! Reads pod volumes: where a data store keeps its data, and which claims only one node can mount.
+//! Tells which workloads keep data, and which claims only one node can mount.
 
-use super::objects::{Object, command_option, list_at, node_at, objects_of_kind, text_at};
+use super::objects::{Object, list_at, node_at, objects_of_kind, text_at};
 use super::services::is_templated;
 use super::workloads::{ManifestWorkload, containers, may_share_namespace};
 use crate::document::Node;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::image::image_program;
 use crate::rules::view::View;
-
-/// A database whose data cannot be regenerated.
-#[derive(Clone, Copy)]
-pub(super) struct KnownDatabase {
-    pub name: &'static str,
-    engine: &'static KnownEngine,
-}
-
-/// Excludes common caches such as Redis, and stores that replicate across nodes.
-const DATABASE_TITLES: [(&str, &str); 4] =
-    [("postgres", "PostgreSQL"), ("mysql", "MySQL"), ("mariadb", "MariaDB"), ("mongodb", "MongoDB")];
-
-/// Data stores of which two copies on one volume destroy each other's files, or refuse to start.
-const EXCLUSIVE_STORES: [&str; 9] =
-    ["couchdb", "elasticsearch", "etcd", "influxdb", "neo4j", "opensearch", "redis", "valkey", "zookeeper"];
 
 /// Programs that take minutes to start: those of a large Java runtime, and those that read all of their data first.
 const SLOW: [&str; 9] =
@@ -61,69 +46,19 @@ pub(super) fn is_console(workload: &ManifestWorkload<'_>) -> bool {
     })
 }
 
-/// Returns the product name and data mount of a store that may be a cache or replicated.
-pub(super) fn other_store_mount(container: &Node) -> Option<(&'static str, &Node)> {
-    let logs = || command_option(container, "--appendonly").is_some_and(|(_, word)| word == "yes");
-    let (name, directory) = match image_name(container) {
-        "redis" | "valkey" if logs() => ("Redis", "/data"),
-        "etcd" => ("etcd", "/var/lib/etcd"),
-        "rabbitmq" => ("RabbitMQ", "/var/lib/rabbitmq"),
-        "cassandra" => ("Cassandra", "/var/lib/cassandra"),
-        "clickhouse" | "clickhouse-server" => ("ClickHouse", "/var/lib/clickhouse"),
-        "couchdb" => ("CouchDB", "/opt/couchdb/data"),
-        "elasticsearch" => ("Elasticsearch", "/usr/share/elasticsearch/data"),
-        "opensearch" => ("OpenSearch", "/usr/share/opensearch/data"),
-        other if other.starts_with("spilo") => ("PostgreSQL", "/home/postgres/pgdata"),
-        _ => return None,
-    };
-    let holds =
-        |mount: &&Node| text_at(mount, &["mountPath"]).is_some_and(|path| path.trim_end_matches('/') == directory);
-    Some((name, list_at(container, &["volumeMounts"]).find(holds)?))
-}
-
 /// The last part of the name of a container's image, without tag and digest.
 pub(super) fn image_name(container: &Node) -> &str {
     image_program(text_at(container, &["image"]).unwrap_or_default())
 }
 
-impl KnownDatabase {
-    /// The database that a container runs.
-    pub(crate) fn from_container(container: &Node) -> Option<Self> {
-        let engine = KnownEngine::from_name(image_name(container))?;
-        let (_, name) = DATABASE_TITLES.into_iter().find(|(own, _)| *own == engine.name)?;
-        (!is_client(container)).then_some(Self { name, engine })
-    }
-
-    /// The volume that holds its data, by the mounts of its container: the one that is mounted nearest to them.
-    pub(crate) fn data_mount<'a>(&self, container: &'a Node) -> Option<&'a Node> {
-        let below = |child: &str, other: &str| {
-            child.strip_prefix(other).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-        };
-        let path = |mount: &'a Node| text_at(mount, &["mountPath"]).unwrap_or("?").trim_end_matches('/');
-        let moved = list_at(container, &["env"]).find(|variable| text_at(variable, &["name"]) == Some("PGDATA"));
-        // The images of LinuxServer.io keep all their data there.
-        let has_own_place = text_at(container, &["image"]).is_some_and(|image| image.contains("linuxserver/"));
-        let holds = |path: &str| match moved {
-            None if has_own_place => path == "/config" || below(path, "/config/databases"),
-            Some(variable) => text_at(variable, &["value"]).is_some_and(|data| below(data, path)),
-            None => self.engine.data_directories().any(|directory| below(path, directory) || below(directory, path)),
-        };
-        // Beside the data lie sockets, logs and certificates, which may well be on an emptyDir.
-        let nearness = |path: &str| {
-            (
-                moved.is_some()
-                    || self.engine.data_directories().any(|directory| below(&format!("{directory}/data"), path)),
-                path.len(),
-            )
-        };
-        list_at(container, &["volumeMounts"])
-            .filter(|mount| holds(path(mount)))
-            .max_by_key(|mount| nearness(path(mount)))
-    }
+/// The database that a container runs from a plain image. Another image may bring its own probes and copies.
+pub(super) fn plain_database(view: &View<'_>, container: &Node) -> Option<&'static KnownEngine> {
+    let engine = view.server_in(container)?.engine;
+    (engine.is_database && needs_exclusive_data(container)).then_some(engine)
 }
 
 pub(super) fn needs_exclusive_data(container: &Node) -> bool {
-    KnownDatabase::from_container(container).is_some() || EXCLUSIVE_STORES.contains(&image_name(container))
+    KnownEngine::from_name(image_name(container)).is_some_and(|engine| engine.locks_data)
 }
 
 /// Whether a container runs something that is known to be up at once.
@@ -158,11 +93,6 @@ fn pod_volumes<'a>(workload: &ManifestWorkload<'a>) -> impl Iterator<Item = &'a 
     let replaced: Vec<_> = templates.map(|claim| text_at(claim, &["metadata", "name"])).collect();
     list_at(workload.template, &["spec", "volumes"])
         .filter(move |volume| !replaced.contains(&text_at(volume, &["name"])))
-}
-
-/// A volume of a workload by its name.
-pub(super) fn find_volume<'a>(workload: &ManifestWorkload<'a>, name: &str) -> Option<&'a Node> {
-    pod_volumes(workload).find(|volume| text_at(volume, &["name"]) == Some(name))
 }
 
 /// A claim that all pods of a workload share and that only one node may hold at a time.
@@ -270,15 +200,6 @@ fn is_unattached_class(view: &View<'_>, class: &str) -> bool {
 pub(super) fn may_be_a_store(workload: &ManifestWorkload<'_>) -> bool {
     let quorum = workload.object.kind() == "StatefulSet" && workload.max_replicas().is_some_and(|most| most.count <= 7);
     quorum || workload.has_own_volumes() || is_store(workload)
-}
-
-/// Whether a container uses the PostgreSQL image only for its client programs: its command runs one, and starts no
-/// server.
-fn is_client(container: &Node) -> bool {
-    let texts = ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]));
-    let words: Vec<&str> = texts.filter_map(|text| text_at(text, &[])).flat_map(str::split_whitespace).collect();
-    let serves = |word: &&str| ["postgres", "pg_ctl", "patroni", ".sh"].iter().any(|end| word.ends_with(end));
-    words.iter().any(|word| matches!(*word, "psql" | "pg_dump" | "pg_restore")) && !words.iter().any(serves)
 }
 
 /// Whether a workload mounts a claim that pods on several nodes can write to.

@@ -1,7 +1,7 @@
 //! Several Redis pods serve the same clients without replication.
 //!
 //! # What it finds
-//! A Deployment with two replicas or more of a plain `redis-server` (the official image of Redis or Valkey), or a StatefulSet
+//! A Deployment with two replicas or more of a plain `redis-server` or `valkey-server`, or a StatefulSet
 //! behind a Service that routes to any of its pods, without `replicaof`, `cluster-enabled` or a sentinel: neither in its
 //! arguments nor in a redis.conf that it mounts. The rule cannot check a configuration outside the files, or a script that starts
 //! Redis. Where pods of a StatefulSet are only reached by their names, clients may shard the keys, so the finding is a warning. It is
@@ -26,14 +26,17 @@
 //! # Source
 //! Redis documentation, replication.
 
-use super::config_files::find_directive;
 use crate::document::{Node, NodeKind};
+use crate::knowledge::engines::EngineFamily;
+use crate::kubernetes::tree::ObjectTree;
 use crate::rules::kubernetes::objects::{
-    Object, all_objects, command_words, int_at, list_at, node_at, objects_of_kind, string_map, text_at,
+    Object, all_objects, command_words, int_at, list_at, node_at, objects_of_kind, string_map,
 };
 use crate::rules::prelude::*;
-use crate::scan::mounts::mounting_containers;
+use crate::scan::containers::ServerSettings;
+use crate::scan::selector::Selector;
 use crate::scan::services::service_selector;
+use crate::scan::stores::servers::{ServerPod, is_tool, started_programs};
 
 pub(crate) static RULE: Rule = Rule {
     id: "RD101",
@@ -53,18 +56,20 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let Some(count) = int_at(object.node, &["spec", "replicas"]).filter(|count| *count > 1) else { continue };
         let Some(template) = object.template() else { continue };
         let mut containers = list_at(template, &["spec", "containers"]);
-        let Some(container) = containers.find(|container| is_plain_redis(container)) else { continue };
+        let is_alone = containers.any(|container| files.server_in(container).is_some_and(runs_alone));
         let prepared = list_at(template, &["spec", "initContainers"]).next().is_some();
-        if contains_any(template, &REPLICATION_HINTS) || !is_configured_alone(files, object, container) {
+        if !is_alone || contains_any(template, &REPLICATION_HINTS) {
             continue;
         }
-        let by_name = object.kind() == "StatefulSet" && !is_load_balanced(files, object, template);
-        let is_client = |other: &&Node| {
-            !text_at(other, &["image"]).is_some_and(|image| image.contains("exporter")) && !is_plain_redis(other)
-        };
+        let services = selecting_services(files, object, template);
+        let is_headless = services.iter().all(|service| service.text("spec.clusterIP") == "None");
+        let by_name = object.kind() == "StatefulSet" && is_headless;
+        let is_served =
+            services.iter().any(|service| contains_any(service.at("spec.ports"), &["6379", "redis", "valkey"]));
+        let is_client = |other: &&Node| !is_tool(*other) && files.server_in(other).is_none();
         let sidecar = list_at(template, &["spec", "containers"])
             .filter(is_client)
-            .any(|other| contains_any(other, &["localhost", "127.0.0.1"]) || !is_served(files, object, template));
+            .any(|other| contains_any(other, &["localhost", "127.0.0.1"]) || !is_served);
         let place =
             node_at(object.node, &["spec", "replicas"]).map_or_else(|| object.place(), |node| Place::Span(node.span));
         let mut finding = RULE
@@ -83,23 +88,6 @@ fn find_unreplicated_pods(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Whether a container runs the official image, which knows no variables that make a replica, and starts Redis itself.
-fn is_plain_redis(container: &Node) -> bool {
-    let image = text_at(container, &["image"]).unwrap_or_default();
-    let name = image.split(['@', ':']).next().unwrap_or_default();
-    let official = matches!(name, "redis" | "docker.io/redis" | "registry.k8s.io/redis")
-        || ["library/redis", "valkey/valkey"].iter().any(|end| name.ends_with(end));
-    let shell = |word: &&str| matches!(word.rsplit('/').next(), Some("sh" | "bash" | "-c" | "-ec" | "exec"));
-    let words: Vec<&str> = command_words(container).map(|(_, word)| word).skip_while(shell).collect();
-    // A variable that is not the value of an option may hold any option.
-    let open = words.windows(2).any(|pair| pair[1].starts_with('$') && !pair[0].starts_with("--"));
-    let starts = !open
-        && words.first().is_none_or(|first| {
-            first.starts_with("--") || ["redis-server", "valkey-server", ".conf"].iter().any(|end| first.ends_with(end))
-        });
-    official && starts
-}
-
 /// Skips probes, which only run commands such as `redis-cli ping`.
 fn contains_any(node: &Node, words: &[&str]) -> bool {
     match &node.kind {
@@ -111,36 +99,28 @@ fn contains_any(node: &Node, words: &[&str]) -> bool {
     }
 }
 
-/// Whether the configuration that a container is started with, where there is one, is known and names no others.
-fn is_configured_alone(files: &FileSet, object: Object<'_>, container: &Node) -> bool {
-    let named = command_words(container).any(|(_, word)| word.ends_with(".conf"));
-    let read = files.of(Kind::Redis).filter(|file| {
-        mounting_containers(files, file).iter().any(|reader| reader.object.node.span == object.node.span)
-    });
-    let read: Vec<&Node> = read.collect();
-    let joined = ["replicaof", "slaveof", "cluster-enabled", "include"];
-    (!named || !read.is_empty())
-        && !read.iter().any(|file| joined.iter().any(|word| find_directive(file, word).is_some()))
+/// Whether the files show how a Redis starts, and nothing there names another one.
+fn runs_alone(server: &ServerPod<'_, Node>) -> bool {
+    let ServerPod { engine, main, .. } = server;
+    let words = Vec::from_iter(command_words(main.container).map(|(_, word)| word));
+    let is_unread = |word: &&str| word.ends_with(".conf") && !main.files.iter().any(|file| word.ends_with(file.name));
+    let starts_server = |word: &str| engine.is_started_by(word) || word.starts_with("--") || word.ends_with(".conf");
+    engine.family == EngineFamily::Redis
+        && engine.is_plain_image(main.image())
+        && started_programs(main).next().is_none_or(starts_server)
+        && !words.iter().any(is_unread)
+        // A variable that is not the value of an option may hold any option.
+        && !words.windows(2).any(|pair| pair[1].starts_with('$') && !pair[0].starts_with("--"))
+        && server.variable(&["REPLICATION_MODE"]).is_none()
+        && (main.missing.is_empty() || !main.image().contains("bitnami"))
+        && ServerSettings::new(server.views()).find(&["replicaof", "slaveof", "cluster-enabled", "include"]).is_none()
 }
 
-/// Whether a Service that is not headless selects the pods.
-fn is_load_balanced(files: &FileSet, object: Object<'_>, template: &Node) -> bool {
+fn selecting_services<'a>(files: &'a FileSet, object: Object<'_>, template: &Node) -> Vec<&'a Node> {
     let labels = string_map(node_at(template, &["metadata", "labels"]));
-    objects_of_kind(files, "Service").filter(|service| service.namespace() == object.namespace()).any(|service| {
-        let own = text_at(service.node, &["spec", "clusterIP"]) != Some("None");
-        own && service_selector(service).is_some_and(|selector| {
-            string_map(Some(selector)).iter().all(|(key, value)| labels.get(key) == Some(value))
-        })
-    })
-}
-
-/// Whether a Service leads to the Redis of these pods.
-fn is_served(files: &FileSet, object: Object<'_>, template: &Node) -> bool {
-    let labels = string_map(node_at(template, &["metadata", "labels"]));
-    objects_of_kind(files, "Service").filter(|service| service.namespace() == object.namespace()).any(|service| {
-        node_at(service.node, &["spec", "ports"]).is_some_and(|ports| contains_any(ports, &["6379", "redis", "valkey"]))
-            && service_selector(service).is_some_and(|selector| {
-                string_map(Some(selector)).iter().all(|(key, value)| labels.get(key) == Some(value))
-            })
-    })
+    objects_of_kind(files, "Service")
+        .filter(|service| service.namespace() == object.namespace())
+        .filter(|service| service_selector(*service).is_some_and(|selector| Selector::Map(selector).matches(&labels)))
+        .map(|service| service.node)
+        .collect()
 }

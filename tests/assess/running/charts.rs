@@ -145,7 +145,7 @@ fn a_claim_must_lie_where_the_image_writes() {
         ("postgres:16", "/data/", "", "null"),
         ("postgres:16", "", "PGDATA=/var/lib/postgresql/own", "null"),
         ("postgres:18", "/data", "PGDATA=/var/lib/postgresql/data/own", "null"),
-        ("postgres:latest", "/data", "", "null"),
+        ("postgres:latest", "/data", "", "pod"),
         ("example.com/postgres:16", "", "", "null"),
     ];
     let sets = cases.iter().enumerate().map(|(at, (image, path, variables, _))| {

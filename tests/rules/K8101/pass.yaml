@@ -8,7 +8,7 @@ spec:
     spec:
       containers:
         - name: db
-          image: postgres:17.6
+          image: postgres:18.1
           volumeMounts: [{name: data, mountPath: /var/lib/postgresql}, {name: shm, mountPath: /dev/shm}]
       volumes: [{name: shm, emptyDir: {medium: Memory}}]
   volumeClaimTemplates:

@@ -6,7 +6,6 @@ use crate::import::objects::str_or_empty;
 use crate::import::origins::Origin;
 use crate::knowledge::engines::EngineFamily;
 use crate::kubernetes::kinds::pod_field;
-use crate::scan::stores::servers::layout::ImageLayout;
 
 /// The key for the advice that gives a store replicas and a failover.
 const REDUNDANCY: &str = "redundancy";
@@ -71,8 +70,7 @@ pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
     ];
     if group.spec.volume.is_some() {
         let origin = at(&pod_field(&writer.workload.kind, "volumes"));
-        let layout = ImageLayout::find(&writer.main).filter(|it| it.directory.is_some());
-        let path = layout.map(|it| format!(" (mountPath: {})", it.mount_path)).unwrap_or_default();
+        let path = writer.data_place().mount_path.map(|path| format!(" (mountPath: {path})")).unwrap_or_default();
         all.push(("volume", origin.advice(advised("volume", &format!("mount a claim at its data directory{path}")))));
     }
     if group.spec.replication == Some(ReplicationMode::None) {

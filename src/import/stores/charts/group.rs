@@ -125,7 +125,7 @@ impl<'a> ServerGroup<'a> {
     fn describe(&mut self, follows_own_pod: bool) {
         let (writer, pods) = (self.writer, self.pods());
         let is_read = matches!(writer.engine.family, EngineFamily::Postgres | EngineFamily::Redis);
-        self.spec.engine = Some(writer.engine.name.to_owned());
+        self.spec.engine = Some(writer.engine.name.clone());
         self.spec.services = self.members().map(|it| Name::new(it.service)).collect();
         self.spec.members = Some(pods).filter(|pods| (1..=10_000).contains(pods));
         self.spec.volume = writer.data_volumes().is_empty().then_some(MemberVolume::Pod);

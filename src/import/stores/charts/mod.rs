@@ -56,7 +56,8 @@ pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, 
 
 /// A search cluster or a broker may have nodes without a volume, which only pass requests on to those with one.
 fn drop_routers(servers: &mut Vec<StoreServer<'_>>) {
-    let key = |server: &StoreServer<'_>| (server.engine.name, helm_release(server.pod.object).map(str::to_owned));
+    let key =
+        |server: &StoreServer<'_>| (server.engine.name.clone(), helm_release(server.pod.object).map(str::to_owned));
     let lasting = BTreeSet::from_iter(servers.iter().filter(|server| !server.volumes.is_empty()).map(key));
     servers
         .retain(|it| it.engine.family != EngineFamily::Other || !it.volumes.is_empty() || !lasting.contains(&key(it)));

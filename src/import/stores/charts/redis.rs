@@ -3,10 +3,11 @@
 use super::group::ServerGroup;
 use crate::blueprint::declared_stores::{FailoverMode, MemberVolume, ReplicationMode, RunBy};
 use crate::blueprint::units::Duration;
-use crate::scan::containers::{ServerSettings, is_on};
+use crate::scan::containers::{ContainerView, ServerSettings};
 
 /// F-RD-15.
 const DEFAULT_MAX_LAG_SECONDS: u32 = 10;
+const BITNAMI_SENTINEL: [(&str, &str); 2] = [("DOWN_AFTER_MILLISECONDS", "60000"), ("QUORUM", "2")];
 
 /// `created_replicas` are the replicas of each shard that a job asks for when it creates the cluster.
 pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u32>) {
@@ -45,9 +46,14 @@ fn read_lag(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, needs_re
     group.origins.insert("lag", origin.advice(advice));
 }
 
+/// Without a chart, the start script of Bitnami's images writes defaults of its own.
+fn is_bare_bitnami(view: &ContainerView<'_>) -> bool {
+    view.image().contains("bitnami") && view.container["command"].is_null()
+}
+
 fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
     let writer = group.writer;
-    let has_log = writer.variable(&["AOF_ENABLED"]).map_or_else(|| settings.is_enabled("appendonly"), is_on);
+    let has_log = writer.appends_to_log().unwrap_or(is_bare_bitnami(&writer.main) && group.spec.volume.is_none());
     let no_snapshots = settings.find(&["save"]).filter(|it| it.word(0).is_empty() || it.word(0).starts_with("--"));
     if has_log || !writer.unread_settings().is_empty() {
         return;
@@ -92,7 +98,9 @@ fn read_sentinels(group: &mut ServerGroup<'_>) {
     let settings = ServerSettings::new(server.init.iter().chain([view]));
     let variable = |name: &str| {
         let name = name.to_ascii_uppercase().replace('-', "_");
-        ["REDIS", "VALKEY"].iter().find_map(|prefix| view.variable(&format!("{prefix}_SENTINEL_{name}"))?.parse().ok())
+        let stated = ["REDIS", "VALKEY"].iter().find_map(|prefix| view.variable(&format!("{prefix}_SENTINEL_{name}")));
+        let default = BITNAMI_SENTINEL.iter().find(|(variable, _)| *variable == name && is_bare_bitnami(view));
+        stated.or(default.map(|(_, value)| *value))?.parse().ok()
     };
     let [detection, retry] =
         [("failover.detection", "down-after-milliseconds"), ("failover.retry", "failover-timeout")].map(

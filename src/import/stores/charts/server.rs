@@ -46,7 +46,7 @@ impl<'a> StoreServer<'a> {
 
     /// The lasting volumes that may hold its data.
     pub(crate) fn data_volumes(&self) -> Vec<&LastingVolume<'a>> {
-        let names = self.data_volume_names();
+        let names = self.data_place().lasting;
         self.volumes.iter().filter(|volume| names.contains(&volume.name)).collect()
     }
 }

@@ -1,56 +1,134 @@
-//! The data directories of the PostgreSQL images whose layout is known.
+//! Finds the volume on which a server keeps its data.
 
-use crate::knowledge::engines::lists_word;
+use super::ServerPod;
+use crate::knowledge::engines::{EngineFamily, KnownLayout};
+use crate::knowledge::image::ImageName;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{ContainerView, is_within};
+use crate::scan::containers::is_within;
+use crate::scan::scripts::basename;
 
-const DIRECTORY_VARIABLES: &str = "PGDATA POSTGRESQL_DATA_DIR POSTGRES_DATA_DIR POSTGRESQL_VOLUME_DIR";
-/// From this version on, the official image has a data directory for each major version.
-const VERSIONED_SINCE: u32 = 18;
-
-pub(crate) struct ImageLayout {
-    /// The data directory, unless a variable may move it.
-    pub directory: Option<String>,
-    /// The path at which the image expects a claim.
-    pub mount_path: &'static str,
-    /// Whether that path is surely a `VOLUME`, which the runtime mounts over a claim further up.
-    is_volume: bool,
+pub(crate) struct DataPlace<'a> {
+    /// The volumes that outlive the pod and may hold the data. Without one, the data ends with the pod.
+    pub lasting: Vec<&'a str>,
+    /// The volume that was most likely meant for the data.
+    pub intended: Option<&'a str>,
+    /// The path at which the image expects a claim, unless something moves the data.
+    pub mount_path: Option<&'static str>,
+    /// The reason why the data may outlive the pod all the same.
+    pub doubt: Option<&'static str>,
 }
 
-impl ImageLayout {
-    /// `None` for an unknown image or tag, and if a command or a configuration may move the data.
-    pub(crate) fn find<T: ObjectTree>(view: &ContainerView<'_, T>) -> Option<Self> {
-        let mut texts = view.scripts.iter().chain(&view.files);
-        let may_move = texts.any(|it| ["data_directory", "PGDATA", "-D"].iter().any(|word| it.mentions(word)))
-            || view.mentions("config_file") && !view.missing.is_empty();
-        if may_move || !view.container.at("command").items().is_empty() {
-            return None;
-        }
-        let mut parts = view.image().split('@').next()?.rsplit('/');
-        let last = parts.next()?;
-        let (name, tag) = last.split_once(':').unwrap_or((last, ""));
-        let (directory, mount_path, is_volume) = match (parts.next(), name) {
-            (None | Some("library" | "docker.io"), "postgres") => match tag.split(['.', '-']).next()?.parse::<u32>() {
-                Ok(major @ VERSIONED_SINCE..) => {
-                    (format!("/var/lib/postgresql/{major}/docker"), "/var/lib/postgresql", true)
-                }
-                Ok(_) => ("/var/lib/postgresql/data".to_owned(), "/var/lib/postgresql/data", true),
-                Err(_) => return None,
-            },
-            (Some("bitnami" | "bitnamilegacy"), "postgresql" | "postgresql-repmgr") => {
-                ("/bitnami/postgresql/data".to_owned(), "/bitnami/postgresql", false)
-            }
-            _ => return None,
-        };
-        let is_default =
-            !view.has_hidden_variables() && !view.variables.keys().any(|name| lists_word(DIRECTORY_VARIABLES, name));
-        Some(Self { directory: is_default.then_some(directory), mount_path, is_volume })
+/// Reads `17.6`, `17-3.5` or `0.8.0-pg17`.
+fn major_version(tag: &str) -> Option<u32> {
+    let version = tag.rsplit("pg").next()?;
+    version.split(['.', '-']).next()?.parse().ok()
+}
+
+/// The owner and the name of an image, or only the name of one from Docker's library.
+fn short_name(repository: &str) -> String {
+    let name = basename(repository);
+    match repository.rsplit('/').nth(1).filter(|owner| *owner != "library" && !owner.contains(['.', ':'])) {
+        Some("bitnamilegacy" | "bitnamisecure") => format!("bitnami/{name}"),
+        Some(owner) => format!("{owner}/{name}"),
+        None => name.to_owned(),
+    }
+}
+
+impl<'a, T: ObjectTree> ServerPod<'a, T> {
+    /// `None` for an unknown image or version, and if a command or a configuration may move the data.
+    fn image_layout(&self) -> Option<&'static KnownLayout> {
+        let main = &self.main;
+        let image = ImageName::parse(main.image());
+        // The next pull of a tag without a version brings the newest one.
+        let is_newest = !image.has_digest && matches!(image.tag, "" | "latest" | "alpine");
+        let version = major_version(image.tag).or(is_newest.then_some(u32::MAX));
+        let name = short_name(image.repository);
+        let layout =
+            self.engine.layouts.iter().find(|layout| layout.images.contains(&name) && layout.since <= version)?;
+        let program = main.container.at("command").items().first().map(|word| basename(word.text("")));
+        let mut texts = main.scripts.iter().chain(&main.files);
+        let may_move = program.is_some_and(|program| !layout.is_volume || !self.engine.is_started_by(program))
+            || texts.any(|text| self.engine.moved_by.iter().any(|word| text.mentions(word)))
+            || main.missing.iter().any(|object| self.is_configured_from(object.mount_path))
+            || main.container.at("workingDir").is_set();
+        (!may_move).then_some(layout)
     }
 
-    /// Whether a directory lies on the image's own volume, which is deleted with the container.
-    pub(crate) fn hides<T: ObjectTree>(&self, view: &ContainerView<'_, T>, directory: &str) -> bool {
-        self.is_volume
-            && is_within(directory, self.mount_path)
-            && !view.mounts().any(|(_, path)| is_within(directory, path) && is_within(path, self.mount_path))
+    fn may_move_by_variable(&self) -> bool {
+        let moves = |text: &str| self.engine.moved_by.iter().any(|word| text.contains(word.as_str()));
+        let mut variables = self.main.variables.iter();
+        self.main.has_hidden_variables()
+            || variables
+                .any(|(name, value)| moves(name) || name.ends_with("_FLAGS") && value.as_deref().is_none_or(moves))
+    }
+
+    fn is_usual_mount(&self, path: &str) -> bool {
+        let of_image = self.image_layout().map(|layout| &layout.mount_path);
+        self.engine.directories.iter().chain(of_image).any(|usual| is_within(path, usual) || is_within(usual, path))
+    }
+
+    /// The usual mount that lies nearest to the data. Sockets, logs and certificates lie beside it.
+    fn nearest_mount(&self) -> Option<(&'a str, &'a str)> {
+        let holds_data = |path| self.engine.directories.iter().any(|usual| is_within(&format!("{usual}/data"), path));
+        let usual = self.main.mounts().filter(|(_, path)| self.is_usual_mount(path));
+        usual.max_by_key(|(_, path)| (holds_data(*path), path.len()))
+    }
+
+    /// Whether a mount may hold the data of a server whose data directory is unknown.
+    fn may_hold_data(&self, path: &str) -> bool {
+        let main = &self.main;
+        let mut directories = main.variables.iter().filter(|(name, _)| name.to_ascii_uppercase().contains("DATA"));
+        let is_named = main.mentions(path)
+            || main.files.iter().any(|file| file.mentions(path))
+            || directories.any(|(_, value)| value.as_deref().is_some_and(|value| is_within(value, path)));
+        let is_plain = self.engine.is_plain_image(main.image()) && self.engine.family != EngineFamily::Other;
+        match self.nearest_mount() {
+            _ if is_named => true,
+            Some((_, nearest)) if nearest.ends_with("/data") => is_within(path, nearest),
+            Some(_) => self.is_usual_mount(path),
+            None => !is_plain || !main.missing.is_empty(),
+        }
+    }
+
+    pub(crate) fn data_place(&self) -> DataPlace<'a> {
+        let main = &self.main;
+        let layout = self.image_layout();
+        let default = layout.filter(|_| !self.may_move_by_variable());
+        let version = major_version(ImageName::parse(main.image()).tag);
+        let stated = self.variable(&["DATA_DIR"]).or(main.variable("PGDATA")).filter(|path| !path.contains('$'));
+        let directory = stated.map(str::to_owned).or(default.map(|layout| {
+            let major = version.or(layout.since).unwrap_or_default().to_string();
+            format!("{}/{}", layout.mount_path, layout.subdirectory.replace("MAJOR", &major))
+        }));
+        let mut place = DataPlace {
+            lasting: self
+                .pod
+                .lasting_volumes()
+                .filter(|volume| main.mounts().any(|(name, _)| name == *volume))
+                .collect(),
+            intended: stated.map_or_else(|| Some(self.nearest_mount()?.0), |path| main.volume_at(path)),
+            mount_path: default.map(|layout| layout.mount_path.as_str()),
+            doubt: None,
+        };
+        let is_on_empty_dir = place.intended.is_some_and(|name| !self.pod.outlives_pod(name));
+        let may_last = !place.lasting.is_empty() && !is_on_empty_dir;
+        let Some(directory) = directory else {
+            place
+                .lasting
+                .retain(|volume| main.mounts().any(|(name, path)| name == *volume && self.may_hold_data(path)));
+            place.doubt = may_last.then_some("the image or its settings may put the data on another mount");
+            return place;
+        };
+        place.lasting.retain(|volume| main.volume_at(&directory) == Some(volume));
+        let image_volume = layout.filter(|layout| layout.is_volume && is_within(&directory, &layout.mount_path));
+        let is_hidden = image_volume.is_some_and(|layout| {
+            !main.mounts().any(|(_, path)| is_within(&directory, path) && is_within(path, &layout.mount_path))
+        });
+        if is_hidden && place.lasting.pop().is_some() {
+            place.doubt = Some("a container runtime can be set to ignore the `VOLUME` of an image");
+        } else if may_last && version.is_none() && default.is_some_and(|layout| layout.since.is_some()) {
+            place.doubt = Some("the node may still have an older image of this tag");
+        }
+        place
     }
 }

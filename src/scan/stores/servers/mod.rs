@@ -5,9 +5,10 @@ pub(crate) mod layout;
 use crate::knowledge::engines::{ENGINES, EngineFamily, KnownEngine, ROLE_VARIABLES, is_dataless_role, lists_word};
 use crate::knowledge::image::image_program;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{ContainerText, ContainerView, FindObject, WorkloadPod, command_line, is_within};
+use crate::scan::containers::{
+    ContainerText, ContainerView, FindObject, ServerSettings, WorkloadPod, command_line, is_on, is_within,
+};
 use crate::scan::scripts::basename;
-use layout::ImageLayout;
 
 /// Words in the names of images that work beside a store.
 const TOOL_WORDS: &str = "exporter metrics proxy proxyv2 haproxy pgbouncer pgpool pooler router operator backup client";
@@ -60,10 +61,11 @@ fn find_engine<T: ObjectTree>(container: &T) -> Option<&'static KnownEngine> {
     let program = basename(container.at("command").items().first().map_or("", |word| word.text("")));
     let has_marks = |engine: &&KnownEngine| {
         let mut paths = container.at("volumeMounts").items().iter().map(|it| it.text("mountPath"));
+        let is_listening = declares_port(container, engine);
         let marks = [
-            declares_port(container, engine),
-            image_has(container, |word| engine.is_plain_image(word)),
-            paths.any(|path| engine.data_directories().any(|own| own != "/data" && is_within(path, own))),
+            is_listening,
+            image_has(container, |word| engine.is_plain_image(word) || is_listening && word == "db"),
+            paths.any(|path| engine.directories.iter().any(|own| own != "/data" && is_within(path, own))),
             engine.family == EngineFamily::Postgres
                 && container.at("env").items().iter().any(|variable| variable.text("name") == "PGDATA"),
         ];
@@ -82,7 +84,7 @@ fn runs_sentinel<T: ObjectTree>(view: &ContainerView<'_, T>) -> bool {
 fn runs_server<T: ObjectTree>(view: &ContainerView<'_, T>, engine: &KnownEngine) -> bool {
     let starts = |list: &str| started_programs(view).any(|program| lists_word(list, program));
     let has_ports = !view.container.at("ports").items().is_empty();
-    let has_data = view.mounts().any(|(_, path)| engine.data_directories().any(|own| is_within(path, own)));
+    let has_data = view.mounts().any(|(_, path)| engine.directories.iter().any(|own| is_within(path, own)));
     let keeps_entrypoint = view.container.at("command").items().is_empty()
         && command_line(view.container).first().is_none_or(|word| !word.ends_with("sh"));
     started_programs(view).any(|program| engine.is_started_by(program) || program.contains("entrypoint"))
@@ -124,36 +126,24 @@ impl<'a, T: ObjectTree> ServerPod<'a, T> {
         self.init.iter().chain([&self.main])
     }
 
-    /// The lasting volumes that may hold its data.
-    pub(crate) fn data_volume_names(&self) -> Vec<&'a str> {
-        let usual = |path: &str| self.engine.data_directories().any(|own| is_within(path, own) || is_within(own, path));
-        let stated = self.variable(&["DATA_DIR"]).or(self.main.variable("PGDATA")).filter(|it| !it.contains('$'));
-        let mounts = |test: &dyn Fn(&str) -> bool| {
-            Vec::from_iter(self.main.mounts().filter(|(_, path)| test(path)).map(|(name, _)| name))
-        };
-        // A setting that names a mount may move the data there.
-        let is_named = |path: &str| self.main.mentions(path) || self.main.files.iter().any(|it| it.mentions(path));
-        let has_usual_layout = self.engine.is_plain_image(self.main.image())
-            && self.engine.family != EngineFamily::Other
-            && self.main.missing.is_empty();
-        let layout = ImageLayout::find(&self.main);
-        let names = match stated.or(layout.as_ref().and_then(|it| it.directory.as_deref())) {
-            Some(path) if layout.as_ref().is_some_and(|it| it.hides(&self.main, path)) => Vec::new(),
-            Some(path) => Vec::from_iter(self.main.volume_at(path)),
-            None if has_usual_layout || !mounts(&usual).is_empty() => mounts(&|path| usual(path) || is_named(path)),
-            None => mounts(&|_| true),
-        };
-        self.pod.lasting_volumes().filter(|name| names.contains(name)).collect()
+    /// Whether a Redis is told to keep an append-only file. `None` if its image decides.
+    pub(crate) fn appends_to_log(&self) -> Option<bool> {
+        let setting = ServerSettings::new(self.views()).find(&["appendonly"]);
+        self.variable(&["AOF_ENABLED"]).or(setting.as_ref().map(|found| found.word(0))).map(is_on)
+    }
+
+    /// Whether a mount may hold the server's configuration.
+    fn is_configured_from(&self, path: &str) -> bool {
+        let mut words = command_line(self.main.container).into_iter().flat_map(|word| word.split('='));
+        path.contains("conf")
+            || path.ends_with(".cnf")
+            || words.any(|word| is_within(word, path) && word.ends_with(".conf"))
     }
 
     /// A sentence for each object that may configure the server and that the sources lack.
     pub(crate) fn unread_settings(&self) -> Vec<String> {
         let missing = self.views().chain(&self.sentinel).flat_map(|view| &view.missing);
-        let configures = |path: &str| {
-            let mut words = command_line(self.main.container).into_iter();
-            path.contains("conf") || words.any(|word| is_within(word, path) && word.ends_with(".conf"))
-        };
-        let missing = missing.filter(|object| object.kind == "ConfigMap" || configures(object.mount_path));
+        let missing = missing.filter(|object| object.kind == "ConfigMap" || self.is_configured_from(object.mount_path));
         let mut all = Vec::from_iter(
             missing.map(|object| format!("its settings in {} {} were not read", object.kind, object.name)),
         );
