@@ -1,6 +1,7 @@
 //! Finds the commands of a script that create, store and remove backups.
 
-use crate::scan::scripts::{Script, basename};
+use crate::scan::scripts::Script;
+use crate::scan::shell::expansion::basename;
 use crate::scan::shell::{FailureHandling, PipelinePart, PipelinePartKind, Redirect, ScriptCommand, ScriptWord};
 
 /// The programs that write a copy of a database.
@@ -165,7 +166,12 @@ impl<'r> DumpCommand<'r> {
         self.output_path().is_some() || sent()
     }
 
-    /// Whether its failure goes unnoticed.
+    /// Whether nothing among the commands of its script notices its failure.
+    pub(crate) fn hides_failure(&self, runs: &[ScriptCommand<'_>]) -> bool {
+        self.is_unnoticed() && !is_verified(runs, self)
+    }
+
+    /// Whether its exit status is lost.
     pub(crate) const fn is_unnoticed(&self) -> bool {
         matches!(
             self.run.on_failure,

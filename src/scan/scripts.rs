@@ -7,7 +7,10 @@ use std::sync::Arc;
 use crate::diagnostics::Place;
 use crate::document::{Node, Span};
 use crate::knowledge::image::ImageName;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::{WorkloadPod, command_line};
 use crate::scan::objects::{Object, list_at, objects_of_kind, text_at};
+use crate::scan::shell::expansion::{basename, expand_variables, is_shell};
 use crate::scan::shell::{self, CommandList, Offsets, ScriptCommand, ShellOptions};
 use crate::scan::{FileSet, Kind};
 
@@ -146,39 +149,26 @@ fn command_and_args<'a>(container: &'a Node) -> impl Iterator<Item = &'a Node> +
     ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]))
 }
 
-fn scalar_text(node: &Node) -> &str {
-    node.scalar().map_or("", |scalar| &scalar.text)
-}
-
-/// The last part of a path.
-pub(crate) fn basename(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
 /// The script behind the `-c` of a shell.
 fn inline_script<'a>(files: &'a FileSet, home: Home<'a>, is_wanted: fn(&str) -> bool) -> Option<Script<'a>> {
     let words: Vec<&Node> = command_and_args(home.container).collect();
-    let program = words.iter().position(|word| is_shell(scalar_text(word)))?;
+    let program = words.iter().position(|word| is_shell(word.text("")))?;
     let script = words[program + 1..].iter().position(|word| {
-        let flag = scalar_text(word);
+        let flag = word.text("");
         flag.starts_with('-') && !flag.starts_with("--") && flag.contains('c')
     })?;
     // `-c` may have switches behind it.
     let script = words[program + script + 2..]
         .iter()
-        .find(|word| !scalar_text(word).starts_with('-') && scalar_text(word) != "pipefail")?;
-    let script_text = Some(scalar_text(script)).filter(|text| is_wanted(text))?;
+        .find(|word| !word.text("").starts_with('-') && word.text("") != "pipefail")?;
+    let script_text = Some(script.text("")).filter(|text| is_wanted(text))?;
     let source = files.sources.get(script.span.file as usize)?;
     let mut read = Script::parse(Cow::Borrowed(script_text), Offsets::from_scalar(source, script), script.span.file)?;
-    let flags = words[program + 1..].iter().map(|word| scalar_text(word)).take_while(|word| *word != script_text);
+    let flags = words[program + 1..].iter().map(|word| word.text("")).take_while(|word| *word != script_text);
     read.options.apply_flags(flags);
-    read.shell = resolve_shell(scalar_text(words[program]), home.container);
+    read.shell = resolve_shell(words[program].text(""), home.container);
     read.attach_container(home);
     Some(read)
-}
-
-fn is_shell(program: &str) -> bool {
-    matches!(basename(program), "sh" | "bash" | "ash" | "dash")
 }
 
 /// Resolves a shell name for the container's image.
@@ -227,12 +217,12 @@ fn find_runner<'a>(
     let above = entries.filter(|(_, entry)| entry.key_span.start <= script.start);
     let (map, entry) = above.max_by_key(|(_, entry)| entry.key_span.start)?;
     let mounts = |home: &&Home<'a>| {
-        let volumes = list_at(home.template, &["spec", "volumes"]);
-        let mut named = volumes.filter(|volume| text_at(volume, &["configMap", "name"]) == Some(map.name()));
-        named.any(|volume| mount_paths(home.container, text_at(volume, &["name"]).unwrap_or_default()).next().is_some())
+        let pod = WorkloadPod::new(home.object, home.template);
+        let mut mounted = list_at(home.container, &["volumeMounts"]).flat_map(|mount| pod.mounted_objects(mount));
+        mounted.any(|source| source.kind == "ConfigMap" && source.name == map.name())
     };
     let home = homes.iter().find(mounts)?;
-    let words: Vec<&str> = command_and_args(home.container).map(scalar_text).collect();
+    let words: Vec<&str> = command_line(home.container);
     let named = words.iter().position(|word| basename(word) == &*entry.key);
     let program = named.and_then(|named| words[..named].iter().rposition(|word| is_shell(word)));
     let mut options = ShellOptions::default();
@@ -240,11 +230,6 @@ fn find_runner<'a>(
         options.apply_flags(words[program + 1..named].iter().copied());
     }
     Some((*home, options, program.map(|program| resolve_shell(words[program], home.container))))
-}
-
-pub(crate) fn mount_paths<'a>(container: &'a Node, volume: &'a str) -> impl Iterator<Item = &'a str> {
-    let mounts = list_at(container, &["volumeMounts"]);
-    mounts.filter(move |mount| text_at(mount, &["name"]) == Some(volume)).filter_map(|m| text_at(m, &["mountPath"]))
 }
 
 impl<'a> Script<'a> {
@@ -317,7 +302,7 @@ impl<'a> Script<'a> {
 
     /// Expands the known variables and keeps the others.
     pub fn expand(&self, text: &str) -> String {
-        Self::expand_with(text, |name, default| {
+        expand_variables(text, |name, default| {
             self.variables.get(name).map(String::as_str).or(default).map(str::to_owned)
         })
     }
@@ -330,46 +315,9 @@ impl<'a> Script<'a> {
                     || list_at(home.container, &["env"]).any(|variable| text_at(variable, &["name"]) == Some(name))
             })
         };
-        Self::expand_with(text, |name, default| match self.variables.get(name) {
+        expand_variables(text, |name, default| match self.variables.get(name) {
             Some(value) => (!self.changing.contains(name)).then(|| value.clone()),
             None => default.filter(|_| !is_given(name)).map(str::to_owned),
         })
-    }
-
-    /// A text with the value that a function gives for the name and the default of each variable.
-    pub(crate) fn expand_with(text: &str, value: impl Fn(&str, Option<&str>) -> Option<String>) -> String {
-        let mut filled = text.to_owned();
-        // A value may hold other variables.
-        for _ in 0..3 {
-            let mut next = String::with_capacity(filled.len());
-            let mut rest = filled.as_str();
-            while let Some(at) = rest.find('$') {
-                next.push_str(&rest[..at]);
-                let behind = &rest[at + 1..];
-                let braced = behind.strip_prefix('{');
-                let inside = braced.unwrap_or(behind);
-                let length = inside.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(inside.len());
-                let (name, mut left) = inside.split_at(length);
-                // `${name:-default}`
-                let mut default = None;
-                if braced.is_some()
-                    && let Some((modifier, end)) = left.split_once('}')
-                {
-                    default = modifier.strip_prefix(":-");
-                    left = end;
-                }
-                match value(name, default) {
-                    Some(value) if !name.is_empty() && next.len() + value.len() < 4096 => next.push_str(&value),
-                    _ => next.push_str(&rest[at..rest.len() - left.len()]),
-                }
-                rest = left;
-            }
-            next.push_str(rest);
-            if next == filled {
-                break;
-            }
-            filled = next;
-        }
-        filled
     }
 }

@@ -39,11 +39,15 @@
 
 use super::other_backups::{has_physical, has_velero};
 use crate::document::Node;
+use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
-use crate::scan::dumps::{DumpCommand, find_dumps, find_program, is_local, output_file};
+use crate::scan::backups::{BackupJob, DumpDestination};
+use crate::scan::chain::jobs::DUMP_WORDS;
+use crate::scan::containers::{ContainerView, WorkloadPod, command_line};
+use crate::scan::dumps::find_dumps;
 use crate::scan::objects::{Object, all_objects, list_at, objects_of_kind, text_at};
-use crate::scan::scripts::{Home, Script, basename, mount_paths};
-use crate::scan::shell::ScriptCommand;
+use crate::scan::scripts::Script;
+use crate::scan::workloads::containers;
 
 pub(crate) static RULE: Rule = Rule {
     id: "BK101",
@@ -56,174 +60,91 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_dumps_on_local_storage(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    for script in view.scripts() {
+    for object in all_objects(view) {
+        let Some(template) = object.template() else { continue };
+        let is_here = |script: &&Script<'_>| script.home.is_some_and(|home| std::ptr::eq(home.template, template));
+        let scripts = Vec::from_iter(view.scripts().iter().filter(is_here));
+        let mut words = containers(template).flat_map(command_line);
+        if scripts.is_empty() && !words.any(|word| DUMP_WORDS.iter().any(|tool| word.contains(tool))) {
+            continue;
+        }
+        let pod = WorkloadPod::new(object, template);
+        let mut all = ContainerView::read_pod(&pod, &|kind, name| view.referenced_by(object, kind, name));
+        // An image's own command, or cron, may start a mounted script.
+        for container in all.iter_mut().filter(|container| container.scripts.len() == 1) {
+            container.scripts.extend(container.files.extract_if(.., |file| file.is_script()));
+        }
+        let job = BackupJob::read(pod, &all);
         // A container without an image is a patch of one defined elsewhere.
-        let Some(home) = script.home.filter(|home| home.container.get("image").is_some()) else { continue };
-        let runs = script.commands();
-        let dumps = find_dumps(&runs);
-        if !runs.iter().all(|run| is_local(run) || DumpCommand::from_run(*run).is_some()) {
-            continue;
-        }
-        let Some((dump, path)) = dumps.iter().find_map(|dump| Some((dump, dump_directory(script, dump)?))) else {
-            continue;
-        };
-        if is_copied(script, home, &runs, dump, &path) {
-            continue;
-        }
-        let place = script.place(dump.run.start, dump.run.end);
-        let known = findings.len();
-        match volume_at(home, &path) {
-            None => findings.push(ephemeral_finding(place, &path, "no volume is mounted there")),
-            Some(volume) if volume.get("emptyDir").is_some() => {
-                let name = text_at(volume, &["name"]).unwrap_or_default();
-                let seen = |container: &&Node| mount_paths(container, name).next().is_some();
-                if all_containers(home.template).filter(seen).count() < 2 {
-                    findings.push(ephemeral_finding(place, &path, "an `emptyDir` is removed with its pod"));
-                }
+        for container in all.iter().filter(|container| !container.image().is_empty()) {
+            let steps = (0..job.steps.len()).filter(|at| std::ptr::eq(job.steps[*at].view, container));
+            let found = steps.filter_map(|at| check_dump(view, &job, at, &scripts));
+            let Some(mut finding) = found.min_by_key(|finding| finding.level) else { continue };
+            if may_be_patched(view, object) {
+                view.mark_doubted(&mut finding, "a patch may give the workload other volumes");
+            } else if !job.stays_local(container) {
+                view.mark_doubted(&mut finding, "an earlier command may mount something there");
             }
-            Some(volume) => {
-                let together = dumps.iter().all(|dump| dump_directory(script, dump).as_ref() == Some(&path));
-                let found = check_shared_volume(view, home, volume, place.clone());
-                findings.extend(found.or_else(|| {
-                    check_single_copy(view, home, volume, place)
-                        .filter(|_| !has_velero(view, script) && !has_physical(view, script))
-                        .filter(|_| together)
-                }));
-            }
-        }
-        if let Some(finding) = findings.get_mut(known).filter(|_| may_be_patched(view, home)) {
-            view.mark_doubted(finding, "a patch may give the workload other volumes");
+            findings.push(finding);
         }
     }
 }
 
-fn all_containers(template: &Node) -> impl Iterator<Item = &Node> {
-    list_at(template, &["spec", "initContainers"]).chain(list_at(template, &["spec", "containers"]))
+fn check_dump(view: &View<'_>, job: &BackupJob<'_, Node>, at: usize, scripts: &[&Script<'_>]) -> Option<Diagnostic> {
+    let step = &job.steps[at];
+    let written = step.dump.as_ref().filter(|dump| !dump.is_schema_only)?.written_path.as_deref();
+    let in_script = scripts.iter().find_map(|script| {
+        let dump = find_dumps(&script.commands()).into_iter().find(|dump| dump.output_path() == written)?;
+        Some(script.place(dump.run.start, dump.run.end))
+    });
+    let command = ["args", "command"].into_iter().find_map(|key| step.view.container.at(key).items().last());
+    let place = in_script.or(command.map(|word| Place::Span(word.span)))?;
+    match job.destination(at) {
+        DumpDestination::Pod(file) => {
+            let known = file.split(['$', '`']).next()?.rsplit_once('/');
+            let path = known.map_or(file.as_str(), |(directory, _)| directory).escape_debug();
+            let is_mounted = step.view.volume_at(&file).is_some();
+            let why = if is_mounted { "an `emptyDir` is removed with its pod" } else { "no volume is mounted there" };
+            let finding = RULE.finding(place, "the backup is gone when its pod ends");
+            let fix = format!("mount a volume at `{path}`, and copy the dump to an object store");
+            Some(finding.because(format!("it is written to `{path}`: {why} (R-BK-04)")).fix(fix))
+        }
+        DumpDestination::Volume(volume) if job.stays_local(step.view) => {
+            let mut dumps = (0..job.steps.len()).filter(|other| job.steps[*other].dump.is_some());
+            let is_only_copy = dumps.all(|other| job.destination(other) == DumpDestination::Volume(volume))
+                && scripts.iter().any(|script| !has_velero(view, script) && !has_physical(view, script));
+            check_shared_volume(view, &job.pod, volume, place.clone())
+                .or_else(|| check_single_copy(view, job, job.pod.volume(volume), place).filter(|_| is_only_copy))
+        }
+        DumpDestination::Volume(_) | DumpDestination::Remote | DumpDestination::Unknown => None,
+    }
 }
 
 /// Whether a patch among the files may give the workload other volumes.
-fn may_be_patched(view: &View<'_>, home: Home<'_>) -> bool {
-    let (kind, name) = (home.object.kind(), home.object.name());
-    let others = view.objects(kind).filter(|node| Object { node }.name() == name).count();
-    let text = |node: &Node| {
-        let source = view.sources.get(node.span.file as usize);
-        source.and_then(|source| source.text.get(node.span.start as usize..node.span.end as usize)).unwrap_or_default()
-    };
-    others > 1 || objects_of_kind(view, "Kustomization").any(|object| text(object.node).contains("/volume"))
+fn may_be_patched(view: &View<'_>, workload: Object<'_>) -> bool {
+    view.objects(workload.kind()).filter(|node| node.text("metadata.name") == workload.name()).count() > 1
+        || objects_of_kind(view, "Kustomization").any(|list| view.span_text(list.node.span).contains("/volume"))
 }
 
-/// The directory of the container that a dump is written to, as far as it is known.
-fn dump_directory(script: &Script<'_>, dump: &DumpCommand<'_>) -> Option<String> {
-    let elsewhere = find_program(dump.run.words, &["docker", "kubectl", "oc", "podman", "ssh"]).is_some();
-    directory_of(script, dump.output_path().filter(|_| !elsewhere)?)
-}
-
-/// Whether a later command may write the dump onto a volume: `gzip -c /tmp/a.sql >/backup/a.gz`.
-fn is_copied(
-    script: &Script<'_>,
-    home: Home<'_>,
-    runs: &[ScriptCommand<'_>],
-    dump: &DumpCommand<'_>,
-    path: &str,
-) -> bool {
-    let is_filter =
-        |run: &&ScriptCommand<'_>| find_program(run.words, &["awk", "cat", "grep", "gzip", "sed"]).is_some();
-    let later = runs.iter().filter(|run| run.start > dump.run.start).filter(is_filter);
-    let is_kept = |other: String| {
-        other != path && volume_at(home, &other).is_some_and(|mounted_volume| mounted_volume.get("emptyDir").is_none())
-    };
-    let mut targets =
-        later.filter_map(|run| output_file(run.redirects)).filter(|target| Some(*target) != dump.output_path());
-    let mut mounts = list_at(home.container, &["volumeMounts"]).filter_map(|mount| text_at(mount, &["mountPath"]));
-    mounts.any(|mount| is_kept(mount.to_owned()))
-        && targets.any(|target| directory_of(script, target).is_none_or(is_kept))
-}
-
-/// The directory that holds a file, or the volume that a path names itself. None where a variable decides on the
-/// volume.
-fn directory_of(script: &Script<'_>, target: &str) -> Option<String> {
-    let mounts = script.home.into_iter().flat_map(|home| list_at(home.container, &["volumeMounts"]));
-    let mounts: Vec<&str> =
-        mounts.filter_map(|mount| Some(text_at(mount, &["mountPath"])?.trim_end_matches('/'))).collect();
-    let sure = script.expand_certain(target);
-    if mounts.contains(&sure.as_str()) {
-        return Some(sure);
-    }
-    if sure.find(['$', '`']).is_some_and(|open| mounts.iter().any(|mount| mount.starts_with(&sure[..open]))) {
-        // The likely value still tells on which volume the dump lies, but not that it misses them all.
-        let likely = script.expand(target);
-        let mount =
-            mounts.iter().filter(|mount| likely.starts_with(&format!("{mount}/"))).max_by_key(|mount| mount.len());
-        return mount.map(|mount| (*mount).to_owned());
-    }
-    let target = script.expand(target);
-    let known = target.split(['$', '`']).next().unwrap_or_default();
-    let (directory, _) = known.rsplit_once('/')?;
-    (directory.starts_with('/')).then(|| directory.to_owned())
-}
-
-/// The volume that a container sees at a path: that of the longest mount above it.
-pub(super) fn volume_at<'a>(home: Home<'a>, path: &str) -> Option<&'a Node> {
-    let above = |mount: &str| {
-        let mount = mount.trim_end_matches('/');
-        path.strip_prefix(mount).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-    };
-    let mounts = list_at(home.container, &["volumeMounts"]);
-    let nearest = mounts
-        .filter(|mount| text_at(mount, &["mountPath"]).is_some_and(above))
-        .max_by_key(|mount| text_at(mount, &["mountPath"]).map_or(0, str::len))?;
-    let volumes = list_at(home.template, &["spec", "volumes"])
-        .chain(list_at(home.object.node, &["spec", "volumeClaimTemplates"]));
-    // Assume that an undeclared volume is defined elsewhere.
-    Some(volumes.into_iter().find(|volume| volume_name(volume) == text_at(nearest, &["name"])).unwrap_or(nearest))
-}
-
-/// The name of a volume, or of the claim that it is made from.
-fn volume_name(volume: &Node) -> Option<&str> {
-    text_at(volume, &["name"]).or_else(|| text_at(volume, &["metadata", "name"]))
-}
-
-fn ephemeral_finding(place: Place, path: &str, why: &str) -> Diagnostic {
-    let path = path.escape_debug();
-    RULE.finding(place, "the backup is gone when its pod ends")
-        .because(format!("it is written to `{path}`: {why} (R-BK-04)"))
-        .fix(format!("mount a volume at `{path}`, and copy the dump to an object store"))
+/// Whether the volumes of two pods are the same one.
+fn is_same_volume(job: &WorkloadPod<'_, Node>, dumps: &str, server: &WorkloadPod<'_, Node>, data: &str) -> bool {
+    const CLAIM: &str = "persistentVolumeClaim.claimName";
+    let claim = job.volume(dumps).text(CLAIM);
+    // The claims of a StatefulSet: `data-postgres-0`.
+    let ordinal = claim.strip_prefix(&format!("{data}-{}-", server.name));
+    std::ptr::eq(job.volume(dumps), server.volume(data))
+        || !claim.is_empty() && server.volume(data).text(CLAIM) == claim
+        || server.claim_template(data).is_some() && ordinal.is_some_and(|ordinal| ordinal.parse::<u32>().is_ok())
 }
 
 /// The finding where the database keeps its data on the same volume.
-fn check_shared_volume(view: &View<'_>, home: Home<'_>, volume: &Node, place: Place) -> Option<Diagnostic> {
-    let claim = text_at(volume, &["persistentVolumeClaim", "claimName"]);
-    let is_database = |container: &Node| {
-        let image = text_at(container, &["image"]).unwrap_or_default();
-        let name = basename(image).split([':', '@']).next().unwrap_or_default();
-        ["postgres", "postgresql", "postgis", "mysql", "mariadb", "redis", "valkey", "mongo", "mongodb", "spilo"]
-            .contains(&name)
-    };
-    let uses = |template: &Node, volume: Option<&str>, but: &Node| {
-        let volume = volume.unwrap_or_default();
-        all_containers(template)
-            .any(|c| !std::ptr::eq(c, but) && is_database(c) && mount_paths(c, volume).next().is_some())
-    };
-    let others = ["StatefulSet", "Deployment"].into_iter().flat_map(|kind| objects_of_kind(view, kind));
-    let database = others.filter(|object| object.namespace() == home.object.namespace()).find(|object| {
-        let Some(template) = object.template() else { return false };
-        if std::ptr::eq(template, home.template) {
-            return uses(template, volume_name(volume), home.container);
-        }
-        let claimed =
-            |volume: &&Node| claim.is_some() && text_at(volume, &["persistentVolumeClaim", "claimName"]) == claim;
-        let direct = list_at(template, &["spec", "volumes"])
-            .find(claimed)
-            .is_some_and(|v| uses(template, volume_name(v), home.container));
-        // The claims of a StatefulSet: `data-postgres-0`.
-        let made = list_at(object.node, &["spec", "volumeClaimTemplates"]).any(|made| {
-            let made = volume_name(made).unwrap_or_default();
-            let begin = format!("{made}-{}-", object.name());
-            claim.and_then(|claim| claim.strip_prefix(&*begin)).is_some_and(|n| n.bytes().all(|b| b.is_ascii_digit()))
-                && uses(template, Some(made), home.container)
-        });
-        direct || made
-    })?;
+fn check_shared_volume(view: &View<'_>, pod: &WorkloadPod<'_, Node>, volume: &str, place: Place) -> Option<Diagnostic> {
+    let workloads = view.workloads().all.iter().filter(|workload| workload.object.namespace() == pod.namespace);
+    let server = workloads
+        .flat_map(|workload| containers(workload.template))
+        .filter_map(|container| view.server_in(container))
+        .find(|server| server.data_place().lasting.iter().any(|data| is_same_volume(pod, volume, &server.pod, data)))?;
+    let database = Object { node: server.pod.object };
     let mut finding = RULE
         .finding(place, "the backup is stored on the volume of the database")
         .also(database.place(), "the database keeps its data there")
@@ -234,12 +155,12 @@ fn check_shared_volume(view: &View<'_>, home: Home<'_>, volume: &Node, place: Pl
 }
 
 /// The finding where all dumps of a CronJob lie on one volume of the cluster, from which nothing fetches them.
-fn check_single_copy(view: &View<'_>, home: Home<'_>, volume: &Node, place: Place) -> Option<Diagnostic> {
+fn check_single_copy(view: &View<'_>, job: &BackupJob<'_, Node>, volume: &Node, place: Place) -> Option<Diagnostic> {
     let paths = [["persistentVolumeClaim", "claimName"], ["hostPath", "path"]];
     let (path, own) = paths.iter().find_map(|path| Some((path, text_at(volume, path)?)))?;
     let volumes = all_objects(view).filter_map(Object::template).flat_map(|pod| list_at(pod, &["spec", "volumes"]));
     let users = volumes.filter(|other| text_at(other, path) == Some(own)).count();
-    if home.object.kind() != "CronJob" || users > 1 || all_containers(home.template).count() > 1 {
+    if job.pod.kind != "CronJob" || users > 1 || job.containers.len() > 1 {
         return None;
     }
     let mut finding = RULE

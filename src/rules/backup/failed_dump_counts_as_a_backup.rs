@@ -46,7 +46,7 @@
 
 use super::advice::{explain_ignored_failure, fail_fast_advice};
 use crate::rules::prelude::*;
-use crate::scan::dumps::{DumpCommand, find_dumps, is_remote_copy, is_verified};
+use crate::scan::dumps::{find_dumps, is_remote_copy};
 use crate::scan::scripts::Script;
 use crate::scan::shell::{FailureHandling, ScriptCommand, hides_failure};
 
@@ -79,8 +79,7 @@ fn find_ignored_dump_failures(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for script in view.scripts().iter().filter(|script| script.is_for_backups(view)) {
         let runs = script.commands();
         findings.extend(check_upload(script, &runs));
-        let mut found = find_dumps(&runs).into_iter().filter(DumpCommand::is_unnoticed);
-        let Some(dump) = found.find(|dump| !is_verified(&runs, dump)) else { continue };
+        let Some(dump) = find_dumps(&runs).into_iter().find(|dump| dump.hides_failure(&runs)) else { continue };
         findings.push(
             RULE.finding(
                 script.place(dump.run.start, dump.run.end),

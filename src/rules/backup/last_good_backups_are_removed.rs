@@ -38,8 +38,8 @@
 //! R-BK-05, F-PG-16.
 
 use super::advice::{explain_ignored_failure, fail_fast_advice};
-use super::backup_dies_with_its_pod::volume_at;
 use crate::rules::prelude::*;
+use crate::scan::containers::{WorkloadPod, volume_at};
 use crate::scan::dumps::{DumpCommand, Removal, find_dumps, find_removals, is_local, is_upload, is_verified};
 use crate::scan::places::split_path;
 use crate::scan::scripts::Script;
@@ -98,7 +98,10 @@ fn check_unsafe_removal(script: &Script<'_>, runs: &[ScriptCommand<'_>]) -> Opti
 /// Whether a removal looks into an `emptyDir` of a job, where no older backup can be.
 fn starts_empty(script: &Script<'_>, removal: &Removal<'_>) -> bool {
     let job = script.home.filter(|home| matches!(home.object.kind(), "CronJob" | "Job"));
-    job.and_then(|home| volume_at(home, &script.expand(removal.path))).is_some_and(|own| own.get("emptyDir").is_some())
+    job.is_some_and(|home| {
+        let volume = volume_at(home.container, &script.expand(removal.path));
+        volume.is_some_and(|name| WorkloadPod::new(home.object, home.template).volume(name).get("emptyDir").is_some())
+    })
 }
 
 /// Reports a removal by age that runs whether or not a newer backup exists.

@@ -30,8 +30,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::rules::prelude::*;
 use crate::scan::chain::address::literal;
 use crate::scan::dumps::{DumpCommand, find_dumps, find_program, is_remote_copy};
-use crate::scan::scripts::{Script, basename, restore_scripts};
+use crate::scan::scripts::{Script, restore_scripts};
 use crate::scan::shell::ScriptCommand;
+use crate::scan::shell::expansion::basename;
 
 pub(crate) static RULE: Rule = Rule {
     id: "BK191",

@@ -35,8 +35,9 @@
 //! Measured with dash 0.5.12 of Debian 12. Debian added `pipefail` in its package 0.5.12-7 (bug 1071238), so Debian 13 has it.
 
 use crate::rules::prelude::*;
-use crate::scan::scripts::{Shell, basename};
+use crate::scan::scripts::Shell;
 use crate::scan::shell::ScriptCommand;
+use crate::scan::shell::expansion::basename;
 
 pub(crate) static RULE: Rule = Rule {
     id: "BK102",

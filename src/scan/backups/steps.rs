@@ -1,20 +1,19 @@
-//! Reads the commands of a job, and follows a dump to the place that keeps it.
+//! Reads the commands of a job, with their variables substituted.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::blueprint::units::Duration;
 use crate::knowledge::engines::{EngineFamily, lists_word};
 use crate::knowledge::image::image_program;
+use crate::knowledge::units::Duration;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::containers::{ContainerView, WorkloadPod, is_within};
+use crate::scan::containers::{ContainerText, ContainerView, command_line, is_within};
 use crate::scan::dumps::{DumpCommand, is_local, is_upload, output_file};
-use crate::scan::scripts::basename;
-use crate::scan::shell::{ShellOptions, flatten_commands, parse_script};
+use crate::scan::shell::expansion::{basename, expand_variables};
+use crate::scan::shell::{ScriptCommand, ShellOptions, flatten_commands, parse_script};
 
 /// A transfer tool sends files only with one of these words. It also lists, deletes and pings.
 const SENDING_WORDS: &str = "cp mv copy copyto move sync mirror put pipe rcat upload upload-batch put-object backup \
     create rsync scp -T --upload-file";
-const COPYING_PROGRAMS: &str = "cp mv rsync tar cat gzip zstd xz bzip2 gpg age openssl";
 /// The beginnings of the flags with which a transfer tool skips files.
 const FILE_FILTERS: &str = "--include --exclude --iexclude --rinclude --rexclude --filter --files-from --max-size \
     --min-size --min-age --max-depth --older-than";
@@ -29,9 +28,16 @@ pub(crate) struct StepDump {
     pub path: Option<String>,
     /// Whether it leaves out the rows of all or most tables.
     pub is_partial: bool,
+    pub is_schema_only: bool,
     /// Whether it leaves out some databases, schemas, tables or rows, which may or may not matter.
     pub is_filtered: bool,
     pub has_all_databases: bool,
+    /// Whether the job succeeds although the dump fails.
+    pub hides_failure: bool,
+    /// The path as the script has it.
+    pub written_path: Option<String>,
+    /// The path with only those variables substituted whose value is certain.
+    pub(super) certain_path: String,
 }
 
 /// A command whose known variables are substituted.
@@ -39,18 +45,10 @@ pub(crate) struct JobStep<'v, T = serde_json::Value> {
     pub view: &'v ContainerView<'v, T>,
     /// The last one is the file that receives its output, if there is one.
     pub words: Vec<String>,
-    directory: String,
+    pub(super) directory: String,
     pub dump: Option<StepDump>,
     pub is_transfer: bool,
-    is_local: bool,
-}
-
-pub(crate) enum DumpDestination<'v> {
-    Remote,
-    /// A volume that outlives the pod.
-    Volume(&'v str),
-    Pod,
-    Unknown,
+    pub is_local: bool,
 }
 
 /// The values of the flags that begin with one of `prefixes`.
@@ -65,7 +63,12 @@ fn has_filter(words: &[String], prefixes: &str) -> bool {
     flag_values(words, prefixes).iter().any(|value| !lists_word(DISPENSABLE, value.trim_matches(['/', '*'])))
 }
 
-fn read_dump(dump: &DumpCommand<'_>, expand: impl Fn(&str) -> String) -> StepDump {
+fn read_dump<T: ObjectTree>(
+    dump: &DumpCommand<'_>,
+    runs: &[ScriptCommand<'_>],
+    variables: &JobVariables<'_, T>,
+) -> StepDump {
+    let expand = |text: &str| variables.expand(text);
     let (family, variable) = match dump.tool {
         "redis-cli" => (EngineFamily::Redis, ""),
         "mongodump" => (EngineFamily::Mongo, ""),
@@ -78,7 +81,7 @@ fn read_dump(dump: &DumpCommand<'_>, expand: impl Fn(&str) -> String) -> StepDum
         let rest = word.split_once("://").and_then(|(_, rest)| rest.rsplit('@').next());
         Some(rest.or(word.split_once("host=").map(|(_, rest)| rest))?.split(['/', '?', ' ']).next()?.to_owned())
     });
-    let host = dump.option_value("-h", "--host").map(&expand).or(in_address);
+    let host = dump.option_value("-h", "--host").map(expand).or(in_address);
     let host = host.or_else(|| Some(expand(variable)).filter(|value| value != variable));
     let (narrowing, has_all_databases) = match dump.tool {
         "pg_dump" => ("-t --table", false),
@@ -100,38 +103,84 @@ fn read_dump(dump: &DumpCommand<'_>, expand: impl Fn(&str) -> String) -> StepDum
         host: host.and_then(|host| Some(basename(&host).split([':', ',']).next()?.to_owned())),
         path: dump.output_path().map(expand),
         is_partial: dump.is_schema_only() || has(narrowing) || lacks_rows,
+        is_schema_only: dump.is_schema_only(),
         is_filtered: has_filter(&words, filters),
         has_all_databases,
+        hides_failure: dump.hides_failure(runs),
+        written_path: dump.output_path().map(str::to_owned),
+        certain_path: variables.expand_certain(dump.output_path().unwrap_or_default()),
     }
 }
 
-fn absolute_path(directory: &str, path: &str) -> String {
+pub(super) fn absolute_path(directory: &str, path: &str) -> String {
     if path.starts_with(['/', '$']) { path.to_owned() } else { format!("{directory}/{path}") }
 }
 
-pub(crate) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> Vec<JobStep<'v, T>> {
-    let (mut steps, mut assigned) = (Vec::new(), BTreeMap::new());
+struct JobVariables<'v, T> {
+    view: &'v ContainerView<'v, T>,
+    assigned: BTreeMap<String, String>,
+    /// The variables whose value rests on a branch, or on a default that an unread object may replace.
+    uncertain: BTreeSet<String>,
+}
+
+impl<T: ObjectTree> JobVariables<'_, T> {
+    fn assign(&mut self, name: &str, written: &str) {
+        let value = self.expand(written);
+        if self.expand_certain(written) != value || self.assigned.get(name).is_some_and(|old| *old != value) {
+            self.uncertain.insert(name.to_owned());
+        }
+        self.assigned.insert(name.to_owned(), value);
+    }
+
+    fn expand(&self, text: &str) -> String {
+        self.view.expand(text, &self.assigned)
+    }
+
+    fn expand_certain(&self, text: &str) -> String {
+        expand_variables(text, |name, default| match self.assigned.get(name) {
+            Some(value) => (!self.uncertain.contains(name)).then(|| value.clone()),
+            None if self.view.variables.contains_key(name) => self.view.variable(name).map(str::to_owned),
+            None => default.filter(|_| !self.view.has_hidden_variables()).map(str::to_owned),
+        })
+    }
+}
+
+/// The flags of the container's shell, and those of a script's first line.
+fn shell_options<T: ObjectTree>(view: &ContainerView<'_, T>, script: &ContainerText<'_>) -> ShellOptions {
+    let mut options = ShellOptions::default();
+    options.apply_flags(command_line(view.container).into_iter().skip_while(|word| !word.starts_with('-')));
+    let shebang = script.text.lines().next().and_then(|line| line.strip_prefix("#!"));
+    options.apply_flags(shebang.unwrap_or_default().split_whitespace().skip(1));
+    options
+}
+
+pub(super) fn read_steps<'v, T: ObjectTree>(view: &'v ContainerView<'v, T>) -> Vec<JobStep<'v, T>> {
+    let mut steps = Vec::new();
+    let mut variables = JobVariables { view, assigned: BTreeMap::new(), uncertain: BTreeSet::new() };
     let mut directory = view.container.at("workingDir").string().unwrap_or("$PWD").to_owned();
     // The image of a transfer tool runs that tool on the arguments.
-    let tool = Some(image_program(view.image())).filter(|it| lists_word("aws-cli mc rclone restic s3cmd", it));
+    let tool = Some(image_program(view.image())).filter(|name| lists_word("aws-cli mc rclone restic s3cmd", name));
     for script in &view.scripts {
         let tool = tool.filter(|_| script.name.is_empty() && !view.container.at("command").is_set());
         let text = format!("{} {}", tool.unwrap_or_default(), script.text);
         let Some(list) = parse_script(&text) else { continue };
-        for run in flatten_commands(&text, &list, ShellOptions::default()) {
+        let runs = flatten_commands(&text, &list, shell_options(view, script));
+        for run in &runs {
             let program = run.words.first().map_or("", |word| word.text.as_str());
             let exported = run.words.iter().filter(|_| lists_word("export local readonly env", program));
             for (name, value) in run.assigned.iter().chain(exported).filter_map(|word| word.text.split_once('=')) {
-                assigned.insert(name.to_owned(), view.expand(value, &assigned));
+                variables.assign(name, value);
             }
-            let expand = |text: &str| view.expand(text, &assigned);
             let words = run.words.iter().map(|word| word.text.as_str()).chain(output_file(run.redirects));
-            let words = Vec::from_iter(words.map(expand));
+            let words = Vec::from_iter(words.map(|word| variables.expand(word)));
             if let Some(path) = words.get(1).filter(|_| program == "cd") {
                 directory = absolute_path(&directory, path);
             }
-            let dump = DumpCommand::with_any_content(run).map(|dump| read_dump(&dump, expand));
-            let (is_transfer, is_local) = (is_upload(run.words), is_local(&run) || dump.is_some());
+            let dump = DumpCommand::with_any_content(*run).map(|dump| read_dump(&dump, &runs, &variables));
+            let calls_script =
+                words.iter().any(|word| view.scripts[1..].iter().any(|file| file.name == basename(word)));
+            let is_local = is_local(run) || dump.is_some() || calls_script && script.name.is_empty();
+            let is_transfer = is_upload(run.words);
             steps.push(JobStep { view, words, directory: directory.clone(), dump, is_transfer, is_local });
         }
     }
@@ -143,7 +192,7 @@ impl<T: ObjectTree> JobStep<'_, T> {
         self.words.first().map_or("", |word| basename(word))
     }
 
-    fn paths(&self) -> impl Iterator<Item = String> {
+    pub(super) fn paths(&self) -> impl Iterator<Item = String> {
         let words = self.words.iter().skip(1).filter(|word| !word.starts_with('-') && !word.contains("://"));
         words.map(|word| absolute_path(&self.directory, word))
     }
@@ -169,7 +218,7 @@ impl<T: ObjectTree> JobStep<'_, T> {
     }
 
     /// Whether it names a file that an earlier step wrote, or that file's directory.
-    fn reads(&self, writer: &Self, file: &str) -> bool {
+    pub(super) fn reads(&self, writer: &Self, file: &str) -> bool {
         if !std::ptr::eq(self.view, writer.view) {
             let volume = writer.view.volume_at(file);
             return volume.is_some() && self.paths().any(|path| self.view.volume_at(&path) == volume);
@@ -187,36 +236,5 @@ impl<T: ObjectTree> JobStep<'_, T> {
         let count = u64::from(pair[1].strip_prefix('+')?.parse::<u16>().ok()?);
         // `-mtime +7` matches from the eighth whole day on.
         Some(Duration::from_secs(if pair[0] == "-mmin" { count * 60 } else { (count + 1) * SECONDS_PER_DAY }))
-    }
-}
-
-/// The safest place that the dump of `step` reaches through the `later` steps.
-pub(crate) fn follow_dump<'v, T: ObjectTree>(
-    step: &JobStep<'v, T>,
-    later: &[JobStep<'v, T>],
-    pod: &WorkloadPod<'_, T>,
-) -> DumpDestination<'v> {
-    let Some(path) = step.dump.as_ref().and_then(|dump| dump.path.as_ref()) else { return DumpDestination::Remote };
-    let mut copies = vec![(step, absolute_path(&step.directory, path))];
-    for next in later {
-        if !copies.iter().any(|(writer, file)| next.reads(writer, file)) {
-            continue;
-        }
-        if next.is_sending() {
-            return DumpDestination::Remote;
-        }
-        if lists_word(COPYING_PROGRAMS, next.program()) {
-            copies.extend(next.paths().map(|path| (next, path)));
-        }
-    }
-    let mut names = copies.iter().filter_map(|(writer, file)| writer.view.volume_at(file));
-    match names.find(|name| pod.outlives_pod(name)) {
-        Some(volume) => DumpDestination::Volume(volume),
-        None if later.iter().all(|it| it.is_local)
-            && (pod.lasting_volumes().next().is_none() || copies[0].1.starts_with('/')) =>
-        {
-            DumpDestination::Pod
-        }
-        None => DumpDestination::Unknown,
     }
 }

@@ -7,7 +7,7 @@ use super::pgbackrest::{BackrestCall, BackrestStanza};
 use crate::document::{Node, Source, Span};
 use crate::knowledge::image::image_program;
 use crate::scan::objects::{Object, list_at, node_at, objects_of_kind, text_at};
-use crate::scan::scripts::basename;
+use crate::scan::shell::expansion::basename;
 use crate::scan::shell::parse_crontab;
 use crate::scan::{FileSet, Kind};
 

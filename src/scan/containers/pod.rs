@@ -3,7 +3,7 @@
 use crate::document::Node;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::Object;
-use crate::scan::scripts::basename;
+use crate::scan::shell::expansion::basename;
 
 /// The sources of volumes that end with their pod.
 const POD_BOUND: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
@@ -90,4 +90,10 @@ impl<'a, T: ObjectTree> ConfigReference<'a, T> {
 
 pub(crate) fn is_within(path: &str, directory: &str) -> bool {
     !directory.is_empty() && std::path::Path::new(path).starts_with(directory)
+}
+
+/// The name of the volume that holds a path of a container.
+pub(crate) fn volume_at<'a>(container: &'a impl ObjectTree, path: &str) -> Option<&'a str> {
+    let above = container.at("volumeMounts").items().iter().filter(|mount| is_within(path, mount.text("mountPath")));
+    above.max_by_key(|mount| mount.text("mountPath").len()).map(|mount| mount.text("name"))
 }

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::pod::{ConfigReference, FindObject, WorkloadPod, is_within};
+use super::pod::{ConfigReference, FindObject, WorkloadPod, volume_at};
 use crate::kubernetes::kinds::pod_field;
 use crate::kubernetes::tree::ObjectTree;
-use crate::scan::scripts::{Script, basename};
+use crate::scan::shell::expansion::{expand_variables, is_shell};
 
 /// The depth to which scripts that call scripts are followed.
 const SCRIPT_DEPTH: usize = 3;
@@ -42,6 +42,10 @@ pub(crate) struct ContainerText<'a> {
 }
 
 impl ContainerText<'_> {
+    pub(crate) fn is_script(&self) -> bool {
+        self.name.ends_with(".sh") || self.text.starts_with("#!")
+    }
+
     pub(crate) fn code_lines(&self) -> impl DoubleEndedIterator<Item = &str> {
         self.text.lines().map(str::trim).filter(|line| !line.starts_with('#'))
     }
@@ -85,9 +89,11 @@ fn shell_text(words: &[&str]) -> String {
         true => format!("'{}'", word.replace('\'', "'\\''")),
         false => (*word).to_owned(),
     };
-    let is_shell = words.iter().take(2).any(|word| matches!(basename(word), "sh" | "bash" | "ash" | "dash"));
+    let has_shell = words.iter().take(2).any(|word| is_shell(word));
     let flag = words.iter().position(|word| word.starts_with('-') && !word.starts_with("--") && word.contains('c'));
-    let script = flag.filter(|_| is_shell).and_then(|at| words[at..].iter().find(|word| !word.starts_with('-')));
+    let script = flag
+        .filter(|_| has_shell)
+        .and_then(|at| words[at..].iter().find(|word| !word.starts_with('-') && **word != "pipefail"));
     script.map_or_else(|| Vec::from_iter(words.iter().map(quote)).join(" "), |text| (*text).to_owned())
 }
 
@@ -105,6 +111,11 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
             views.push(view);
         }
         views
+    }
+
+    /// The init containers, and then the others.
+    pub(crate) fn read_pod(pod: &WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>) -> Vec<Self> {
+        ["initContainers", "containers"].into_iter().flat_map(|list| Self::read_all(pod, find, list)).collect()
     }
 
     fn read_variables(&mut self, pod: &WorkloadPod<'a, T>, find: FindObject<'_, 'a, T>) {
@@ -154,13 +165,11 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
         let text = self.expand_references(&shell_text(&command_line(self.container)));
         self.scripts.push(ContainerText { name: "", text: text.into(), origin });
         for _ in 0..SCRIPT_DEPTH {
-            let is_called = |file: &ContainerText<'_>| {
-                (file.name.ends_with(".sh") || file.text.starts_with("#!")) && self.mentions(file.name)
+            let is_called = |file: &mut ContainerText<'_>| {
+                file.is_script() && self.scripts.iter().any(|script| script.mentions(file.name))
             };
-            let called = Vec::from_iter(self.files.iter().map(is_called));
-            for (file, is_called) in std::mem::take(&mut self.files).into_iter().zip(called) {
-                if is_called { self.scripts.push(file) } else { self.files.push(file) }
-            }
+            let called = Vec::from_iter(self.files.extract_if(.., is_called));
+            self.scripts.extend(called);
         }
     }
 
@@ -185,7 +194,7 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
 
     /// Substitutes a shell's variables, and keeps those that are unknown. `assigned` are the script's own.
     pub(crate) fn expand(&self, text: &str, assigned: &BTreeMap<String, String>) -> String {
-        Script::expand_with(text, |name, default| {
+        expand_variables(text, |name, default| {
             let given = || self.variables.get(name).cloned().unwrap_or(default.map(str::to_owned));
             assigned.get(name).cloned().or_else(given)
         })
@@ -215,9 +224,7 @@ impl<'a, T: ObjectTree> ContainerView<'a, T> {
         mounts.map(|mount| (mount.text("name"), mount.text("mountPath")))
     }
 
-    /// The name of the volume that holds a path.
     pub(crate) fn volume_at(&self, path: &str) -> Option<&'a str> {
-        let above = self.mounts().filter(|(_, mount)| is_within(path, mount));
-        above.max_by_key(|(_, mount)| mount.len()).map(|(name, _)| name)
+        volume_at(self.container, path)
     }
 }

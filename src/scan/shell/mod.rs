@@ -4,6 +4,7 @@
 //! Rules skip a script that the grammar cannot read. `verify` needs only its tokens.
 
 mod cron;
+pub(crate) mod expansion;
 mod offsets;
 mod parse;
 mod runs;

@@ -17,7 +17,8 @@ use crate::import::workload::ImportedWorkload;
 use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::image::image_program;
-use crate::scan::backups::steps::{DumpDestination, JobStep, StepDump, follow_dump, read_steps};
+use crate::scan::backups::steps::{JobStep, StepDump};
+use crate::scan::backups::{BackupJob, DumpDestination};
 use crate::scan::chain::jobs::DUMP_WORDS;
 use crate::scan::containers::{ContainerView, is_within};
 
@@ -27,8 +28,7 @@ struct BackupCronJob<'a> {
     objects: &'a NamespaceObjects<'a>,
     draft: &'a Draft<'a>,
     workload: &'a ImportedWorkload,
-    views: &'a [ContainerView<'a>],
-    steps: &'a [JobStep<'a>],
+    job: BackupJob<'a, Value>,
     volumes: &'a [LastingVolume<'a>],
 }
 
@@ -40,20 +40,20 @@ pub(super) fn read_cron_jobs(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
         let mut images = array_or_empty(&workload.pod["containers"]).iter().map(|it| str_or_empty(&it["image"]));
         let mut is_suspect = images.any(|image| image_program(image).contains("backup"));
         if workload.kind == "CronJob" {
-            let lists = ["initContainers", "containers"].into_iter();
-            let views = Vec::from_iter(
-                lists.flat_map(|list| ContainerView::read_all(&workload.pod_in(objects), &objects.finder(), list)),
-            );
-            let steps = Vec::from_iter(views.iter().flat_map(read_steps));
+            let pod = workload.pod_in(objects);
+            let views = ContainerView::read_pod(&pod, &objects.finder());
             let volumes = lasting_volumes(objects, service, workload);
-            let job = BackupCronJob { objects, draft, workload, views: &views, steps: &steps, volumes: &volumes };
-            for (at, dump) in steps.iter().enumerate().filter_map(|(at, step)| Some((at, step.dump.as_ref()?))) {
-                match job.read_dump(&targets, at, dump) {
+            let reader =
+                BackupCronJob { objects, draft, workload, job: BackupJob::read(pod, &views), volumes: &volumes };
+            for (at, dump) in
+                reader.job.steps.iter().enumerate().filter_map(|(at, step)| Some((at, step.dump.as_ref()?)))
+            {
+                match reader.read_dump(&targets, at, dump) {
                     Ok(backup) => found.backups.push(backup),
                     Err(reason) => doubt = Some(reason),
                 }
             }
-            for (step, claim, backup) in job.uploaded_claims() {
+            for (step, claim, backup) in reader.uploaded_claims() {
                 if step.skips_files() {
                     doubt = doubt.or(Some("its upload has a filter, which may leave data out"));
                 } else if databases.contains(&claim) {
@@ -126,7 +126,7 @@ impl BackupCronJob<'_> {
         at: usize,
         dump: &StepDump,
     ) -> Result<(BackupSubject, FoundBackup), &'static str> {
-        let (step, mut backup) = (&self.steps[at], self.new_backup());
+        let (step, mut backup) = (&self.job.steps[at], self.new_backup());
         let store = targets.find_store(self.workload, step, dump).ok_or("hagen cannot find the store that it dumps")?;
         let (target, field) = (&self.draft.stores[store], step.view.origin("command").field);
         if dump.is_partial {
@@ -140,22 +140,26 @@ impl BackupCronJob<'_> {
                 return Err("it does not name the database that its server creates");
             }
             let (job, name) = (&self.workload.name, &target.name);
-            backup.assumption = Some(format!("{name}: it has no database besides those that {job} dumps"));
+            backup.assumptions.push(format!("{name}: it has no database besides those that {job} dumps"));
         }
-        // A container without a visible command may upload the dump.
-        let is_visible = |view: &ContainerView<'_>| self.steps.iter().any(|step| step.view.container == view.container);
-        match follow_dump(step, &self.steps[at + 1..], &self.workload.pod_in(self.objects)) {
+        if dump.hides_failure {
+            let job = &self.workload.name;
+            backup
+                .assumptions
+                .push(format!("{}: its dumps succeed, although {job} hides a failure (BK020)", target.name));
+        }
+        match self.job.destination(at) {
             DumpDestination::Remote => self.locate_upload(&mut backup),
             DumpDestination::Volume(volume) => {
                 let lasting = self.volumes.iter().find(|lasting| lasting.name == volume);
                 backup.spec.claim = lasting.and_then(|lasting| lasting.key.clone());
                 backup.spec.in_cluster = backup.spec.claim.is_none();
-                backup.spec.retention = self.steps.iter().filter_map(|it| it.retention(volume)).min();
+                backup.spec.retention = self.job.steps.iter().filter_map(|it| it.retention(volume)).min();
             }
-            DumpDestination::Pod if self.views.iter().all(is_visible) => {
+            DumpDestination::Pod(_) => {
                 backup.reject("the dump is deleted with the job's pod", &field, UPLOAD);
             }
-            DumpDestination::Pod | DumpDestination::Unknown => {
+            DumpDestination::Unknown => {
                 return Err("the sources do not show where its dump goes");
             }
         }
@@ -181,7 +185,7 @@ impl BackupCronJob<'_> {
 
     /// Only an endpoint tells the place. The region of a client need not be that of its bucket.
     fn locate_upload(&self, backup: &mut FoundBackup) {
-        let tools = self.steps.iter().filter(|it| it.is_sending() || it.is_transfer && it.program() == "mc");
+        let tools = self.job.steps.iter().filter(|it| it.is_sending() || it.is_transfer && it.program() == "mc");
         let is_endpoint = |name: &str| ["ENDPOINT", "MC_HOST_", "REPOSITORY"].iter().any(|word| name.contains(word));
         let mut texts = tools.flat_map(|step| {
             let variables = step.view.variables.iter().filter(|(name, _)| is_endpoint(name));
@@ -195,7 +199,7 @@ impl BackupCronJob<'_> {
     /// The claims whose root directory it sends away, each with the step that does so.
     fn uploaded_claims(&self) -> Vec<(&JobStep<'_>, String, FoundBackup)> {
         let mut all = Vec::new();
-        for step in self.steps.iter().filter(|step| step.is_sending()) {
+        for step in self.job.steps.iter().filter(|step| step.is_sending()) {
             let mounts = array_or_empty(&step.view.container["volumeMounts"]).iter();
             let is_named =
                 |mount: &&Value| step.words.iter().any(|it| is_within(str_or_empty(&mount["mountPath"]), it));

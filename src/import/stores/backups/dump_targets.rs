@@ -9,7 +9,7 @@ use crate::import::stores::host_index::HostIndex;
 use crate::import::workload::ImportedWorkload;
 use crate::knowledge::engines::KnownEngine;
 use crate::scan::backups::steps::{JobStep, StepDump};
-use crate::scan::scripts::basename;
+use crate::scan::shell::expansion::basename;
 
 /// A store is known by its position in the draft.
 pub(super) struct DumpTargets<'a> {

@@ -21,7 +21,7 @@ pub(super) struct FoundBackup {
     pub object: Origin,
     /// By the field of the backup.
     pub origins: BTreeMap<&'static str, Origin>,
-    pub assumption: Option<String>,
+    pub assumptions: Vec<String>,
 }
 
 #[derive(Default)]
@@ -33,7 +33,8 @@ pub(super) struct BackupFindings {
 
 impl FoundBackup {
     pub(super) fn scheduled(object: Origin, schedule: &str) -> Self {
-        let mut own = Self { spec: DeclaredBackup::default(), object, origins: BTreeMap::new(), assumption: None };
+        let mut own =
+            Self { spec: DeclaredBackup::default(), object, origins: BTreeMap::new(), assumptions: Vec::new() };
         own.advise("maxAge", "spec.schedule", "run it more often");
         match schedule_gap(schedule) {
             Ok(None) => own.reject("its schedule never fires", "spec.schedule", "name a day that exists"),

@@ -56,7 +56,7 @@ fn add_to_store(draft: &mut Draft<'_>, at: usize, backup: FoundBackup) {
     let at = path!["stores", &store.name, "backups", &name];
     backup.origins.into_iter().for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
     draft.origins.add(at, backup.object);
-    store.spec.assumptions.extend(backup.assumption.filter(|_| backup.spec.unusable.is_none()));
+    store.spec.assumptions.extend(backup.assumptions.into_iter().filter(|_| backup.spec.unusable.is_none()));
     store.spec.backups.insert(Name::new(name), backup.spec);
 }
 

@@ -131,7 +131,7 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
                         let advice = "set it to true, with a locked storage location in another region";
                         backup.advise(key, "spec.template.snapshotMoveData", advice);
                     }
-                    backup.assumption = Some(format!("Velero has a plugin that takes the snapshots of {name}"));
+                    backup.assumptions.push(format!("Velero has a plugin that takes the snapshots of {name}"));
                 }
                 Some(VolumeCoverage::Upload) => {}
             }

@@ -5,7 +5,7 @@ use crate::knowledge::engines::{EngineFamily, KnownLayout};
 use crate::knowledge::image::ImageName;
 use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::is_within;
-use crate::scan::scripts::basename;
+use crate::scan::shell::expansion::basename;
 
 pub(crate) struct DataPlace<'a> {
     /// The volumes that outlive the pod and may hold the data. Without one, the data ends with the pod.
@@ -27,7 +27,7 @@ fn major_version(tag: &str) -> Option<u32> {
 /// The owner and the name of an image, or only the name of one from Docker's library.
 fn short_name(repository: &str) -> String {
     let name = basename(repository);
-    match repository.rsplit('/').nth(1).filter(|owner| *owner != "library" && !owner.contains(['.', ':'])) {
+    match repository.rsplit('/').nth(1).filter(|owner| !matches!(*owner, "library" | "docker.io")) {
         Some("bitnamilegacy" | "bitnamisecure") => format!("bitnami/{name}"),
         Some(owner) => format!("{owner}/{name}"),
         None => name.to_owned(),

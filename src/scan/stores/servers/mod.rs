@@ -8,7 +8,7 @@ use crate::kubernetes::tree::ObjectTree;
 use crate::scan::containers::{
     ContainerText, ContainerView, FindObject, ServerSettings, WorkloadPod, command_line, is_on, is_within,
 };
-use crate::scan::scripts::basename;
+use crate::scan::shell::expansion::basename;
 
 /// Words in the names of images that work beside a store.
 const TOOL_WORDS: &str = "exporter metrics proxy proxyv2 haproxy pgbouncer pgpool pooler router operator backup client";
