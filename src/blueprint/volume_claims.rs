@@ -71,9 +71,11 @@ pub(crate) enum VolumeAccess {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[schemars(extend("examples" = [{"maxAge": "1h"}]))]
 pub(crate) struct VolumeBackup {
-    /// The greatest age of the newest complete copy: the interval plus the time that a copy takes.
+    /// The greatest age of the newest complete copy: the interval plus the time that a copy takes. Without it, every
+    /// verdict that needs the backup is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("examples" = ["1h"]))]
-    pub max_age: Duration,
+    pub max_age: Option<Duration>,
     /// The region that keeps the copies. Default: that of the volume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^[a-z0-9-]+$"), extend("examples" = ["us-west-2"]))]

@@ -7,9 +7,10 @@ use crate::scan::coverage::kinds::is_covered;
 use crate::scan::stores;
 
 /// The other kinds that describe a system, apart from its stores.
-const SURROUNDINGS: [(&str, &str); 13] = [
+const SURROUNDINGS: [(&str, &str); 15] = [
     ("", "Service"),
     ("", "ConfigMap"),
+    ("", "Namespace"),
     ("", "Node"),
     ("", "PersistentVolumeClaim"),
     ("", "PersistentVolume"),
@@ -19,6 +20,7 @@ const SURROUNDINGS: [(&str, &str); 13] = [
     ("discovery.k8s.io", "EndpointSlice"),
     ("networking.k8s.io", "Ingress"),
     ("networking.k8s.io", "NetworkPolicy"),
+    ("gateway.networking.k8s.io", "HTTPRoute"),
     ("postgresql.cnpg.io", "Backup"),
     ("acid.zalan.do", "OperatorConfiguration"),
 ];

@@ -134,7 +134,8 @@ pub(crate) fn import_blueprint(
         .filter(|it| !str_or_empty(&it.value["metadata"]["name"]).is_empty() && !kinds::is_namesake(&it.value))
         .map(|it| (files.sources[it.span.file as usize].name.as_str(), &it.value))
         .collect();
-    let (objects, conflicts) = NamespaceObjects::from_sources(namespace, &all, &files);
+    let (mut objects, conflicts) = NamespaceObjects::from_sources(namespace, &all, &files);
+    objects.unlisted = sources.unlisted.iter().map(|(group, kind)| (group.as_str(), kind.as_str())).collect();
     let controllers = PodControllers::find(&objects);
     let mut draft = draft_workloads(&objects, &controllers);
     let others: BTreeMap<_, _> = counts.iter().filter(|(name, _)| ![namespace, ""].contains(&name.as_str())).collect();

@@ -16,6 +16,8 @@ pub(super) struct NamespaceObjects<'a> {
     /// The same objects with their positions, except those that Kubernetes generates. It also holds Velero's objects
     /// and Terraform's resources.
     pub files: &'a FileSet,
+    /// The groups and kinds of which the cluster may have objects that are missing here.
+    pub unlisted: Vec<(&'a str, &'a str)>,
     /// The zone of each node, which `places` derives on first use.
     pub node_zones: std::sync::OnceLock<BTreeMap<String, String>>,
 }
@@ -51,7 +53,8 @@ impl<'a> NamespaceObjects<'a> {
         let elsewhere = sourced.iter().map(|(_, object)| *object);
         let elsewhere =
             elsewhere.filter(|item| ![namespace, ""].contains(&str_or_empty(&item["metadata"]["namespace"]))).collect();
-        (Self { namespace, all, elsewhere, files, node_zones: Default::default() }, conflicts.into_values().collect())
+        let objects = Self { namespace, all, elsewhere, files, unlisted: Vec::new(), node_zones: Default::default() };
+        (objects, conflicts.into_values().collect())
     }
 
     /// An object, or null.

@@ -48,10 +48,10 @@ impl VolumeRecovery {
                 loss = Term::new(
                     "volume-backup",
                     "the last copy lacks the latest writes",
-                    Time::up_to(backup.max_age),
+                    backup.max_age.map(Time::up_to).unwrap_or_default(),
                     "X-K8-16",
                 )
-                .with_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
+                .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
                 if !kept.is_unmet() {
                     all.restore = Some(pods.constant_term(constant::VOLUME_RESTORE));
                 }

@@ -96,7 +96,7 @@ impl CopySearch<'_> {
         let writer = self.blueprint.service(self.store.services.first()?.as_str())?;
         let mut copies = Vec::new();
         for volume in pod_volumes(self.blueprint, writer).iter().filter(|volume| !volume.claim.scratch) {
-            let age = Time::up_to(volume.claim.backup.as_ref()?.max_age);
+            let age = Time::up_to(volume.claim.backup.as_ref()?.max_age?);
             copies.push(StoreCopy {
                 name: volume.field_path("backup").to_string(),
                 work: self.constant_term(constant::VOLUME_RESTORE),

@@ -55,6 +55,9 @@ pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'
     let is_within =
         |lost: LostRegions<'_>| backup.region.as_ref().map_or(!lost.regions.is_empty(), |region| lost.contains(region));
     Some(match fault {
+        _ if backup.max_age.is_none() => {
+            Backup.unknown(&at.key("maxAge"), format!("{subject} may hold no copy"), format!("write `{at}.maxAge`"))
+        }
         VolumeFault::Regions(lost) if is_within(lost) => {
             let fix = format!("copy it to another region, and name that in `{at}.region`");
             Backup.lost(&at.key("region"), format!("{subject} is lost with the region"), fix)

@@ -44,6 +44,7 @@ pub(super) fn import_sources(selection: &SourceSelection<'_>, output: &mut Conso
         let listed = live::list_namespace(context, selection.namespace, &kinds, options)?;
         sources.add_listed(listed.objects).map_err(|problem| to_failure(&problem))?;
         sources.gaps.extend(listed.gaps);
+        sources.unlisted = listed.unlisted;
         namespace = Some(listed.name);
     }
     sources.skipped.iter().for_each(|problem| output.detail(&format!("skipped {}", to_failure(problem))));

@@ -36,7 +36,8 @@ impl SystemDiagram {
             for volume in pod_volumes(blueprint, service) {
                 let Some(backup) = &volume.claim.backup else { continue };
                 let region = backup.region.as_ref().unwrap_or(&blueprint.primary().name);
-                let lines = vec![format!("in {region}"), format!("up to {} old", backup.max_age)];
+                let age = backup.max_age.map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age} old"));
+                let lines = vec![format!("in {region}"), age];
                 let (owner, title) = (ItemRef::Service(&service.name), format!("backup of {}", volume.name));
                 self.add_backup(&owner.to_string(), volume.field_path("backup").to_string(), &title, lines);
             }

@@ -5,7 +5,7 @@
 //! These are warnings, because a backup of objects alone may be intended: a Schedule has neither snapshots nor copies
 //! of files, or leaves out the claims, and no other Schedule saves the volumes of its namespaces; the files have
 //! volumes, but no Schedule covers any of their namespaces; a Schedule names a namespace that is nearly that of an
-//! uncovered volume.
+//! uncovered volume; its label selector matches nothing, although its namespaces have volumes.
 //!
 //! # Why it matters
 //! The backups complete without an error. A restore creates the objects, with empty volumes or none.
@@ -27,9 +27,10 @@
 use std::collections::BTreeSet;
 
 use crate::diagnostics::nearest;
+use crate::kubernetes::tree::ObjectTree;
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
-use crate::scan::objects::{all_objects, node_at, text_at};
+use crate::scan::objects::{Object, all_objects, node_at, text_at};
 use crate::scan::stores::velero::{VeleroDataGap, VeleroSchedule, velero_schedules};
 
 pub(crate) static RULE: Rule = Rule {
@@ -57,6 +58,7 @@ fn find_backups_without_data(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             || schedules.iter().any(|other| other.saves_volumes_of(namespace))
     };
     findings.extend(schedules.iter().filter_map(|schedule| check_contents(schedule, is_saved)));
+    findings.extend(schedules.iter().filter_map(|schedule| check_selector(view, schedule)));
     findings.extend(check_namespaces(view, &schedules));
 }
 
@@ -84,10 +86,32 @@ fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool
     (!is_extra).then(|| doubted(finding.because(why).fix(fix), doubt))
 }
 
-fn check_namespaces(view: &View<'_>, schedules: &[VeleroSchedule<'_>]) -> Option<Diagnostic> {
-    let claims = all_objects(view).filter(|object| {
-        object.kind() == "PersistentVolumeClaim" || node_at(object.node, &["spec", "volumeClaimTemplates"]).is_some()
+fn has_claims(object: &Object<'_>) -> bool {
+    object.kind() == "PersistentVolumeClaim" || object.node.at("spec.volumeClaimTemplates").is_set()
+}
+
+fn check_selector(view: &View<'_>, schedule: &VeleroSchedule<'_>) -> Option<Diagnostic> {
+    let template = schedule.object.node.at("spec.template");
+    let selector = template.entry("labelSelector").or(template.entry("orLabelSelectors"))?;
+    let covered = Vec::from_iter(all_objects(view).filter(|object| schedule.covers(object.namespace())));
+    let mut labelled = covered.iter().flat_map(|object| {
+        object.node.at("spec.volumeClaimTemplates").items().iter().chain(object.template()).chain([object.node])
     });
+    if !covered.iter().any(has_claims) || labelled.any(|node| schedule.selects(node.at("metadata.labels"))) {
+        return None;
+    }
+    let finding = RULE
+        .finding(
+            Place::Span(selector.key_span),
+            format!("`{}` selects nothing to back up", schedule.object.name().escape_debug()),
+        )
+        .because("a backup holds only the objects that its selector matches")
+        .fix("select the labels of the pods or the claims, or remove the selector");
+    Some(doubted(finding, "objects outside these files may have the labels"))
+}
+
+fn check_namespaces(view: &View<'_>, schedules: &[VeleroSchedule<'_>]) -> Option<Diagnostic> {
+    let claims = all_objects(view).filter(has_claims);
     let owners = claims.chain(view.stores().iter().filter_map(|store| store.object));
     let namespaces: BTreeSet<&str> = owners.filter_map(|it| text_at(it.node, &["metadata", "namespace"])).collect();
     let (covered, missed): (Vec<&str>, Vec<&str>) =

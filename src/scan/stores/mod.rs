@@ -34,6 +34,7 @@ pub(crate) const KINDS: &[(&str, &str)] = &[
     redis::SENTINEL,
     velero::SCHEDULE,
     velero::LOCATION,
+    velero::RUN,
 ];
 
 /// All stores of a set of files.

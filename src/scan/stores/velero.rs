@@ -1,15 +1,23 @@
 //! Reads the Schedules of Velero.
 
+use std::collections::BTreeSet;
+
 use super::fields::{flag, items, stated_text, text};
 use super::model::Stated;
 use super::resources::{ResourceIndex, ResourceKind, resources};
 use crate::document::Node;
+use crate::knowledge::date::timestamp_seconds;
+use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
+use crate::scan::containers::is_on;
 use crate::scan::objects::Object;
 
 pub(super) const SCHEDULE: ResourceKind = ("velero.io", "Schedule");
 pub(super) const LOCATION: ResourceKind = ("velero.io", "BackupStorageLocation");
 
+pub(super) const RUN: ResourceKind = ("velero.io", "Backup");
+pub(crate) const EXCLUDED: &str = "velero.io/exclude-from-backup";
 const PODS: [&str; 3] = ["pods", "pod", "po"];
 const CLAIMS: [&str; 3] = ["persistentvolumeclaims", "persistentvolumeclaim", "pvc"];
 const VOLUMES: [&str; 3] = ["persistentvolumes", "persistentvolume", "pv"];
@@ -27,6 +35,38 @@ pub(crate) struct VeleroSchedule<'a> {
     pub read_only: Option<Stated<()>>,
     /// The setting that keeps the contents of volumes out of its backups.
     pub data_gap: Option<Stated<VeleroDataGap>>,
+    /// The Backups that it made and that have ended, the newest first.
+    pub runs: Vec<&'a Node>,
+    /// The namespaces that a label keeps out of every backup.
+    excluded: BTreeSet<&'a str>,
+}
+
+pub(crate) fn started_at(run: &Node) -> Option<u64> {
+    ["status.startTimestamp", "metadata.creationTimestamp"].iter().find_map(|path| timestamp_seconds(run.text(path)))
+}
+
+/// Whether a Backup saved its volumes. `None` if it failed for some of its items, and does not say for which.
+pub(crate) fn saved_volumes(run: &Node, by_snapshot: bool) -> Option<bool> {
+    let count = |end: &str| -> u64 {
+        let kinds = ["volumeSnapshots", "csiVolumeSnapshots", "backupItemOperations"];
+        kinds.iter().map(|kind| u64::from(run.text(&format!("status.{kind}{end}")).parse::<u32>().unwrap_or(0))).sum()
+    };
+    // Velero skips a volume that no plugin takes, and completes all the same.
+    match run.text("status.phase") {
+        _ if by_snapshot && count("Completed") == 0 => Some(false),
+        "Completed" => Some(true),
+        "PartiallyFailed" => (by_snapshot && count("Completed") == count("Attempted")).then_some(true),
+        _ => Some(false),
+    }
+}
+
+/// Matches `*`, `?` and `[abc]`.
+fn matches_glob(pattern: &str, name: &str) -> bool {
+    if pattern == "*" || !pattern.contains(['*', '?', '[']) {
+        return pattern == "*" || pattern == name;
+    }
+    let expression = pattern.replace('*', ".*").replace('?', ".").replace("[!", "[^");
+    regex_lite::Regex::new(&format!("^{expression}$")).is_ok_and(|expression| expression.is_match(name))
 }
 
 /// The thing that a Schedule lacks to save a volume.
@@ -43,20 +83,32 @@ pub(crate) enum VeleroDataGap {
 pub(crate) fn velero_schedules(files: &FileSet) -> Vec<VeleroSchedule<'_>> {
     let locations = ResourceIndex::by_name(files, LOCATION);
     let default = resources(files, LOCATION).find(|location| flag(location.node, "spec.default", true).is_some());
+    let namespaces = files.objects("Namespace").map(|namespace| namespace.at("metadata"));
+    let excluded = namespaces.filter(|metadata| metadata.at("labels").child(EXCLUDED).text("") == "true");
+    let excluded = BTreeSet::from_iter(excluded.map(|metadata| metadata.text("name")));
     let mut schedules = Vec::new();
     for object in resources(files, SCHEDULE) {
         let name = text(object.node, "spec.template.storageLocation").or(default.map(Object::name));
         let location = locations.resolve(object, name.unwrap_or("default"));
         let mode = location.and_then(|location| stated_text(location.node, "spec.accessMode"));
-        schedules.push(VeleroSchedule {
+        let mut runs = Vec::from_iter(resources(files, RUN).map(|run| run.node).filter(|run| {
+            run.at("metadata.labels").child("velero.io/schedule-name").text("") == object.name()
+                && matches!(run.text("status.phase"), "Completed" | "PartiallyFailed" | "Failed" | "FailedValidation")
+        }));
+        runs.sort_by_cached_key(|run| std::cmp::Reverse(started_at(run)));
+        let mut schedule = VeleroSchedule {
             object,
             schedule: stated_text(object.node, "spec.schedule"),
             ttl: stated_text(object.node, "spec.template.ttl"),
             paused: flag(object.node, "spec.paused", true),
             location,
             read_only: mode.filter(|mode| mode.value == "ReadOnly").map(|at| at.with(())),
-            data_gap: object.node.get("spec").and_then(|spec| find_data_gap(spec.get("template")?)),
-        });
+            data_gap: None,
+            runs,
+            excluded: excluded.clone(),
+        };
+        schedule.data_gap = find_data_gap(object.node.at("spec.template"), schedule.copies_files() == Some(true));
+        schedules.push(schedule);
     }
     schedules
 }
@@ -66,13 +118,32 @@ impl<'a> VeleroSchedule<'a> {
         names(self.object.node, "spec.template.includedNamespaces")
     }
 
+    /// A field whose default is a flag of the server. Velero writes that default into each Backup, so it is unknown
+    /// only without one.
+    pub(crate) fn setting(&self, key: &str) -> Option<&'a str> {
+        let written = self.object.node.at("spec.template").child(key).string().filter(|value| *value != "0s");
+        written.or_else(|| Some(self.runs.first()?.at("spec").text(key)))
+    }
+
+    pub(crate) fn copies_files(&self) -> Option<bool> {
+        let keys = ["defaultVolumesToFsBackup", "defaultVolumesToRestic"];
+        keys.into_iter().filter_map(|key| self.setting(key)).map(is_on).max()
+    }
+
+    /// Whether it takes an object with these labels.
+    pub(crate) fn selects(&self, labels: &impl ObjectTree) -> bool {
+        let template = self.object.node.at("spec.template");
+        let selectors = template.at("orLabelSelectors").items().iter().chain([template.at("labelSelector")]);
+        let mut selectors = selectors.filter(|selector| selector.entries().next().is_some()).peekable();
+        labels.child(EXCLUDED).text("") != "true"
+            && (selectors.peek().is_none() || selectors.any(|selector| selects_labels(selector, labels)))
+    }
+
     pub(crate) fn covers(&self, namespace: &str) -> bool {
-        let matches = |pattern: &Stated<&str>| match pattern.value.split_once('*') {
-            Some((start, end)) => namespace.starts_with(start) && namespace.contains(end.trim_end_matches('*')),
-            None => pattern.value == namespace,
-        };
+        let matches = |pattern: &Stated<&str>| matches_glob(pattern.value, namespace);
         let included = self.included_namespaces();
-        (included.is_empty() || included.iter().any(matches))
+        !self.excluded.contains(namespace)
+            && (included.is_empty() || included.iter().any(matches))
             && !names(self.object.node, "spec.template.excludedNamespaces").iter().any(matches)
     }
 
@@ -85,7 +156,7 @@ fn names<'a>(node: &'a Node, path: &'static str) -> Vec<Stated<&'a str>> {
     items(node, path).filter_map(|name| Some(Stated::new(&*name.scalar()?.text, name.span, path))).collect()
 }
 
-fn find_data_gap(template: &Node) -> Option<Stated<VeleroDataGap>> {
+fn find_data_gap(template: &Node, copies_files: bool) -> Option<Stated<VeleroDataGap>> {
     // A policy chooses the method for each volume.
     if template.get("resourcePolicy").is_some() {
         return None;
@@ -100,8 +171,6 @@ fn find_data_gap(template: &Node) -> Option<Stated<VeleroDataGap>> {
     let omission = |kind| {
         exclusion(kind).or_else(|| included.first().filter(|_| !included.iter().any(|name| is_one_of(name, kind))))
     };
-    let copies_files =
-        ["defaultVolumesToFsBackup", "defaultVolumesToRestic"].iter().any(|key| flag(template, key, true).is_some());
     let no_claims = omission(CLAIMS).filter(|_| omission(VOLUMES).is_some() && omission(PODS).is_some());
     let no_claims = exclusion(CLAIMS).or(no_claims).map(|at| at.with(VeleroDataGap::Claims));
     match (flag(template, "snapshotVolumes", false), copies_files) {

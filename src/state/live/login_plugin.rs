@@ -13,7 +13,10 @@ use tokio::process::Command;
 
 /// Replaces the user's plugin by the token or certificate that it prints.
 pub(super) async fn log_in(user: &mut AuthInfo, timeout: Duration) -> anyhow::Result<()> {
-    let has_login = user.token.is_some() || user.token_file.is_some() || user.password.is_some();
+    let has_certificate = user.client_certificate.is_some() || user.client_certificate_data.is_some();
+    let has_key = user.client_key.is_some() || user.client_key_data.is_some();
+    let has_login =
+        has_certificate && has_key || user.token.is_some() || user.token_file.is_some() || user.password.is_some();
     let Some(plugin) = user.exec.take().filter(|_| !has_login) else { return Ok(()) };
     let Some(program) = &plugin.command else { bail!("`exec` in the kubeconfig has no `command`") };
     let child = build_command(program, &plugin).spawn().map_err(|error| {

@@ -14,7 +14,8 @@ use super::kubernetes::{ClusterReader, DiscoveredKind, MAX_CONCURRENT_REQUESTS, 
 /// Velero's group, and the namespace that it installs itself in.
 const VELERO: (&str, &str) = ("velero.io", "velero");
 /// The pods of the operators that fail stores over from another namespace.
-const OPERATOR_PODS: &str = "app.kubernetes.io/name in (cloudnative-pg,plugin-barman-cloud)";
+const OPERATOR_PODS: [&str; 2] =
+    ["app.kubernetes.io/name in (cloudnative-pg,plugin-barman-cloud)", "app=barman-cloud,!app.kubernetes.io/name"];
 
 /// Lists those of the kinds that the server has. The default namespace is the context's.
 pub(super) async fn list_namespace(
@@ -25,17 +26,23 @@ pub(super) async fn list_namespace(
 ) -> Result<ListedNamespace, SourceError> {
     let reader = ClusterReader::connect(context, options).await?;
     let name = namespace.unwrap_or(reader.client.default_namespace()).to_owned();
-    // The name becomes a part of each URL.
-    if name.is_empty() || !name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-') {
+    if !is_namespace_name(&name) {
         let why = format!("`{}` cannot be the name of a namespace", name.escape_debug());
         return Err(SourceError::new("kubernetes", why, "name one namespace; `kubectl get namespaces` lists them"));
     }
-    let served = discover_served(&reader, kinds).await.map_err(|error| reader.connection_error(&error))?;
+    let mut served = discover_served(&reader, kinds).await.map_err(|error| reader.connection_error(&error))?;
+    // Only Velero reads the labels of a Namespace.
+    let has_velero = served.iter().any(|known| known.resource.group == VELERO.0);
+    served.retain(|known| has_velero || known.resource.kind != "Namespace");
     let lists = stream::iter(&served).map(|known| list_kind(&reader, known, &name));
     let answers: Vec<_> = lists.buffered(MAX_CONCURRENT_REQUESTS).collect().await;
-    let (mut objects, mut denied, mut gaps) = (Vec::new(), Vec::new(), Vec::new());
+    let mut objects = Vec::new();
+    let mut denied = Vec::new();
+    let mut gaps = Vec::new();
+    let mut unlisted = Vec::new();
     for (known, answer) in served.iter().zip(answers) {
-        let ApiResource { group, plural, .. } = &known.resource;
+        let ApiResource { group, kind, plural, .. } = &known.resource;
+        unlisted.extend(answer.is_err().then(|| (group.clone(), kind.clone())));
         let is_custom = group.contains('.') && !group.ends_with(".k8s.io");
         let shown = if is_custom { format!("{plural}.{group}") } else { plural.clone() };
         match answer {
@@ -52,17 +59,37 @@ pub(super) async fn list_namespace(
         return Err(SourceError::new("kubernetes", why, hint));
     }
     if !denied.is_empty() {
-        let hint = "ask for `list` on these kinds";
+        let hint = "ask for `list` on these kinds, as in hagen's examples/running-cluster/role.yaml";
         gaps.push(SourceError::new(&denied.join(", "), "this login may not list them", hint));
     }
     let has_operator = objects.iter().any(|object| object["kind"] == "Cluster");
     if let Some(pods) = served.iter().find(|known| has_operator && known.resource.kind == "Pod") {
         let everywhere = Api::all_with(reader.client.clone(), &pods.resource);
         // Without them, the store says that the place of its operator is unknown.
-        let found = reader.list_paginated(&everywhere, pods, OPERATOR_PODS).await.unwrap_or_default();
-        objects.extend(found.into_iter().filter(|pod| pod["metadata"]["namespace"] != *name));
+        for selector in OPERATOR_PODS {
+            let found = reader.list_paginated(&everywhere, pods, selector).await.unwrap_or_default();
+            objects.extend(found.into_iter().filter(|pod| pod["metadata"]["namespace"] != *name));
+        }
     }
-    Ok(ListedNamespace { name, objects, gaps })
+    let maps = served.iter().find(|known| known.resource.kind == "ConfigMap");
+    if let Some((maps, other)) = maps.zip(objects.iter().find_map(pod_environment_namespace)) {
+        let within = Api::namespaced_with(reader.client.clone(), other, &maps.resource);
+        // Without it, the store says that its archive is unknown.
+        objects.extend(reader.list_paginated(&within, maps, "").await.unwrap_or_default());
+    }
+    Ok(ListedNamespace { name, objects, unlisted, gaps })
+}
+
+/// The name becomes a part of each URL.
+fn is_namespace_name(name: &str) -> bool {
+    !name.is_empty() && name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
+}
+
+/// The namespace from which Zalando's operator takes the variables of all its pods.
+fn pod_environment_namespace(object: &Value) -> Option<&str> {
+    let (namespace, _) =
+        object["configuration"]["kubernetes"]["pod_environment_configmap"].as_str()?.split_once('/')?;
+    is_namespace_name(namespace).then_some(namespace)
 }
 
 /// A request for a kind that does not exist is denied too, so only discovery tells a gap from a missing operator.
@@ -95,7 +122,7 @@ async fn discover_served(reader: &ClusterReader, kinds: &[(&str, &str)]) -> Resu
 async fn list_kind(reader: &ClusterReader, known: &DiscoveredKind, namespace: &str) -> Result<Vec<Value>, kube::Error> {
     let within = |name: &str| Api::namespaced_with(reader.client.clone(), name, &known.resource);
     let is_velero = known.resource.group == VELERO.0;
-    if known.namespaced && !is_velero {
+    if known.namespaced && !is_velero && known.resource.kind != "OperatorConfiguration" {
         return reader.list_paginated(&within(namespace), known, "").await;
     }
     match reader.list_paginated(&Api::all_with(reader.client.clone(), &known.resource), known, "").await {

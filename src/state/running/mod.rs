@@ -20,7 +20,9 @@ const SUPPORTED_SOURCES: &str = "name the output of `kubectl get … -o yaml`, `
 pub(crate) struct ListedNamespace {
     pub name: String,
     pub objects: Vec<Value>,
-    /// The kinds that could not be listed.
+    /// The groups and kinds that could not be listed.
+    pub unlisted: Vec<(String, String)>,
+    /// The reasons for those.
     pub gaps: Vec<SourceError>,
 }
 
@@ -40,6 +42,8 @@ pub(crate) struct RunningSources {
     pub others: State,
     /// The parts that could not be read, and may belong to the system.
     pub gaps: Vec<SourceError>,
+    /// The groups and kinds that a cluster did not list.
+    pub unlisted: Vec<(String, String)>,
     /// The files in directories that belong to other programs.
     pub skipped: Vec<SourceError>,
     /// The named files, and each directory that held objects. `diff` does not read subdirectories.

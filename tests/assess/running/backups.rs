@@ -103,8 +103,12 @@ fn velero_covers_the_volumes_that_it_selects() {
     let blueprint = import_with_stores(&[
         velero_object("BackupStorageLocation", "default", "provider: aws, config: {region: eu-north-1}"),
         schedule("copies", "template: {defaultVolumesToFsBackup: true, ttl: 72h}"),
-        schedule("snapshots", "template: {labelSelector: {matchLabels: {app: db}}}"),
-        schedule("objects", "template: {snapshotVolumes: false}"),
+        schedule(
+            "snapshots",
+            "template: {labelSelector: {matchLabels: {app: db}}, snapshotMoveData: false, \
+             defaultVolumesToFsBackup: false}",
+        ),
+        schedule("objects", "template: {snapshotVolumes: false, defaultVolumesToFsBackup: false}"),
         schedule("paused", "paused: true, template: {}"),
         schedule("elsewhere", "template: {excludedNamespaces: [shop]}"),
     ]);

@@ -14,7 +14,7 @@ pub(super) enum BackupSubject {
     Claim(String),
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct FoundBackup {
     pub spec: DeclaredBackup,
     /// The CronJob or the Schedule.
@@ -33,21 +33,26 @@ pub(super) struct BackupFindings {
 
 impl FoundBackup {
     pub(super) fn scheduled(object: Origin, schedule: &str) -> Self {
-        let mut own =
-            Self { spec: DeclaredBackup::default(), object, origins: BTreeMap::new(), assumptions: Vec::new() };
-        own.advise("maxAge", "spec.schedule", "run it more often");
+        let mut backup = Self { object, ..Self::default() };
+        backup.advise("maxAge", "spec.schedule", "run it more often");
         match schedule_gap(schedule) {
-            Ok(None) => own.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
+            Ok(None) => backup.reject("its schedule never fires", "spec.schedule", "name a day that exists"),
             Ok(_) if refusal_by_kubernetes(schedule).is_some() => {
-                own.reject("Kubernetes refuses its schedule", "spec.schedule", "use numbers, with 0 for Sunday");
+                backup.reject("Kubernetes refuses its schedule", "spec.schedule", "use numbers, with 0 for Sunday");
             }
-            gap => own.spec.max_age = gap.ok().flatten(),
+            gap => backup.spec.max_age = gap.ok().flatten(),
         }
-        own
+        backup
     }
 
     pub(super) fn advise(&mut self, key: &'static str, field: &str, advice: &str) {
         self.origins.insert(key, Origin::new(&self.object.kind, &self.object.name, field).advice(advice));
+    }
+
+    /// Makes the age of its copies unknown, so that no verdict rests on it.
+    pub(super) fn doubt(&mut self, field: &str, advice: &str) {
+        self.spec.max_age = None;
+        self.advise("maxAge", field, advice);
     }
 
     /// Marks it as unusable. The first reason counts.

@@ -13,21 +13,31 @@ use crate::blueprint::volume_claims::VolumeBackup;
 use crate::import::draft::Draft;
 use crate::import::naming::unique_name;
 use crate::import::objects::NamespaceObjects;
+use crate::import::origins::Origin;
 use crate::import::regions::primary_region;
 use crate::path;
 use found::{BackupFindings, BackupSubject, FoundBackup};
+
+const BACKUP_KINDS: [&str; 5] = ["Schedule", "CronJob", "ScheduledBackup", "ObjectStore", "OperatorConfiguration"];
 
 pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>) {
     let mut found = BackupFindings::default();
     cron_jobs::read_cron_jobs(objects, draft, &mut found);
     velero::read_schedules(objects, draft, &mut found);
+    add_unlisted(objects, draft, &mut found);
     draft.unread.append(&mut found.unread);
     mark_dump_claims(objects, draft, &found);
     // A claim takes one backup, and a store one from each object, so the best come first.
     let home = primary_region(objects, draft);
     found.backups.sort_by_key(|(_, FoundBackup { spec, .. })| {
         let is_local = spec.in_cluster || spec.claim.is_some();
-        (spec.unusable.is_some(), is_local, spec.region.as_ref().is_none_or(|it| *it == home), spec.max_age)
+        (
+            spec.unusable.is_some(),
+            spec.max_age.is_none(),
+            is_local,
+            spec.region.as_ref().is_none_or(|it| *it == home),
+            spec.max_age,
+        )
     });
     let mut seen = BTreeSet::new();
     for (subject, backup) in found.backups {
@@ -37,6 +47,19 @@ pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &
                 BackupSubject::Claim(name) => add_to_claim(draft, &name, backup),
             }
         }
+    }
+}
+
+/// Objects that the login may not list may back up anything.
+fn add_unlisted(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut BackupFindings) {
+    let Some((_, kind)) = objects.unlisted.iter().find(|(_, kind)| BACKUP_KINDS.contains(kind)) else { return };
+    let mut backup = FoundBackup { object: Origin::new(*kind, "unlisted", ""), ..FoundBackup::default() };
+    backup.doubt("", "ask for `list` on this kind");
+    let stores = draft.stores.iter().enumerate().filter(|(_, store)| store.spec.vendor().is_none());
+    let volumes = draft.services.iter().flat_map(|(name, workload)| lasting_volumes(objects, name, workload));
+    let claims = volumes.filter_map(|volume| volume.key).map(BackupSubject::Claim);
+    for subject in stores.map(|(at, _)| BackupSubject::Store(at)).chain(claims) {
+        found.backups.push((subject, backup.clone()));
     }
 }
 
@@ -66,12 +89,11 @@ fn add_to_claim(draft: &mut Draft<'_>, name: &str, backup: FoundBackup) {
         return;
     }
     let (at, object) = (path!["claims", name, "backup"], backup.object);
-    let reason = match (spec.unusable.as_deref(), spec.max_age) {
-        (Some(reason), _) => reason,
-        (None, None) => "its schedule was not read",
-        (None, Some(_)) if spec.in_cluster || spec.claim.is_some() => "its copies are in the same cluster",
-        (None, Some(max_age)) => {
-            claim.backup = Some(VolumeBackup { max_age, region: spec.region, isolated: false });
+    let reason = match spec.unusable.as_deref() {
+        Some(reason) => reason,
+        None if spec.in_cluster || spec.claim.is_some() => "its copies are in the same cluster",
+        None => {
+            claim.backup = Some(VolumeBackup { max_age: spec.max_age, region: spec.region, isolated: false });
             backup.origins.into_iter().for_each(|(key, origin)| draft.origins.add(at.key(key), origin));
             draft.origins.add(at, object);
             return;

@@ -10,7 +10,7 @@ use crate::blueprint::units::Duration;
 use crate::blueprint::volume_claims::VolumeScope;
 use crate::import::draft::Draft;
 use crate::import::naming::is_name;
-use crate::import::objects::{NamespaceObjects, array_or_empty, str_or_empty};
+use crate::import::objects::{NamespaceObjects, str_or_empty};
 use crate::import::origins::Origin;
 use crate::import::places::describe_claim;
 use crate::import::regions::primary_region;
@@ -18,14 +18,17 @@ use crate::import::stores::charts::server::StoreServer;
 use crate::import::stores::lasting_volumes::{LastingVolume, lasting_volumes};
 use crate::import::stores::object_store::locate_endpoint;
 use crate::import::workload::ImportedWorkload;
+use crate::knowledge::date::timestamp_seconds;
 use crate::knowledge::quantities::go_duration;
-use crate::kubernetes::selector::selects_labels;
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::containers::is_on;
 use crate::scan::objects::text_at;
-use crate::scan::stores::velero::{VeleroDataGap, VeleroSchedule, velero_schedules};
+use crate::scan::stores::velero::{
+    EXCLUDED, VeleroDataGap, VeleroSchedule, saved_volumes, started_at, velero_schedules,
+};
 
 /// Velero's default `ttl`.
 const DEFAULT_TTL: &str = "720h";
-const EXCLUDED: &str = "velero.io/exclude-from-backup";
 const FILE_COPIES: &str = "spec.template.defaultVolumesToFsBackup";
 
 /// A volume as Velero sees it.
@@ -41,15 +44,19 @@ struct VeleroVolume<'a> {
 enum VolumeCoverage {
     Unselected,
     NoData,
+    /// The server may copy files by default.
+    Unknown,
     Snapshot,
-    /// The data goes to the storage location.
-    Upload,
+    /// A snapshot whose data goes to the storage location.
+    MovedSnapshot,
+    FileCopy,
 }
 
 struct ScheduleReader<'a> {
     objects: &'a NamespaceObjects<'a>,
     schedule: &'a VeleroSchedule<'a>,
-    object: &'a Value,
+    /// The newest time that the sources show.
+    observed_at: u64,
 }
 
 fn mounted_by<'a>(objects: &NamespaceObjects<'_>, by: &ImportedWorkload, it: &LastingVolume<'a>) -> VeleroVolume<'a> {
@@ -101,20 +108,27 @@ fn list_subjects<'a>(
     all
 }
 
+/// The clock is no input, so the sources must tell when they were taken.
+fn newest_time(objects: &NamespaceObjects<'_>) -> u64 {
+    const FIELDS: [&str; 4] =
+        ["metadata.creationTimestamp", "status.lastValidationTime", "status.lastScheduleTime", "status.lastBackup"];
+    let times = objects.all.values().chain(&objects.elsewhere).flat_map(|object| {
+        let heartbeats = object.at("status.conditions").items().iter().map(|state| state.text("lastHeartbeatTime"));
+        heartbeats.chain(FIELDS.map(|field| object.text(field)))
+    });
+    times.filter_map(timestamp_seconds).max().unwrap_or(0)
+}
+
 pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut BackupFindings) {
-    let all = objects.all.values().chain(&objects.elsewhere).copied();
-    let of_velero = Vec::from_iter(all.filter(|it| str_or_empty(&it["apiVersion"]).starts_with("velero.io/")));
     let subjects = std::cell::LazyCell::new(|| list_subjects(objects, draft));
-    for schedule in velero_schedules(objects.files).iter().filter(|it| it.covers(objects.namespace)) {
-        let name = schedule.object.name();
-        let is_own = |it: &&Value| it["kind"] == "Schedule" && it["metadata"]["name"] == name;
-        let Some(object) = of_velero.iter().copied().rfind(is_own) else { continue };
-        if object["spec"]["template"]["resourcePolicy"].is_object() {
+    for schedule in velero_schedules(objects.files).iter().filter(|schedule| schedule.covers(objects.namespace)) {
+        if schedule.object.node.at("spec.template.resourcePolicy").is_set() {
+            let name = schedule.object.name();
             found.unread.insert(format!("Schedule {name} is not counted as a backup: its resourcePolicy was not read"));
             continue;
         }
-        let reader = ScheduleReader { objects, schedule, object };
-        let common = reader.read_backup(draft, &of_velero);
+        let reader = ScheduleReader { objects, schedule, observed_at: newest_time(objects) };
+        let common = reader.read_backup(draft);
         let region = primary_region(objects, draft);
         for (subject, volumes) in subjects.iter() {
             let mut backup = common.clone();
@@ -125,15 +139,15 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
                     FILE_COPIES,
                     "set it to true, and exclude neither the pod nor its volume",
                 ),
-                Some(VolumeCoverage::Snapshot) => {
-                    (backup.spec.region, backup.spec.isolated) = (Some(region.to_owned()), Some(false));
-                    for key in ["region", "isolated"] {
-                        let advice = "set it to true, with a locked storage location in another region";
-                        backup.advise(key, "spec.template.snapshotMoveData", advice);
-                    }
-                    backup.assumptions.push(format!("Velero has a plugin that takes the snapshots of {name}"));
+                Some(VolumeCoverage::Unknown) => {
+                    backup
+                        .doubt(FILE_COPIES, "set it to true, or add Velero's Backups, which show the server's default");
                 }
-                Some(VolumeCoverage::Upload) => {}
+                Some(VolumeCoverage::Snapshot) => {
+                    reader.place_snapshots(&mut backup, region);
+                    reader.apply_runs(&mut backup, true);
+                }
+                Some(coverage) => reader.apply_runs(&mut backup, coverage == VolumeCoverage::MovedSnapshot),
             }
             found.backups.push((subject.clone(), backup));
         }
@@ -141,11 +155,11 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
 }
 
 impl ScheduleReader<'_> {
-    fn read_backup(&self, draft: &Draft<'_>, of_velero: &[&Value]) -> FoundBackup {
-        let (schedule, name) = (self.schedule, self.schedule.object.name());
+    fn read_backup(&self, draft: &Draft<'_>) -> FoundBackup {
+        let schedule = self.schedule;
         let time = schedule.schedule.map_or("", |it| it.value);
-        let mut backup = FoundBackup::scheduled(Origin::new("Schedule", name, ""), time);
-        let ttl = schedule.ttl.map(|it| it.value).filter(|ttl| *ttl != "0s").unwrap_or(DEFAULT_TTL);
+        let mut backup = FoundBackup::scheduled(Origin::new("Schedule", schedule.object.name(), ""), time);
+        let ttl = schedule.setting("ttl").filter(|ttl| !matches!(*ttl, "" | "0s")).unwrap_or(DEFAULT_TTL);
         backup.spec.retention = go_duration(ttl).map(|ttl| Duration::from_secs(ttl.as_secs()));
         backup.advise("retention", "spec.template.ttl", "raise it");
         let location = |path: &[&str]| text_at(schedule.location?.node, path);
@@ -170,51 +184,87 @@ impl ScheduleReader<'_> {
         if backup.spec.retention.is_some_and(|ttl| Some(ttl) < backup.spec.max_age) {
             backup.reject("each backup expires before the next one", "spec.template.ttl", "raise it");
         }
-        let runs = of_velero.iter().filter(|it| it["metadata"]["labels"]["velero.io/schedule-name"] == name);
-        let phases = Vec::from_iter(runs.chain([&self.object]).map(|it| str_or_empty(&it["status"]["phase"])));
-        if phases.iter().any(|phase| phase.contains("Failed")) && !phases.contains(&"Completed") {
-            backup.reject("none of its backups has completed", "status", "find out why with `velero backup describe`");
+        if schedule.object.node.text("status.phase") == "FailedValidation" {
+            backup.reject("Velero refuses its Schedule", "status", "find out why with `velero schedule describe`");
         }
         backup
     }
 
-    fn selects(&self, metadata: &Value) -> bool {
-        let template = &self.object["spec"]["template"];
-        let all = array_or_empty(&template["orLabelSelectors"]).iter().chain([&template["labelSelector"]]);
-        let mut all = all.filter(|selector| selector.as_object().is_some_and(|it| !it.is_empty())).peekable();
-        metadata["labels"][EXCLUDED] != "true"
-            && (all.peek().is_none() || all.any(|selector| selects_labels(selector, &metadata["labels"])))
+    fn place_snapshots(&self, backup: &mut FoundBackup, home: &str) {
+        let may_move = self.schedule.setting("snapshotMoveData").is_none() || self.schedule.copies_files().is_none();
+        let stays = !may_move || backup.spec.in_cluster || backup.spec.region.as_deref() == Some(home);
+        backup.spec.region = stays.then(|| home.to_owned());
+        backup.spec.isolated = (!may_move).then_some(false);
+        for key in ["region", "isolated"] {
+            let advice = "set it to true, with a locked storage location in another region";
+            backup.advise(key, "spec.template.snapshotMoveData", advice);
+        }
+        if self.schedule.runs.is_empty() {
+            backup.assumptions.push(format!("Velero has a plugin that takes the snapshots of {}", backup.object.name));
+        }
+    }
+
+    /// The newest run that saved the volumes tells the age of the copy.
+    fn apply_runs(&self, backup: &mut FoundBackup, by_snapshot: bool) {
+        const ADVICE: &str = "find out with `velero backup describe --details` why its latest runs miss volumes";
+        let runs = &self.schedule.runs;
+        let Some(newest) = runs.first() else {
+            if self.objects.unlisted.contains(&("velero.io", "Backup")) {
+                backup.doubt("status", "ask for `list` on backups.velero.io");
+            }
+            return;
+        };
+        let Some(best) = runs.iter().find(|run| saved_volumes(run, by_snapshot) != Some(false)) else {
+            return backup.reject("none of its backups has saved the volumes", "status", ADVICE);
+        };
+        if saved_volumes(best, by_snapshot).is_none() {
+            return backup.doubt("status", ADVICE);
+        }
+        if best.text("status.phase") != "Completed" {
+            let name = best.text("metadata.name");
+            backup
+                .assumptions
+                .push(format!("the errors of the Backup {name} concern no volume: it has all its snapshots"));
+        }
+        let Some((saved, gap)) = started_at(best).zip(backup.spec.max_age) else { return };
+        let next_run = started_at(newest).unwrap_or(saved) + gap.secs();
+        let age = Duration::from_secs(next_run.max(self.observed_at) - saved);
+        if age > gap {
+            backup.spec.max_age = Some(age);
+            backup.advise("maxAge", "status", ADVICE);
+        }
     }
 
     fn coverage(&self, volume: &VeleroVolume<'_>) -> VolumeCoverage {
-        let (template, claim) = (&self.object["spec"]["template"], &volume.claim["metadata"]);
+        let schedule = self.schedule;
+        let claim = &volume.claim["metadata"];
         let bound = self.objects.find("PersistentVolume", str_or_empty(&volume.claim["spec"]["volumeName"]));
         // A pod brings its claims into the backup, whatever their labels are.
-        let has_pod = !volume.pod.is_null() && self.selects(&volume.pod);
-        let is_excluded = [claim, &bound["metadata"]].iter().any(|it| it["labels"][EXCLUDED] == "true");
-        if is_excluded || !(has_pod || claim.is_object() && self.selects(claim)) {
+        let has_pod = !volume.pod.is_null() && schedule.selects(&volume.pod["labels"]);
+        let is_excluded = [claim, &bound["metadata"]].iter().any(|metadata| metadata["labels"][EXCLUDED] == "true");
+        if is_excluded || !(has_pod || claim.is_object() && schedule.selects(&claim["labels"])) {
             return VolumeCoverage::Unselected;
         }
         let is_listed = |key: &str| {
-            volume.pod["annotations"][key].as_str().is_some_and(|all| all.split(',').any(|it| it == volume.name))
+            volume.pod["annotations"][key].as_str().is_some_and(|all| all.split(',').any(|name| name == volume.name))
         };
-        let copies_files =
-            match template["defaultVolumesToFsBackup"] == true || template["defaultVolumesToRestic"] == true {
-                true => !is_listed("backup.velero.io/backup-volumes-excludes"),
-                false => is_listed("backup.velero.io/backup-volumes"),
-            };
-        if has_pod && copies_files && bound["spec"]["hostPath"].is_null() {
-            return VolumeCoverage::Upload;
+        let may_copy =
+            has_pod && bound["spec"]["hostPath"].is_null() && !is_listed("backup.velero.io/backup-volumes-excludes");
+        if may_copy && (schedule.copies_files() == Some(true) || is_listed("backup.velero.io/backup-volumes")) {
+            return VolumeCoverage::FileCopy;
         }
         let place = describe_claim(self.objects, volume.claim);
-        let has_no_snapshots = template["snapshotVolumes"] == false
-            || template["includeClusterResources"] == false
+        let is_off =
+            |key| schedule.object.node.at("spec.template").child(key).string().is_some_and(|word| !is_on(word));
+        let has_no_snapshots = is_off("snapshotVolumes")
+            || is_off("includeClusterResources")
             || ["hostPath", "local", "nfs"].iter().any(|source| bound["spec"][source].is_object());
         // The snapshot of a node's disk stays on that disk.
         let is_on_node = place.scope.or(place.assumed_scope) == Some(VolumeScope::Node);
-        match template["snapshotMoveData"] == true {
-            true if !has_no_snapshots => VolumeCoverage::Upload,
+        match schedule.setting("snapshotMoveData").is_some_and(is_on) {
+            true if !has_no_snapshots => VolumeCoverage::MovedSnapshot,
             false if !has_no_snapshots && !is_on_node => VolumeCoverage::Snapshot,
+            _ if may_copy && schedule.copies_files().is_none() => VolumeCoverage::Unknown,
             _ => VolumeCoverage::NoData,
         }
     }
