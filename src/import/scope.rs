@@ -9,6 +9,7 @@ use super::kinds::{group_and_kind, is_operated, is_unknown};
 use super::objects::{is_workload, str_or_empty};
 use crate::document::Source;
 use crate::scan::FileSet;
+use crate::scan::stores::zalando_operator::may_configure_spilo;
 use crate::state::running::{RunningSources, SourceObject};
 
 fn namespace_of(object: &Value) -> &str {
@@ -40,10 +41,10 @@ pub(super) fn take_files(sources: &mut RunningSources, namespace: &str) -> FileS
         let (kind, tree) = (group_and_kind(value), tree.take());
         let is_shared = kind.0 == "velero.io"
             || kind.1 == "OperatorConfiguration"
-            || kind.1 == "ConfigMap" && str_or_empty(&value["metadata"]["name"]).contains("postgres-operator");
+            || kind.1 == "ConfigMap" && may_configure_spilo(&*value);
         let is_own = [namespace, ""].contains(&namespace_of(value));
         // The namespace's own objects come last, so that they win a look-up by name.
-        let key = (is_own, kind, str_or_empty(&value["metadata"]["name"]));
+        let key = (is_own, kind, str_or_empty(&value["metadata"]["name"]), (!is_own).then(|| namespace_of(value)));
         trees.extend(tree.filter(|_| is_shared || is_own).map(|tree| (key, tree)));
     }
     let texts = Arc::new(std::mem::take(&mut sources.texts));

@@ -78,6 +78,11 @@ pub(super) fn add_backups(
             own.origins.push((format!("{path}.retention"), origin));
         }
     }
+    if store.may_hide_archive {
+        let origin = own.origin("").advice("add its StatefulSet to the sources: it shows whether there is an archive");
+        let path = insert_backup(own, "unread", DeclaredBackup::default(), origin.clone(), None);
+        own.origins.push((format!("{path}.maxAge"), origin));
+    }
     for scheduled in &store.backups {
         let name = match scheduled.method {
             BackupForm::Snapshot => "snapshots",

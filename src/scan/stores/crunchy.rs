@@ -12,11 +12,13 @@ use super::placement::{SchedulingFields, ZONE};
 use super::postgres::{PORT, add_hba, add_patroni, pool_connections};
 use super::resources::{ResourceKind, resources};
 use crate::document::Node;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::objects::Object;
 use crate::scan::{FileSet, Kind};
 
 pub(super) const CLUSTER: ResourceKind = ("postgres-operator.crunchydata.com", "PostgresCluster");
 pub(super) const PERCONA: ResourceKind = ("pgv2.percona.com", "PerconaPGCluster");
+const NO_DEFAULT_SPREAD: &str = "spec.disableDefaultPodScheduling";
 
 pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
     // In a dump, Percona's operator owns a PostgresCluster that repeats its own object.
@@ -62,14 +64,22 @@ fn read_instances<'a>(store: &mut DataStore<'a>, node: &'a Node) {
     store.memory = stated_text(set, "resources.limits.memory");
 }
 
+/// The fields of an instance set or of the pooler, with the operator's default spread.
+fn read_scheduling<'a>(cluster: &Node, part: &'a Node) -> SchedulingFields<'a> {
+    let mut fields = SchedulingFields::from_pod(part);
+    fields.implied.extend(flag(cluster, NO_DEFAULT_SPREAD, true).is_none().then_some((ZONE, MemberSpread::Preferred)));
+    fields
+}
+
 fn read_placement(store: &mut DataStore<'_>, node: &Node) {
-    // Several sets usually exist to place their members differently.
-    if let [set] = items(node, "spec.instances").collect::<Vec<_>>()[..] {
-        let disabled = flag(node, "spec.disableDefaultPodScheduling", true);
-        let mut fields = SchedulingFields::from_pod(set);
-        fields.implied.extend(disabled.is_none().then_some((ZONE, MemberSpread::Preferred)));
-        fields.apply(store, disabled.unwrap_or(Stated::new((), store.span, "affinity")));
-    }
+    let fields = match node.at("spec.instances").items() {
+        [set] => read_scheduling(node, set),
+        // Sets that choose their nodes usually exist to place their members differently.
+        sets if sets.is_empty() || sets.iter().any(|set| set.at("affinity.nodeAffinity").is_set()) => return,
+        _ if flag(node, NO_DEFAULT_SPREAD, true).is_some() => return,
+        _ => read_scheduling(node, Node::null()),
+    };
+    fields.apply(store, flag(node, NO_DEFAULT_SPREAD, true).unwrap_or(Stated::new((), store.span, "affinity")));
 }
 
 fn read_settings<'a>(store: &mut DataStore<'a>, node: &'a Node) {
@@ -173,6 +183,7 @@ fn add_pod_groups<'a>(store: &mut DataStore<'a>, node: &'a Node) {
     let count = count_or(node, "spec.proxy.pgBouncer.replicas", 1);
     store.pools.extend(pool_connections(count, field(pooler, "config.global")));
     let given = [shared, field(pooler, "metadata.labels")];
-    let pods = new_pods(StorePodRole::Pooler, count, &given, &[(OWNER, name), (ROLE, "pgbouncer")]);
-    add_pods(store, SchedulingFields::spread_pods(Some(pooler), pods), port(pooler), [format!("{name}-pgbouncer")]);
+    let mut pods = new_pods(StorePodRole::Pooler, count, &given, &[(OWNER, name), (ROLE, "pgbouncer")]);
+    pods.spread = Some(read_scheduling(node, pooler).group_spread(&pods));
+    add_pods(store, pods, port(pooler), [format!("{name}-pgbouncer")]);
 }

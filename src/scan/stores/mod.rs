@@ -14,6 +14,7 @@ mod resources;
 pub(crate) mod servers;
 pub(crate) mod velero;
 mod zalando;
+pub(crate) mod zalando_operator;
 
 use crate::scan::FileSet;
 use model::DataStore;

@@ -104,6 +104,8 @@ pub(crate) struct DataStore<'a> {
     pub memory: Option<Stated<&'a str>>,
     /// The places that receive its write-ahead log. Empty if none was found.
     pub archives: Vec<BackupSite<'a>>,
+    /// Whether an object that was not read may name an archive.
+    pub may_hide_archive: bool,
     /// The scheduled backups. Empty if none was found; `switched_off` tells when there is none.
     pub backups: Vec<StoreBackup<'a>>,
     pub switched_off: Vec<Stated<StoreDuty>>,
@@ -142,6 +144,7 @@ impl<'a> DataStore<'a> {
             volume: None,
             memory: None,
             archives: Vec::new(),
+            may_hide_archive: false,
             backups: Vec::new(),
             switched_off: Vec::new(),
             pods: Vec::new(),

@@ -64,11 +64,11 @@ impl<'a> SchedulingFields<'a> {
     }
 
     /// The field that allows only one value of a node label.
-    pub(super) fn pin(&self, label: &str) -> Option<Stated<MemberSpread>> {
+    fn pin(&self, label: &str) -> Option<Stated<MemberSpread>> {
         self.pinned_value(label).map(|(value, field)| Stated::new(MemberSpread::Together, value.span, field))
     }
 
-    pub(super) fn pinned_zone(&self) -> Option<String> {
+    fn pinned_zone(&self) -> Option<String> {
         Some(self.pinned_value(ZONE)?.0.scalar()?.text.to_string())
     }
 

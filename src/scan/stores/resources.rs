@@ -46,8 +46,12 @@ impl<'a> ResourceIndex<'a> {
 
     /// The objects with this key that may be in the namespace of `from`.
     pub(super) fn all(&self, from: Object<'a>, key: &str) -> Vec<Object<'a>> {
+        self.in_namespace(text(from.node, "metadata.namespace"), key)
+    }
+
+    pub(super) fn in_namespace(&self, namespace: Option<&'a str>, key: &str) -> Vec<Object<'a>> {
         let Some(found) = self.objects.get(key) else { return Vec::new() };
-        match text(from.node, "metadata.namespace") {
+        match namespace {
             None => found.values().flatten().copied().collect(),
             own => [own, None].iter().filter_map(|namespace| found.get(namespace)).flatten().copied().collect(),
         }

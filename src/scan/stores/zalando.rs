@@ -1,43 +1,34 @@
 //! Reads the clusters of Zalando's postgres-operator.
 
 use super::fields::{
-    add_pods, count_or, entries, field, flag, items, new_pods, new_store, stated_count, stated_text, text,
+    add_pods, count_or, entries, field, flag, items, new_pods, new_store, stated_count, stated_text, text_entry,
 };
 use super::model::{
-    BackupForm, BackupRetention, BackupSite, DataStore, Stated, StoreBackup, StoreDuty, StoreEngine, StorePodRole,
-    StoreRunner, StoreSource, StoreVolume,
+    BackupForm, BackupRetention, BackupSite, DataStore, MemberSpread, Stated, StoreBackup, StoreDuty, StoreEngine,
+    StorePodRole, StoreRunner, StoreSource, StoreVolume,
 };
-use super::placement::{NODE, SchedulingFields, ZONE};
+use super::placement::{NODE, SchedulingFields};
 use super::postgres::{PORT, add_hba, add_patroni};
 use super::resources::{ResourceKind, resources};
+use super::zalando_operator::{BUCKETS, OperatorSources};
 use crate::document::Node;
+use crate::kubernetes::tree::ObjectTree;
 use crate::scan::FileSet;
+use crate::scan::containers::is_on;
 use crate::scan::objects::Object;
 
 pub(super) const CLUSTER: ResourceKind = ("acid.zalan.do", "postgresql");
-const CONFIGURATION: ResourceKind = ("acid.zalan.do", "OperatorConfiguration");
 
 /// Variables of Spilo that name the whole path of an archive.
 const PREFIXES: [&str; 6] =
     ["WALG_S3_PREFIX", "WALG_GS_PREFIX", "WALG_AZ_PREFIX", "WALG_SSH_PREFIX", "WALE_S3_PREFIX", "WALE_GS_PREFIX"];
-/// Variables of Spilo and settings of the operator that name a bucket, in which each cluster gets its own path.
-const BUCKETS: [&str; 5] =
-    ["WAL_S3_BUCKET", "WAL_GS_BUCKET", "wal_s3_bucket", "wal_gs_bucket", "wal_az_storage_account"];
 
 pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
-    let operator = resources(files, CONFIGURATION).map(|object| object.node);
-    let sections = operator.filter_map(|node| field(node, "configuration.aws_or_gcp"));
-    let mut sections = sections.chain(files.objects("ConfigMap").filter_map(|map| map.get("data")));
-    let shared_bucket = sections.find_map(|section| BUCKETS.iter().find_map(|name| stated_text(section, name)));
-    let read = |cluster| {
-        let mut store = read_cluster(cluster);
-        read_backups(&mut store, cluster.node, shared_bucket);
-        store
-    };
-    resources(files, CLUSTER).map(read).collect()
+    let operator = std::cell::LazyCell::new(|| OperatorSources::read(files));
+    resources(files, CLUSTER).map(|cluster| read_cluster(cluster, &operator)).collect()
 }
 
-fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
+fn read_cluster<'a>(cluster: Object<'a>, operator: &OperatorSources<'a>) -> DataStore<'a> {
     let node = cluster.node;
     let mut store = new_store(cluster, StoreEngine::Postgres, StoreRunner::Zalando);
     store.is_partial = field(node, "spec.volume").is_none() || field(node, "spec.numberOfInstances").is_none();
@@ -48,10 +39,6 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
     store.volume = stated_text(node, "spec.volume.size")
         .map(|size| size.with(StoreVolume::Persistent { size: Some(size.value), wal_size: None }));
     store.memory = stated_text(node, "spec.resources.limits.memory");
-    // Anti-affinity is a setting of the operator, so only a pin is known.
-    let fields = SchedulingFields { node_affinity: field(node, "spec.nodeAffinity"), ..SchedulingFields::default() };
-    (store.over_nodes, store.over_zones) = (fields.pin(NODE), fields.pin(ZONE));
-    store.pinned_zone = fields.pinned_zone();
     store.parameters = entries(node, "spec.postgresql.parameters").iter().collect();
     let archiving = field(node, "spec.postgresql.parameters").and_then(|parameters| {
         let command = stated_text(parameters, "archive_command");
@@ -59,7 +46,14 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
         flag(parameters, "archive_mode", false).or(discards.map(|at| at.with(())))
     });
     store.switched_off.extend(archiving.map(|at| at.with(StoreDuty::Archiving)));
-    add_patroni(&mut store, entries(node, "spec.patroni").to_vec());
+    let mut settings = entries(node, "spec.patroni").to_vec();
+    let generated = operator.environment(cluster).stated("SPILO_CONFIGURATION");
+    let failsafe = generated.map(|json| json.with(json.value.contains("\"failsafe_mode\":true")));
+    let failsafe = failsafe.or(operator.setting("enable_patroni_failsafe_mode").map(|at| at.with(is_on(at.value))));
+    if let Some(at) = failsafe.filter(|_| field(node, "spec.patroni.failsafe_mode").is_none()) {
+        settings.push(text_entry("failsafe_mode", &at.value.to_string(), at.span));
+    }
+    add_patroni(&mut store, settings);
     add_hba(&mut store, items(node, "spec.patroni.pg_hba"));
     let name = store.name;
     let labels = [("application", "spilo"), ("cluster-name", name), ("spilo-role", ""), ("team", "")];
@@ -67,7 +61,29 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
     add_pods(&mut store, pods, PORT, [name.to_owned(), format!("{name}-repl")]);
     add_poolers(&mut store, node);
     store.secrets = list_secrets(node, name);
+    read_placement(&mut store, cluster, operator);
+    read_backups(&mut store, cluster, operator);
     store
+}
+
+fn read_placement<'a>(store: &mut DataStore<'a>, cluster: Object<'a>, operator: &OperatorSources<'a>) {
+    let at = Stated::new((), store.span, "spec.topologySpreadConstraints");
+    if let Some(set) = operator.generated(cluster, "StatefulSet") {
+        return SchedulingFields::from_pod(set.at("spec.template.spec")).apply(store, at);
+    }
+    let is_enabled = |name| operator.setting(name).is_some_and(|setting| is_on(setting.value));
+    let mut fields = SchedulingFields::from_pod(cluster.node.at("spec"));
+    fields.node_affinity = field(cluster.node, "spec.nodeAffinity");
+    if is_enabled("enable_pod_antiaffinity") {
+        let key = operator.setting("pod_antiaffinity_topology_key").map_or(NODE, |key| key.value);
+        let is_soft = is_enabled("pod_antiaffinity_preferred_during_scheduling");
+        fields.implied.push((key, if is_soft { MemberSpread::Preferred } else { MemberSpread::Required }));
+    }
+    fields.apply(store, at);
+    if !operator.is_complete && operator.setting("enable_pod_antiaffinity").is_none() {
+        store.over_nodes.take_if(|spread| spread.value == MemberSpread::Unconstrained);
+        store.over_zones.take_if(|spread| spread.value == MemberSpread::Unconstrained);
+    }
 }
 
 /// The names under the operator's default `secret_name_template`.
@@ -100,16 +116,14 @@ fn add_poolers<'a>(store: &mut DataStore<'a>, node: &'a Node) {
 }
 
 /// Spilo takes a base backup every day once it has an archive.
-fn read_backups<'a>(store: &mut DataStore<'a>, node: &'a Node, shared_bucket: Option<Stated<&str>>) {
-    let variable = |name: &str| items(node, "spec.env").find(|variable| text(variable, "name") == Some(name));
-    let value = |name: &'static str| Some(Stated { field: name, ..stated_text(variable(name)?, "value")? });
+fn read_backups<'a>(store: &mut DataStore<'a>, cluster: Object<'a>, operator: &OperatorSources<'a>) {
+    let node = cluster.node;
+    let environment = operator.environment(cluster);
+    let value = |name| environment.stated(name);
     let prefix = PREFIXES.into_iter().find_map(value);
-    let is_set = |variable: &&Node| text(variable, "value").is_some() || field(variable, "valueFrom").is_some();
-    let own = PREFIXES.into_iter().chain(BUCKETS).filter_map(variable).find(is_set).map(|variable| variable.span);
-    // A variable of the cluster replaces the operator's setting, even if it is empty.
-    let shared_bucket =
-        shared_bucket.filter(|bucket| variable(&bucket.field.to_uppercase()).is_none()).map(|bucket| bucket.span);
-    if let Some(span) = prefix.map(|prefix| prefix.span).or(own).or(shared_bucket) {
+    let archive = PREFIXES.into_iter().chain(BUCKETS.map(|(name, _)| name)).find_map(|name| environment.find(name));
+    store.may_hide_archive = archive.is_none() && environment.is_partial;
+    if let Some(span) = archive.map(|archive| archive.span) {
         let retention =
             value("BACKUP_NUM_TO_RETAIN").and_then(|at| Some(at.with(BackupRetention::Count(at.value.parse().ok()?))));
         let endpoint = value("AWS_ENDPOINT").map_or("", |endpoint| endpoint.value);
@@ -121,7 +135,9 @@ fn read_backups<'a>(store: &mut DataStore<'a>, node: &'a Node, shared_bucket: Op
         store.backups.push(StoreBackup { schedule, location: Some(site), ..StoreBackup::new(span, BackupForm::Base) });
     }
     if let Some(enabled) = flag(node, "spec.enableLogicalBackup", true) {
-        let schedule = stated_text(node, "spec.logicalBackupSchedule");
+        let generated = operator.generated(cluster, "CronJob").and_then(|job| stated_text(job, "spec.schedule"));
+        let schedule = stated_text(node, "spec.logicalBackupSchedule").or(generated);
+        let schedule = schedule.or(operator.setting("logical_backup_schedule"));
         store.backups.push(StoreBackup { schedule, ..StoreBackup::new(enabled.span, BackupForm::Dump) });
     }
 }
