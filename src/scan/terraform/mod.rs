@@ -121,7 +121,11 @@ fn blank_unread_text(text: &str, resources: &[ShownResource]) -> String {
 fn resource_gap(resource: &ShownResource) -> Option<CoverageGap> {
     let kind = &resource.kind;
     let subject = if types::read_attributes(kind).is_some() {
-        let mut unknown = resource.attributes.iter().filter(|own| own.value == ShownValue::Unknown);
+        // ElastiCache derives each of these from the other.
+        const SIZES: [&str; 2] = ["num_cache_clusters", "replicas_per_node_group"];
+        let has_size = SIZES.iter().any(|path| resource.text(path).is_some());
+        let needed = resource.attributes.iter().filter(|attribute| !(has_size && SIZES.contains(&attribute.path)));
+        let mut unknown = needed.filter(|attribute| attribute.value == ShownValue::Unknown);
         format!("{kind} with unknown `{}`", unknown.find(|own| types::is_decisive(own.path))?.path)
     } else {
         types::bears_on_recovery(kind).then(|| kind.clone())?

@@ -21,10 +21,10 @@ pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<
         let change = written.get("change").members();
         if change.get("after").is_object() {
             let marks = ["after_unknown", "after_sensitive"].map(|key| change.get(key));
-            let resource = parse_resource(&written, change.get("after"), marks, false)?;
-            changed.insert(resource.address.clone());
-            resources.push(resource);
+            resources.push(parse_resource(&written, change.get("after"), marks, false)?);
         }
+        // A forgotten resource stays in `planned_values`, without its values.
+        changed.extend(written.get("address").scalar());
     }
     let is_plan = form == ShownForm::Plan;
     let mut modules = Vec::new();
@@ -45,7 +45,7 @@ pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<
         }
     }
     resources.sort_by_key(|resource| resource.span);
-    settle_unknown_values(top.get("configuration"), &mut resources);
+    settle_unknown_values(&top, &mut resources);
     Some(resources)
 }
 

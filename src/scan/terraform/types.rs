@@ -5,12 +5,12 @@ pub(super) fn read_attributes(kind: &str) -> Option<&'static str> {
     Some(match kind {
         "aws_db_instance" => {
             "engine multi_az replicate_source_db backup_retention_period deletion_protection skip_final_snapshot \
-             storage_encrypted parameter_group_name"
+             storage_encrypted parameter_group_name restore_to_point_in_time"
         }
         "aws_rds_cluster" => {
             "id cluster_identifier engine db_cluster_instance_class replication_source_identifier source_region \
              backup_retention_period deletion_protection skip_final_snapshot \
-             storage_encrypted db_cluster_parameter_group_name"
+             storage_encrypted db_cluster_parameter_group_name restore_to_point_in_time"
         }
         "aws_rds_cluster_instance" => "cluster_identifier availability_zone",
         "aws_db_parameter_group" | "aws_rds_cluster_parameter_group" | "aws_elasticache_parameter_group" => {
