@@ -96,7 +96,7 @@ fn describe_violation(service: &Service, part: &str, at: Path, violation: &Viola
             return Diagnostic::error("BP640", Place::Key(at), title).fix(fix);
         }
         Breach::Missing(name) => (format!("`{name}` is missing in {at}"), format!("add `{name}`")),
-        Breach::Type { found, expected } => {
+        Breach::Type { found, expected, .. } => {
             let hint = match violation.node {
                 Value::Null => "if you need none, remove it",
                 Value::Bool(_) | Value::Number(_) => "a text needs quotes",

@@ -27,8 +27,12 @@ impl<'a> JsonMembers<'a> {
 
 impl<'a> JsonSlice<'a> {
     pub(crate) fn new(text: &'a str, file: u32) -> Self {
-        let value = text.trim_start();
-        Self { text: value, span: Span { file, start: (text.len() - value.len()) as u32, end: text.len() as u32 } }
+        Self::within(text, 0..text.len(), file)
+    }
+
+    pub(crate) fn within(text: &'a str, range: std::ops::Range<usize>, file: u32) -> Self {
+        let value = text[range.clone()].trim_start();
+        Self { text: value, span: Span { file, start: (range.end - value.len()) as u32, end: range.end as u32 } }
     }
 
     pub(crate) fn parse<T: DeserializeOwned>(self) -> Option<T> {

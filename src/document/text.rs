@@ -54,6 +54,10 @@ pub struct Broken {
     pub at: usize,
 }
 
+pub(crate) fn is_gzip(bytes: &[u8]) -> bool {
+    bytes.starts_with(&[0x1f, 0x8b])
+}
+
 /// The text of a file, without its byte-order mark.
 pub fn decode(bytes: Vec<u8>) -> Result<String, Broken> {
     match Encoding::of(&bytes) {

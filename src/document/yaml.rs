@@ -1,4 +1,4 @@
-//! YAML text → tree. The only file that knows the YAML reader.
+//! YAML text → tree.
 //!
 //! Bounded in depth, size and the expansion of aliases, so that no input can take long or much memory. Duplicate keys,
 //! tags, merge keys and second documents are refused with their place.
@@ -6,9 +6,11 @@
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
-use granit_parser::{Event, Options, Parser, ScalarStyle, StrInput};
+use granit_parser::{Event, ScalarStyle};
 
+use super::loose_yaml::{MAX_DEPTH, join_block_indicators, join_quoted_lines, new_parser};
 use super::node::{Entry, Node, NodeKind, Scalar};
+use super::stream::{PartKind, StreamPart, split_stream};
 use super::{Source, Span, alike};
 use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
 
@@ -16,14 +18,9 @@ use crate::diagnostics::{Diagnostic, Place, SideTable, limit};
 pub const BYTES: usize = 64 << 20;
 /// The size limit of a blueprint file: about 15,000 services, whose problems are still reported in seconds.
 pub const BLUEPRINT: usize = 4 << 20;
-const MAX_DEPTH: usize = 64;
 /// The most nodes that aliases may add. A string counts once more for every `BYTES_PER_NODE`.
 const MAX_ALIASED_NODES: usize = 100_000;
 const BYTES_PER_NODE: usize = 64;
-/// The most bytes that are read again to join the lines of quoted values.
-const MAX_REREAD_BYTES: usize = 16 << 20;
-/// The suffix of the parser's error for an under-indented line of a quoted value.
-const UNDER_INDENTED: &str = "multiline quoted scalar";
 
 /// The YAML problems that callers treat differently from the rest.
 #[derive(Debug)]
@@ -55,7 +52,7 @@ enum YamlMode {
 }
 
 /// Parses another program's file into its readable documents and its YAML errors. A duplicate key is reported, and the
-/// first wins.
+/// last wins, as in kubectl.
 pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>) {
     let ParsedYaml { documents, problems, .. } = parse_foreign_with_kinds(source, file);
     (documents, problems)
@@ -65,30 +62,15 @@ pub fn parse_foreign(source: &Source, file: u32) -> (Vec<Node>, Vec<Diagnostic>)
 pub(crate) fn parse_foreign_with_kinds(source: &Source, file: u32) -> ParsedYaml {
     let found = parse_documents(&source.text, file, YamlMode::Foreign);
     let last = found.problems.last().and_then(|problem| found.kinds.get(problem));
-    if matches!(last, Some(SyntaxKind::Malformed(info)) if info.ends_with(UNDER_INDENTED)) {
-        return parse_documents(&join_quoted_lines(&source.text), file, YamlMode::Foreign);
+    if !matches!(last, Some(SyntaxKind::Malformed(_))) {
+        return found;
     }
-    found
-}
-
-/// Joins each under-indented line of a quoted value to the line above, because libyaml accepts such lines. No offset
-/// changes.
-fn join_quoted_lines(text: &str) -> String {
-    let (mut text, mut from, mut spent) = (text.to_owned(), 0, 0);
-    while spent < MAX_REREAD_BYTES {
-        let error =
-            new_parser(&text[from..]).find_map(Result::err).filter(|error| error.info().ends_with(UNDER_INDENTED));
-        let Some(at) = error.and_then(|error| error.marker().byte_offset()) else { break };
-        let Some(end) = text.get(from..from + at).and_then(|read| read.rfind('\n')).map(|end| from + end) else {
-            break;
-        };
-        let start = end - usize::from(text[..end].ends_with('\r'));
-        // Only the current document is read again.
-        from += ["\n---\n", "\n---\r\n"].iter().find_map(|line| text[from..end].rfind(line)).unwrap_or(0);
-        text.replace_range(start..=end, &" ".repeat(end + 1 - start));
-        spent += at;
+    let mut strict = source.text.clone();
+    for part in split_stream(&source.text) {
+        let joined = join_quoted_lines(&join_block_indicators(&source.text[part.range.clone()]));
+        strict.replace_range(part.range, &joined);
     }
-    text
+    if strict == source.text { found } else { parse_documents(&strict, file, YamlMode::Foreign) }
 }
 
 /// Reads a file: its tree, as far as there is one, and what is wrong with it as YAML. With a duplicate key the first
@@ -109,7 +91,6 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
             Diagnostic::error("BP001", Place::Span(span), "the file contains a NUL byte").fix("save it as UTF-8 text");
         return ParsedYaml { problems: vec![problem], ..ParsedYaml::default() };
     }
-    let parser = new_parser(text);
     let mut builder = YamlTreeBuilder {
         file,
         problems: Vec::new(),
@@ -123,26 +104,10 @@ fn parse_documents(text: &str, file: u32, mode: YamlMode) -> ParsedYaml {
         ended: false,
         mode,
     };
-    for next in parser {
-        match next {
-            Ok((event, span)) => builder.handle_event(event, builder.convert_span(span)),
-            Err(error) => {
-                let marker = error.marker();
-                let at = marker.byte_offset().unwrap_or(0).min(text.len()) as u32;
-                let at = if error.info().contains("tab") { find_tab(text, at) } else { at };
-                match alike::cause(text, at as usize, error_line) {
-                    Some(lookalike) => builder.lookalike = builder.lookalike.or(Some(lookalike)),
-                    None => {
-                        let (problem, kind) = syntax_error(&error.info(), Span { file, start: at, end: at });
-                        builder.kinds.insert(&problem, kind);
-                        builder.problems.push(problem);
-                    }
-                }
-                builder.fatal = true;
-            }
-        }
-        if builder.fatal || builder.ended {
-            break;
+    let whole = || vec![StreamPart { kind: PartKind::Yaml, range: 0..text.len() }];
+    for part in if mode == YamlMode::Foreign { split_stream(text) } else { whole() } {
+        if !builder.fatal {
+            builder.read_part(text, part);
         }
     }
     let mut problems = builder.problems;
@@ -176,13 +141,6 @@ fn find_merge_conflict(text: &str, file: u32) -> Option<Diagnostic> {
     let span = Span { file, start: at as u32, end: (at + OPEN.trim_end().len()) as u32 };
     let problem = Diagnostic::error("BP001", Place::Span(span), "a merge left a conflict here");
     text[at..].contains("\n>>>>>>> ").then(|| problem.fix("keep the lines that you want, and remove the markers"))
-}
-
-fn new_parser(text: &str) -> Parser<'_, StrInput<'_>> {
-    let mut options = Options::default();
-    options.flow_nesting_limit = MAX_DEPTH;
-    options.block_nesting_limit = MAX_DEPTH;
-    Parser::new_from_str_with_options(text, options)
 }
 
 /// The 0-based line of the first syntax error.
@@ -283,9 +241,41 @@ struct YamlTreeBuilder {
 }
 
 impl YamlTreeBuilder {
-    fn convert_span(&self, span: granit_parser::Span) -> Span {
-        let range = span.byte_range().unwrap_or(0..0);
-        Span { file: self.file, start: range.start as u32, end: range.end as u32 }
+    fn read_part(&mut self, text: &str, StreamPart { kind, range }: StreamPart) {
+        let file = self.file;
+        let span = |start: usize, end: usize| Span {
+            file,
+            start: (range.start + start) as u32,
+            end: (range.start + end) as u32,
+        };
+        let text = &text[range.clone()];
+        if kind == PartKind::Failure {
+            let title = "the program that wrote this file reported an error, so objects may be missing";
+            return self.report_error(span(0, 0), title, "fix its cause, and write the file again");
+        }
+        for next in new_parser(text) {
+            match next {
+                Ok((event, place)) => {
+                    let place = place.byte_range().unwrap_or(0..0);
+                    self.handle_event(event, span(place.start, place.end));
+                }
+                Err(error) => {
+                    let at = error.marker().byte_offset().unwrap_or(0).min(text.len());
+                    let at = if error.info().contains("tab") { find_tab(text, at as u32) as usize } else { at };
+                    if let Some(lookalike) = alike::cause(text, at, error_line) {
+                        self.lookalike.get_or_insert(lookalike.behind(range.start));
+                    } else {
+                        let (problem, kind) = syntax_error(&error.info(), span(at, at));
+                        self.kinds.insert(&problem, kind);
+                        self.problems.push(problem);
+                    }
+                    self.fatal = true;
+                }
+            }
+            if self.fatal || self.ended {
+                break;
+            }
+        }
     }
 
     fn report_error(&mut self, span: Span, title: impl Into<String>, fix: &str) {
@@ -445,6 +435,10 @@ impl YamlTreeBuilder {
                         let problem = duplicate_key_error(&name, key_span, entries);
                         self.kinds.insert(&problem, SyntaxKind::DuplicateKey { same_value: is_same });
                         self.problems.push(if is_same { problem.label("with the same value") } else { problem });
+                        if self.mode == YamlMode::Foreign && !whole && !is_same && &*name != "<<" {
+                            entries.retain(|first| first.key != name);
+                            entries.push(Entry { key: name, key_span, key_plain, value: node });
+                        }
                     }
                 }
             },

@@ -22,6 +22,7 @@ mod rest;
 mod scope;
 mod services;
 mod stores;
+mod value_types;
 mod workload;
 mod workload_origins;
 mod writing;
@@ -126,6 +127,9 @@ pub(crate) fn import_blueprint(
     let counts = scope::count_by_namespace(&sources.objects);
     let named = wanted.or_else(|| scope::busiest_namespace(&counts));
     let namespace = named.unwrap_or("default");
+    let local =
+        sources.objects.iter_mut().filter(|object| [namespace, ""].contains(&scope::namespace_of(&object.value)));
+    let mistyped = Vec::from_iter(local.flat_map(|object| value_types::settle_types(&mut object.value)));
     let files = scope::take_files(&mut sources, namespace);
     if let Some(problem) = files.problems.first() {
         return Err(ImportError { why: problem.title.clone(), hint: problem.fix.clone() });
@@ -144,6 +148,7 @@ pub(crate) fn import_blueprint(
     let gaps: Vec<_> = sources.gaps.iter().map(|gap| format!("{}: {}; {}", gap.source, gap.why, gap.hint)).collect();
     draft.unread.extend(gaps.iter().cloned().chain(scope::describe_unknown(&sources.objects, namespace)));
     draft.unread.extend(conflicts.iter().map(|conflict| conflict.trim_end_matches('.').to_owned()));
+    draft.unread.extend(mistyped);
     if !others.is_empty() {
         draft.unread.insert(format!("other namespaces have workloads: {others}; select one with `--namespace`"));
     }

@@ -12,7 +12,7 @@ use crate::scan::FileSet;
 use crate::scan::stores::zalando_operator::may_configure_spilo;
 use crate::state::running::{RunningSources, SourceObject};
 
-fn namespace_of(object: &Value) -> &str {
+pub(super) fn namespace_of(object: &Value) -> &str {
     str_or_empty(&object["metadata"]["namespace"])
 }
 

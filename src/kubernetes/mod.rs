@@ -1,6 +1,7 @@
 //! The meaning that Kubernetes gives to the fields of its objects.
 
 pub(crate) mod kinds;
+pub(crate) mod lists;
 pub(crate) mod node_selection;
 pub(crate) mod requests;
 pub(crate) mod selector;

@@ -58,7 +58,8 @@ use rayon::prelude::*;
 
 use crate::diagnostics::{Diagnostic, Place, SideTable};
 use crate::document::yaml::{ParsedYaml, SyntaxKind};
-use crate::document::{Node, NodeKind, Source, yaml};
+use crate::document::{Node, Source, yaml};
+use crate::kubernetes::lists::{unpack_list, unpack_template};
 
 pub(crate) use embedded::{decode_base64, map_spans, parse_inline_yaml};
 pub(crate) use jinja::has_conditions;
@@ -255,6 +256,7 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                 .into_iter()
                 .map(|document| recognise::with_implied_kind(source, document))
                 .flat_map(unpack_list)
+                .flat_map(unpack_template)
             {
                 let Some(kind) = recognise::kind_from_tree(&document) else { continue };
                 for embedded in embedded::embedded_files(source, index, &document) {
@@ -331,29 +333,6 @@ fn repeats_head(source: &Source, problem: &Diagnostic) -> bool {
         let head = above.rsplit("---").next().unwrap_or(above).trim();
         !head.contains("\nspec:") && rest.starts_with(head) && rest[head.len()..].contains("\nspec:")
     })
-}
-
-/// The objects of a `List` of Kubernetes, of a list of one kind (`DeploymentList`) or of a `Template` of OpenShift;
-/// otherwise the document itself.
-fn unpack_list(document: Node) -> Vec<Node> {
-    let text = |key: &str| document.get(key).and_then(Node::scalar).map(|scalar| scalar.text.to_string());
-    let (Some(version), Some(kind)) = (text("apiVersion"), text("kind")) else { return vec![document] };
-    let key = if kind == "Template" { "objects" } else { "items" };
-    let is_list = document.get(key).is_some_and(|items| matches!(items.kind, NodeKind::List(_)));
-    let of = kind.strip_suffix("List").or_else(|| (kind == "Template").then_some(""));
-    match (document.kind, of) {
-        (NodeKind::Map(entries), Some(of)) if is_list || kind == "List" => {
-            let items = entries.into_iter().find(|entry| &*entry.key == key).map(|entry| entry.value.kind);
-            let Some(NodeKind::List(items)) = items else { return Vec::new() };
-            // The items of a typed list omit `apiVersion` and `kind`.
-            let defaults = [("apiVersion", &*version), ("kind", of)];
-            items
-                .into_iter()
-                .map(|item| if of.is_empty() { item } else { recognise::with_defaults(item, &defaults) })
-                .collect()
-        }
-        (kind, _) => vec![Node { span: document.span, kind }],
-    }
 }
 
 // The released name.

@@ -4,8 +4,9 @@ use super::kind::Kind;
 use super::prometheus::has_rules;
 use super::route53::api::health_check_nodes;
 use super::shell;
-use crate::document::node::{Entry, Scalar};
-use crate::document::{Node, NodeKind, Source, Span};
+use crate::document::stream::split_stream;
+use crate::document::{Node, NodeKind, Source};
+use crate::kubernetes::lists::with_defaults;
 
 pub(super) enum FileSyntax {
     /// YAML or JSON; the documents determine the kind.
@@ -355,8 +356,10 @@ fn is_mostly_yaml(text: &str) -> bool {
 
 /// Whether a text of no telling name is worth reading as YAML: its first line with content is a key or a brace.
 fn looks_like_tree(text: &str) -> bool {
-    content_lines(text).next().is_some_and(|line| {
+    let start = split_stream(text).first().map_or(0, |part| part.range.start);
+    content_lines(&text[start..]).next().is_some_and(|line| {
         line.starts_with('{')
+            || line.starts_with('[') && text.contains("\"apiVersion\"")
             || line.split_whitespace().next() == Some("---")
             || line.split_once(':').is_some_and(|(key, rest)| {
                 (rest.is_empty() || rest.starts_with(' ')) && !key.contains(char::is_whitespace)
@@ -372,19 +375,6 @@ pub(super) fn with_implied_kind(source: &Source, document: Node) -> Node {
         return document;
     }
     with_defaults(document, &[("apiVersion", "kustomize.config.k8s.io/v1beta1"), ("kind", "Kustomization")])
-}
-
-/// Adds the entries that a map lacks.
-pub(super) fn with_defaults(mut document: Node, defaults: &[(&str, &str)]) -> Node {
-    let place = Span { end: document.span.start, ..document.span };
-    let NodeKind::Map(entries) = &mut document.kind else { return document };
-    for (key, text) in defaults {
-        if entries.iter().all(|entry| &*entry.key != *key) {
-            let value = Node { span: place, kind: NodeKind::Scalar(Scalar { text: (*text).into(), plain: true }) };
-            entries.push(Entry { key: (*key).into(), key_span: place, key_plain: true, value });
-        }
-    }
-    document
 }
 
 pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {

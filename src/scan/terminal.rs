@@ -4,7 +4,7 @@ use crate::diagnostics::{Diagnostic, Level, Place};
 use crate::document::{Source, Span};
 
 /// The finding that replaces the syntax error of a file that begins with a command, or with the output of `kubectl
-/// describe` or Helm.
+/// describe`.
 pub(super) fn detect_saved_output(source: &Source, file: u32) -> Option<Diagnostic> {
     let text = source.text.trim_start();
     let first = text.lines().next()?;
@@ -13,22 +13,16 @@ pub(super) fn detect_saved_output(source: &Source, file: u32) -> Option<Diagnost
         && !first.contains(": ")
         && matches!(command.split_whitespace().next(), Some("cat" | "helm" | "k" | "kubectl" | "oc"));
     let is_described = first.starts_with("Name:  ") && text.contains("\nAnnotations:  ");
-    let is_helm = text.lines().take(4).any(|line| line.starts_with("LAST DEPLOYED: "));
-    if !is_command && !is_described && !is_helm {
+    if !is_command && !is_described {
         return None;
     }
     // Without the state that a server adds, it may be a manifest that was pasted with its command.
-    let level =
-        if is_described || is_helm || text.contains(" resourceVersion: ") { Level::Info } else { Level::Warning };
+    let level = if is_described || text.contains(" resourceVersion: ") { Level::Info } else { Level::Warning };
     let start = (source.text.len() - text.len()) as u32;
     let place = Place::Span(Span { file, start, end: start + first.len() as u32 });
     Some(
         Diagnostic::new("BP001", level, place, "this file is saved terminal output, not YAML")
-            .label(match () {
-                () if is_command => "a command",
-                () if is_helm => "the output of Helm",
-                () => "the output of `kubectl describe`",
-            })
+            .label(if is_command { "a command" } else { "the output of `kubectl describe`" })
             .because("the file cannot be applied or checked in this form")
             .fix("keep only the YAML, or rename the file to end in `.log`"),
     )

@@ -1,6 +1,7 @@
 //! Reads the deployed state from saved command output and previously rendered trees. A source's kind is detected from
 //! its content.
 
+mod dump;
 mod git;
 mod kustomize;
 mod layout;

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::terraform::{self, TerraformSource};
-use super::{Deployed, Dump, Dynamic, Layout, Loaded, MAX_FILE_BYTES, Node, SourceContent, SourceError, layout};
+use super::{Deployed, Dump, Dynamic, Layout, Loaded, MAX_FILE_BYTES, Node, SourceContent, SourceError, dump, layout};
 use crate::document::terraform::begins_output;
 use crate::document::{Source, plain, text, yaml};
 
@@ -15,6 +15,10 @@ const SUPPORTED_SOURCES: &str = "hagen reads the output of `kubectl get … -o y
     list-resource-record-sets` and `list-health-checks`, `patronictl show-config`, `redis-cli CONFIG GET '*'` and \
     `CLUSTER NODES`, `--json CLUSTER SHARDS` or `SENTINEL REPLICAS`; it also reads `/api/v1/rules` of Prometheus, \
     `terraform show -json`, rule files, a rendered tree and `git:REVISION`";
+
+pub(super) fn is_data(name: &str) -> bool {
+    [".yaml", ".yml", ".json", ".txt"].iter().any(|end| name.trim_end_matches(".gz").ends_with(end))
+}
 
 /// Reads all files of a directory that is not a rendered tree.
 pub(super) fn read_directory(
@@ -27,10 +31,19 @@ pub(super) fn read_directory(
         Ok(entries) => entries.iter().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect(),
         Err(error) => return vec![Err(SourceError::new(source, error.to_string(), "name a readable directory"))],
     };
-    names.retain(|name| [".yaml", ".yml", ".json", ".txt"].iter().any(|end| name.ends_with(end)));
     // A Kustomization may omit its kind, and is not a cluster object.
     names.retain(|name| !matches!(name.as_str(), "kustomization.yaml" | "kustomization.yml"));
     names.sort();
+    names.retain(|name| is_data(name));
+    // `helm template --output-dir` and many exports have files only further down.
+    if names.is_empty() {
+        let below = walkdir::WalkDir::new(path).min_depth(1).sort_by_file_name().into_iter();
+        let visible = below.filter_entry(|entry| !entry.file_name().to_string_lossy().starts_with('.')).flatten();
+        names.extend(visible.filter_map(|entry| Some(entry.path().strip_prefix(path).ok()?.to_str()?.to_owned())));
+        // A rendered tree or a Kustomization must be named itself.
+        let is_plain = !names.iter().any(|name| name.ends_with(crate::write::LOCK) || name.contains("/kustomization."));
+        names.retain(|name| is_plain && is_data(name));
+    }
     if names.is_empty() {
         return vec![Err(SourceError::new(
             source,
@@ -69,12 +82,15 @@ pub(super) fn read_source_bytes(source: &str, path: &Path) -> Result<Vec<u8>, So
 
 /// Reads up to the limit for the kind of content. `size` is 0 if it is not known in advance.
 fn read_limited(source: &str, mut input: impl Read, size: u64) -> Result<Vec<u8>, SourceError> {
-    const HEAD_BYTES: u64 = 256;
+    const HEAD_BYTES: u64 = 4096;
     let unreadable = |why: std::io::Error| SourceError::new(source, why, SUPPORTED_SOURCES);
     let mut bytes = Vec::new();
     input.by_ref().take(HEAD_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
     let (limit, too_large) = if begins_output(&bytes) {
         (terraform::MAX_BYTES, terraform::size_error(source))
+    } else if bytes.windows(11).any(|word| word == b"apiVersion:") && !bytes.trim_ascii().starts_with(b"{") {
+        let why = format!("it is more than {} MiB of YAML", yaml::BYTES >> 20);
+        (yaml::BYTES as u64, SourceError::new(source, why, "dump one namespace, or dump with `-o json`"))
     } else {
         (MAX_FILE_BYTES, SourceError::new(source, "it is larger than 1 GiB", SUPPORTED_SOURCES))
     };
@@ -84,10 +100,21 @@ fn read_limited(source: &str, mut input: impl Read, size: u64) -> Result<Vec<u8>
     if size.max(bytes.len() as u64) > limit { Err(too_large) } else { Ok(bytes) }
 }
 
-pub(super) fn parse_source(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<SourceContent, SourceError> {
+pub(super) fn decode_source(source: &str, bytes: Vec<u8>) -> Result<String, SourceError> {
     terraform::refuse_saved_plan(source, &bytes)?;
+    if text::is_gzip(&bytes) {
+        return Err(SourceError::new(source, "it is compressed with gzip", "unpack it with `gzip -d`"));
+    }
     // PowerShell writes UTF-16.
-    let text = text::decode(bytes).map_err(|_| SourceError::new(source, "it is not UTF-8", SUPPORTED_SOURCES))?;
+    let text = text::decode(bytes).map_err(|_| SourceError::new(source, "it is not UTF-8", "save it as UTF-8 text"))?;
+    if text.trim().is_empty() {
+        return Err(SourceError::new(source, "it is empty", "check whether the program that wrote it failed"));
+    }
+    Ok(text)
+}
+
+pub(super) fn parse_source(source: &str, bytes: Vec<u8>, region: Option<String>) -> Result<SourceContent, SourceError> {
+    let text = decode_source(source, bytes)?;
     Ok(match terraform::parse_output(source, &text)? {
         Some(content) => SourceContent::Terraform(TerraformSource { source: source.to_owned(), name: region, content }),
         None => SourceContent::Deployed(parse_deployed(source, text, region)?),
@@ -102,53 +129,41 @@ pub(super) fn parse_deployed(source: &str, text: String, region: Option<String>)
     if let Some(nodes) = layout::parse_nodes(&text).or_else(|| layout::parse_replicas(&text)) {
         return Ok(layout(nodes));
     }
-    let documents = parse_documents(source, text)?;
-    if let [root] = &documents[..]
-        && let Some(nodes) = layout::parse_shards(root)
-    {
+    let text = Source::new(source, text);
+    let not_objects = match dump::read_objects(&text, 0, |value, _, _| value) {
+        Ok((objects, _)) => {
+            return Ok(Deployed::Kubernetes(Dump { source: source.to_owned(), region, objects, asked: None }));
+        }
+        Err(error) => error,
+    };
+    let root = match serde_json::from_str(&text.text) {
+        Ok(root) => root,
+        Err(_) => match &dump::read_documents(&text, 0)?.0[..] {
+            [root] => plain::json(root),
+            _ => Value::Null,
+        },
+    };
+    if let Some(nodes) = layout::parse_shards(&root) {
         return Ok(layout(nodes));
     }
-    if let [root] = &documents[..] {
-        let list = |key: &str| root.get(key).and_then(Value::as_array).cloned();
-        let is_part =
-            root.get("IsTruncated") == Some(&Value::Bool(true)) || root.get("NextToken").is_some_and(Value::is_string);
-        if is_part && (list("ResourceRecordSets").is_some() || list("HealthChecks").is_some()) {
-            let hint = "print the complete list: omit --max-items and --no-paginate";
-            return Err(SourceError::new(source, "it is only the first part of the answer", hint));
-        }
-        if let Some(records) = list("ResourceRecordSets") {
-            return Ok(Deployed::Records(source.to_owned(), records));
-        }
-        let api_groups = root.pointer("/data/groups").and_then(Value::as_array).cloned();
-        if let Some(groups) = api_groups.or_else(|| list("groups")) {
-            return Ok(Deployed::Rules(Loaded { source: source.to_owned(), name: region, groups }));
-        }
-        if let Some(checks) = list("HealthChecks") {
-            return Ok(Deployed::HealthChecks(source.to_owned(), checks));
-        }
+    let list = |key: &str| root[key].as_array().cloned();
+    let is_part = root["IsTruncated"] == true || root["NextToken"].is_string();
+    if is_part && (list("ResourceRecordSets").is_some() || list("HealthChecks").is_some()) {
+        let hint = "print the complete list: omit --max-items and --no-paginate";
+        Err(SourceError::new(source, "it is only the first part of the answer", hint))
+    } else if let Some(records) = list("ResourceRecordSets") {
+        Ok(Deployed::Records(source.to_owned(), records))
+    } else if let Some(groups) = root["data"]["groups"].as_array().cloned().or_else(|| list("groups")) {
+        Ok(Deployed::Rules(Loaded { source: source.to_owned(), name: region, groups }))
+    } else if let Some(checks) = list("HealthChecks") {
+        Ok(Deployed::HealthChecks(source.to_owned(), checks))
+    } else if ["ttl", "loop_wait", "retry_timeout"].iter().filter(|key| root.get(key).is_some()).count() >= 2 {
+        Ok(Deployed::Patroni(Dynamic { source: source.to_owned(), name: region, config: root }))
+    } else if text.text.contains("apiVersion") {
+        Err(not_objects)
+    } else {
+        Err(SourceError::new(source, "hagen does not recognise its content", SUPPORTED_SOURCES))
     }
-    if let [config] = &documents[..]
-        && config.get("kind").is_none()
-        && ["ttl", "loop_wait", "retry_timeout"].iter().filter(|key| config.get(key).is_some()).count() >= 2
-    {
-        return Ok(Deployed::Patroni(Dynamic { source: source.to_owned(), name: region, config: config.clone() }));
-    }
-    let mut objects = Vec::new();
-    for document in documents {
-        match document {
-            Value::Null => {}
-            Value::Object(map) if map.contains_key("kind") && map.contains_key("apiVersion") => {
-                let is_list = map.get("kind").and_then(Value::as_str).is_some_and(|kind| kind.ends_with("List"));
-                match (is_list, map.get("items")) {
-                    (true, Some(Value::Array(items))) => objects.extend(items.iter().cloned()),
-                    (true, _) => {}
-                    (false, _) => objects.push(Value::Object(map)),
-                }
-            }
-            _ => return Err(SourceError::new(source, "hagen does not recognise its content", SUPPORTED_SOURCES)),
-        }
-    }
-    Ok(Deployed::Kubernetes(Dump { source: source.to_owned(), region, objects, asked: None }))
 }
 
 /// Parses `redis-cli CONFIG GET '*'`: names and values on alternating lines, numbered and quoted on a terminal.
@@ -168,33 +183,6 @@ fn strip_tty_format(line: &str) -> &str {
     let numbered =
         line.trim_start().split_once(") \"").filter(|(number, _)| number.bytes().all(|b| b.is_ascii_digit()));
     numbered.and_then(|(_, rest)| rest.strip_suffix('"')).unwrap_or(line)
-}
-
-fn parse_documents(source: &str, text: String) -> Result<Vec<Value>, SourceError> {
-    if text.trim().is_empty() {
-        return Err(SourceError::new(source, "it is empty", "check whether the program that wrote it failed"));
-    }
-    if text.trim_start().starts_with(['{', '[']) {
-        let values = serde_json::Deserializer::from_str(&text).into_iter::<Value>();
-        let broken = |error: serde_json::Error| {
-            SourceError::new(source, format!("invalid JSON: {error}"), "check whether the file is truncated")
-        };
-        return values.collect::<Result<_, _>>().map_err(broken);
-    }
-    let text = Source::new(source.to_owned(), text);
-    let (trees, problems) = yaml::parse_foreign(&text, 0);
-    if let Some(problem) = problems.first() {
-        let crate::diagnostics::Place::Span(span) = problem.primary.place else {
-            return Err(SourceError::new(source, problem.title.clone(), "check whether the file is truncated"));
-        };
-        let line = text.position(span.start).line;
-        return Err(SourceError::new(
-            source,
-            format!("line {line}: {}", problem.title),
-            "check whether the file is truncated",
-        ));
-    }
-    Ok(trees.iter().map(plain::json).collect())
 }
 
 #[cfg(test)]

@@ -43,7 +43,7 @@ pub(super) fn validate_partial(schemas: &Schemas, kind: &str, node: &Node<'_>, f
 
 fn to_fault(violation: &Violation<'_, Node<'_>>) -> Fault {
     let message = match &violation.breach {
-        Breach::Type { found, expected } => format!("found {found}, but expected {expected}"),
+        Breach::Type { found, expected, .. } => format!("found {found}, but expected {expected}"),
         Breach::Unknown(Some(FieldHint::Spelling(near))) => format!("there is no such field; did you mean `{near}`?"),
         Breach::Unknown(_) => "there is no such field".to_owned(),
         Breach::Missing(name) => format!("`{name}` is missing"),

@@ -269,6 +269,10 @@ fn collect_stdin(args: &Check, collected: &mut CollectedFiles, output: &mut Cons
 }
 
 fn add_text(name: String, bytes: Vec<u8>, collected: &mut CollectedFiles, output: &mut Console) {
+    if text::is_gzip(&bytes) && (name == "-" || is_configuration_name(name.trim_end_matches(".gz"))) {
+        collected.unread.insert(name, (GapReason::Unreadable, "compressed with gzip; unpack it with `gzip -d`"));
+        return;
+    }
     let encoding = Encoding::of(&bytes);
     let text = match text::decode(bytes) {
         Ok(text) => text,

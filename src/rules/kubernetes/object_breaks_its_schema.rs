@@ -260,7 +260,7 @@ fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Di
             (format!("{subject} has the unknown field `{key}`"), fix)
         }
         Breach::Missing(name) => (format!("{subject} lacks the required field `{name}`"), format!("add `{name}`")),
-        Breach::Type { found, expected } => {
+        Breach::Type { found, expected, .. } => {
             let fix = match node.input_value() {
                 Some(InputValue::Map | InputValue::List(_)) => "check the indentation and each `-`",
                 _ => "quotes make a value a text",

@@ -69,6 +69,8 @@ pub(crate) enum Breach<'t> {
     Type {
         found: String,
         expected: String,
+        /// Whether an integer or a Boolean belongs there.
+        takes_literal: bool,
     },
     Unknown(Option<FieldHint<'t>>),
     Missing(&'t str),
@@ -153,7 +155,9 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
             InputValue::Map => types::MAP,
         };
         if schema.types != 0 && schema.types & bits == 0 {
-            return self.report(node, Breach::Type { found: type_names(bits), expected: type_names(schema.types) });
+            let takes_literal = schema.types & (types::INT | types::BOOL) != 0;
+            let expected = type_names(schema.types);
+            return self.report(node, Breach::Type { found: type_names(bits), expected, takes_literal });
         }
         match value {
             InputValue::Map => self.check_map(schema, node),

@@ -1,19 +1,15 @@
 //! Reads the sources that describe a running system: dumps, manifests and Terraform's output, with their positions.
 
-mod objects;
-
 use std::io::IsTerminal as _;
 use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::{Deployed, SourceError, State, kustomize, recognise, split_prefix, terraform};
+use super::dump::SUPPORTED_SOURCES;
+pub(crate) use super::dump::SourceObject;
+use super::{Deployed, MAX_FILE_BYTES, SourceError, State, dump, kustomize, recognise, split_prefix};
 use crate::document::terraform::{recognise_output, show_raw_state};
 use crate::document::{Source, text};
-pub(crate) use objects::SourceObject;
-
-const SUPPORTED_SOURCES: &str = "name the output of `kubectl get … -o yaml`, `helm template` or \
-    `terraform show -json`, or a directory of manifests";
 
 /// The objects of a namespace, and of the cluster around it.
 #[cfg_attr(not(feature = "live"), allow(dead_code, reason = "only the client makes one"))]
@@ -48,6 +44,7 @@ pub(crate) struct RunningSources {
     pub skipped: Vec<SourceError>,
     /// The named files, and each directory that held objects. `diff` does not read subdirectories.
     pub paths: Vec<String>,
+    pub total_bytes: u64,
 }
 
 impl RunningSources {
@@ -96,7 +93,7 @@ impl RunningSources {
         let (known, first_object, mut is_complete) = (self.texts.len(), self.objects.len(), None);
         for entry in entries {
             let (path, own) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-            let is_data = [".yaml", ".yml", ".json", ".txt", ".tfstate"].iter().any(|end| own.ends_with(end));
+            let is_data = recognise::is_data(&own) || own.ends_with(".tfstate");
             if own.starts_with('.') || own.starts_with("kustomization.") || !is_data && !path.is_dir() {
                 continue;
             }
@@ -126,7 +123,8 @@ impl RunningSources {
         let bytes = read_bytes(name, path)?;
         let text = text::decode(bytes.clone()).unwrap_or_else(|broken| broken.text);
         let may_belong = (text.contains("apiVersion") && text.contains("kind") || text.contains("terraform_version"))
-            && !text.contains(objects::OWN_VERSION);
+            && !text.contains(dump::OWN_VERSION)
+            || text::is_gzip(&bytes);
         match self.add_bytes(name, bytes) {
             Err(problem) if !may_belong => self.skipped.push(problem),
             result => result?,
@@ -135,11 +133,11 @@ impl RunningSources {
     }
 
     fn add_bytes(&mut self, name: &str, bytes: Vec<u8>) -> Result<(), SourceError> {
-        terraform::refuse_saved_plan(name, &bytes)?;
-        let mut text = text::decode(bytes).map_err(|_| SourceError::new(name, "it is not UTF-8", SUPPORTED_SOURCES))?;
-        if text.trim().is_empty() {
-            return Err(SourceError::new(name, "it is empty", "check whether the program that wrote it failed"));
+        self.total_bytes += bytes.len() as u64;
+        if self.total_bytes > MAX_FILE_BYTES {
+            return Err(SourceError::new(name, "the sources are larger than 1 GiB together", "dump one namespace"));
         }
+        let mut text = recognise::decode_source(name, bytes)?;
         let index = self.texts.len();
         // This spares a large dump another pass.
         let is_dump = text.trim_start().trim_start_matches('{').trim_start().starts_with("\"apiVersion\"");
@@ -162,7 +160,7 @@ impl RunningSources {
             }
         }
         let source = Source::new(name, text);
-        let (objects, gaps) = objects::parse_objects(&source, index as u32)?;
+        let (objects, gaps) = dump::read_objects(&source, index as u32, SourceObject::for_import)?;
         self.objects.extend(objects);
         self.gaps.extend(gaps);
         self.texts.push(source);

@@ -101,7 +101,7 @@ fn a_source_without_an_answer_is_an_error_with_the_next_step() {
     for (text, message) in [
         (yaml.trim_end().trim_end_matches("kind: List"), "truncated"),
         (&json[..json.len() / 2], "truncated"),
-        (&yaml.repeat(2), "`---`"),
+        (&serde_yaml::to_string(&deployment("web")).unwrap().repeat(2), "`---`"),
         (&format!("{yaml}metadata: {{continue: abc}}"), "first page"),
         (&to_yaml(&[]), "no workload"),
         ("NAME READY\nweb 1/1\n", "-o yaml"),
