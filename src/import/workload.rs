@@ -207,6 +207,7 @@ impl ImportedWorkload {
         let routes = self.addresses.iter().filter_map(|address| related.routes.get(address.as_str())).flatten();
         let found: Vec<&str> = routes.map(String::as_str).collect::<BTreeSet<_>>().into_iter().collect();
         if !found.is_empty() {
+            insert_nonempty(&mut self.rest, "exposed", true);
             self.notes.push(format!("It is exposed through {}, which hagen does not manage.", found.join(", ")));
         }
     }
@@ -265,6 +266,8 @@ impl ImportedWorkload {
     ) {
         let all = related.services_selecting(labels);
         self.addresses = all.iter().map(|(name, _)| (*name).to_owned()).collect();
+        let has_balancer = all.len() > 1 && all.iter().any(|(_, service)| service["spec"]["type"] == "LoadBalancer");
+        insert_nonempty(&mut self.rest, "exposed", has_balancer.then_some(true));
         let is_rendered = !self.rest.contains_key("unmanaged");
         let free = all.into_iter().filter(|(own, item)| {
             !is_rendered || !related.used.contains(own) && item["metadata"]["ownerReferences"][0].is_null()

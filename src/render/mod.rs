@@ -39,7 +39,7 @@ mod upkeep;
 
 use rayon::prelude::*;
 
-pub(crate) use kubernetes::blocks;
+pub(crate) use kubernetes::{adopted_objects, blocks};
 
 pub use crate::plan::problems;
 pub use artifact::{Artifact, ArtifactKind, ArtifactSet, Family, Install, Object};

@@ -4,6 +4,7 @@
 //! configured levels and waivers afterwards.
 
 pub mod about;
+mod adopted;
 pub mod baseline;
 pub mod elsewhere;
 mod evidence;
@@ -67,12 +68,18 @@ pub fn find(id: &str) -> Option<&'static Rule> {
 
 /// Checks a blueprint and returns the findings in rule order.
 pub fn check(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    check_assessed(&Assessed::new(blueprint))
+    check_assessed(&Assessed::new(blueprint)).findings
+}
+
+pub(crate) struct BlueprintFindings {
+    pub findings: Vec<Diagnostic>,
+    /// The advice that adopted workloads do not get. Earlier releases gave it, so its waivers still count as used.
+    pub withheld: Vec<Diagnostic>,
 }
 
 /// The same on the plan that the renderers read. The verdicts are judged last, because they leave out what the other
 /// rules report.
-pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> BlueprintFindings {
     let blueprint = assessed.plan.blueprint;
     let rules: Vec<&Rule> = all().collect();
     let mut found: Vec<Vec<Diagnostic>> = rules
@@ -89,13 +96,19 @@ pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> Vec<Diagnostic> {
             findings
         })
         .collect();
+    let manifests = adopted::build_manifests(&assessed.plan);
+    let manifests = View::hand_written(&manifests);
+    let mut withheld = Vec::new();
+    for (rule, findings) in rules.iter().zip(&mut found) {
+        withheld.extend(adopted::judge_manifests(rule, blueprint, &manifests, findings));
+    }
     let verdicts = targets::verdict_findings(blueprint, assessed.assessment(), found.iter().flatten());
     for verdict in verdicts {
         if let Some(at) = rules.iter().position(|rule| verdict.id == rule.id) {
             found[at].push(verdict);
         }
     }
-    found.into_iter().flatten().collect()
+    BlueprintFindings { findings: found.into_iter().flatten().collect(), withheld }
 }
 
 /// Checks each cluster's files separately and returns the findings in rule order.

@@ -256,15 +256,15 @@ fn a_variable_that_occurs_twice_keeps_both_places() {
 
 #[test]
 fn an_anti_affinity_counts_as_a_spread_if_it_selects_the_own_pods() {
-    for (app, shares_a_node) in [("mailer", false), ("web", true)] {
+    for (app, spread) in [("mailer", "hard"), ("web", "none")] {
         let selector = format!("{{matchExpressions: [{{key: app, operator: In, values: [{app}]}}]}}");
         let term = format!("{{topologyKey: kubernetes.io/hostname, labelSelector: {selector}}}");
         let rule =
             format!("affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{term}]}}}}");
         let shell = import_manifests(&LEDGER.replace("terminationGracePeriodSeconds: 90", &rule));
         has_only_labels(&shell);
-        let found = shell.run("check b.yaml --format json").out;
-        assert_eq!(found.contains("the pods of `mailer` may share one node"), shares_a_node, "{found}");
+        let blueprint: serde_json::Value = serde_yaml::from_str(&shell.read("b.yaml")).unwrap();
+        assert_eq!(blueprint["services"]["mailer"]["spread"]["node"], spread);
     }
 }
 

@@ -27,6 +27,9 @@ pub struct Adopted {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::LINE), extend("examples" = ["Rollout/web"]))]
     pub(crate) unmanaged: Option<String>,
+    /// Whether a route or a load balancer that hagen does not render sends it requests. Only `hagen check` uses this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) exposed: bool,
     /// The image, if it is not pinned by a digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = super::text::LINE), extend("examples" = ["nginx:1.27"]))]

@@ -175,8 +175,13 @@ fn check_base(
             runs.push(BlueprintRun { loaded, findings: problems });
             continue;
         };
-        let found = problems.into_iter().chain(checker.run_rules(blueprint, &loaded.document, output)?).collect();
-        let verdict = policy::apply(&blueprint.spec.policy, &loaded.document, flags, found);
+        let found = checker.run_rules(blueprint, &loaded.document, output)?;
+        let judge = |findings| policy::apply(&blueprint.spec.policy, &loaded.document, flags, findings);
+        let mut verdict = judge(problems.into_iter().chain(found.findings).collect());
+        if !found.withheld.is_empty() {
+            let unmatched = judge(found.withheld).unused;
+            verdict.unused.retain(|waiver| unmatched.contains(waiver));
+        }
         let mut findings = verdict.findings;
         match &mut unused {
             None => unused = Some(verdict.unused),
@@ -220,7 +225,7 @@ impl BlueprintChecker<'_> {
         blueprint: &Blueprint,
         document: &Document,
         output: &mut Console,
-    ) -> Result<Vec<Diagnostic>, Failure> {
+    ) -> Result<rules::BlueprintFindings, Failure> {
         let all = Selection::default();
         let assessed = Assessed::new(blueprint);
         let set =
@@ -235,8 +240,8 @@ impl BlueprintChecker<'_> {
         // Reading the rendered files needs most of the memory.
         drop(assessed);
         let of_policies = self.rego.map(|own| own.evaluate(blueprint, document, &set, output)).transpose()?;
-        let shown = rendered::check_owned(blueprint, document, set, &found, self.has_custom_templates);
-        found.extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
+        let shown = rendered::check_owned(blueprint, document, set, &found.findings, self.has_custom_templates);
+        found.findings.extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
         Ok(found)
     }
 }

@@ -33,6 +33,7 @@ mod workload;
 pub(super) use connections::resilience_settings;
 pub(super) use namespace::render_file as render_namespace;
 pub(super) use release::script_path as release_script;
+pub(crate) use service::adopted_objects;
 
 use super::Jobs;
 use crate::plan::Plan;

@@ -111,6 +111,11 @@ pub(super) fn render_files(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, 
     });
 }
 
+/// The objects of an adopted workload, even if hagen does not manage it. The workload comes first.
+pub(crate) fn adopted_objects(blueprint: &Blueprint, region: &Region, client: &ServiceClient<'_>) -> serde_json::Value {
+    serde_json::json!(build_context(blueprint, region, client).adopted)
+}
+
 fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<'_>) -> ServiceFileContext {
     let service = client.service;
     let spec = &service.spec;

@@ -4,7 +4,7 @@
 //! The `timeout` of a readiness or liveness probe is at least as long as its `period`. The default timeout in a
 //! blueprint is 2 s. Startup probes are exempt, because only their total time matters (K8017).
 //!
-//! In files: a liveness probe that the process must answer has no `timeoutSeconds`, so it waits 1 s. A garbage
+//! In files: a liveness probe that the process must answer has the default `timeoutSeconds` of 1. A garbage
 //! collection pause or a busy node then counts as a failure, and a few failures in a row kill the container. If the
 //! pause must last 30 s or more, the rule reports nothing.
 //!
@@ -124,7 +124,7 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
             .fix("write `failureThreshold: 3` or more"),
         );
     }
-    if !needs_response || probe.explicit_field("timeoutSeconds").is_some() {
+    if !needs_response || probe.timeout_secs()? > 1 {
         return None;
     }
     let (soonest, failures) = (probe.earliest_failure()?, probe.failure_threshold()?);
@@ -140,7 +140,7 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
             probe.place(),
             format!("a pause restarts `{container_name}`: its liveness probe waits 1 s for an answer"),
         )
-        .label("no `timeoutSeconds`")
+        .label("`timeoutSeconds` has its default")
         .because(format!(
             "a busy node or a garbage collection pause exceeds the default of 1 s; the container is killed {when} \
              (F-K8-04)"

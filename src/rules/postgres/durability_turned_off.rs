@@ -48,35 +48,25 @@ const DANGEROUS: [(&str, bool, &str); 4] = [
 
 fn find_disabled_durability(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        for (name, value, why) in DANGEROUS {
-            if parameter_value(cluster, name).and_then(parse_bool) != Some(value) {
-                continue;
-            }
-            findings.push(
-                RULE.finding(
-                    Place::Value(parameter_path(cluster, name)),
-                    format!("`{name}` can corrupt the data of `{}`", cluster.name),
-                )
-                .because(why)
-                .fix("remove it"),
-            );
+        for setting @ (name, ..) in DANGEROUS {
+            let Some(text) = parameter_value(cluster, name) else { continue };
+            findings.extend(check_setting(setting, text, Place::Value(parameter_path(cluster, name)), &cluster.name));
         }
     }
 }
 
+fn check_setting((name, value, why): (&str, bool, &str), text: &str, place: Place, server: &str) -> Option<Diagnostic> {
+    let title = format!("`{name}` can corrupt the data of `{}`", server.escape_debug());
+    (parse_bool(text) == Some(value)).then(|| RULE.finding(place, title).because(why).fix("remove it"))
+}
+
 fn find_disabled_durability_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for server in all_server_configs(files) {
-        for (name, value, why) in DANGEROUS {
-            let Some(setting) = server.setting(name).filter(|setting| parse_bool(setting.text) == Some(value)) else {
+        for setting @ (name, ..) in DANGEROUS {
+            let Some(written) = server.setting(name) else { continue };
+            let Some(mut finding) = check_setting(setting, written.text, written.place(), server.name()) else {
                 continue;
             };
-            let mut finding = RULE
-                .finding(
-                    setting.place(),
-                    format!("`{name}` can corrupt the data of `{}`", server.name().escape_debug()),
-                )
-                .because(why)
-                .fix("remove it");
             if name == "full_page_writes" && is_on_zfs(server) {
                 files.mark_doubted(&mut finding, "other settings suggest ZFS, which never writes half a page");
             }

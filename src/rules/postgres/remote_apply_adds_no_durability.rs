@@ -40,22 +40,11 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_needless_remote_apply(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        if parameter_value(cluster, "synchronous_commit") != Some("remote_apply")
-            || !cluster.spec.replication.is_synchronous()
-        {
-            continue;
-        }
-        findings.push(
-            RULE.finding(
-                Place::Value(parameter_path(cluster, "synchronous_commit")),
-                format!("every commit of `{}` waits until a standby has replayed it", cluster.name),
-            )
-            .because(
-                "with `on` the standby has it on disk already; replay only makes it visible to readers there \
-                 (F-PG-06)",
-            )
-            .fix("remove it, unless clients read their own writes from a synchronous standby"),
-        );
+        let commit =
+            parameter_value(cluster, "synchronous_commit").filter(|_| cluster.spec.replication.is_synchronous());
+        let place = Place::Value(parameter_path(cluster, "synchronous_commit"));
+        let subject = format!("every commit of `{}`", cluster.name);
+        findings.extend(commit.and_then(|level| check_level(level, place, &subject, "remove it")));
     }
 }
 
@@ -63,15 +52,16 @@ fn find_needless_remote_apply_in_files(files: &View<'_>, findings: &mut Vec<Diag
     for server in all_server_configs(files) {
         let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
         let synchronous = named || server.patroni && is_synchronous(server.tree);
-        let commit = server.setting("synchronous_commit").filter(|commit| commit.text == "remote_apply" && synchronous);
-        let Some(commit) = commit else { continue };
-        findings.push(
-            RULE.finding(commit.place(), "every commit waits until a standby has replayed it")
-                .because(
-                    "with `on` the standby has it on disk already; replay only makes it visible to readers there \
-                     (F-PG-06)",
-                )
-                .fix("write `on`, unless clients read their own writes from a synchronous standby"),
-        );
+        let commit = server.setting("synchronous_commit").filter(|_| synchronous);
+        findings.extend(commit.and_then(|level| check_level(level.text, level.place(), "every commit", "write `on`")));
     }
+}
+
+fn check_level(level: &str, place: Place, subject: &str, fix: &str) -> Option<Diagnostic> {
+    let why = "with `on` the standby has it on disk already; replay only makes it visible to readers there (F-PG-06)";
+    (level == "remote_apply").then(|| {
+        RULE.finding(place, format!("{subject} waits until a standby has replayed it"))
+            .because(why)
+            .fix(format!("{fix}, unless clients read their own writes from a synchronous standby"))
+    })
 }

@@ -44,10 +44,9 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_on_kubernetes() {
-        // A number alone counts pages of 8 kB.
-        let buffers = parameter_value(cluster, "shared_buffers").and_then(|text| size(text, 8 << 10)?.ok());
         let memory = cluster.spec.resources.as_ref().map_or(Bytes::new(1 << 30), |resources| resources.memory);
-        let Some(buffers) = buffers.filter(|buffers| *buffers >= memory.get()) else { continue };
+        let written = parameter_value(cluster, "shared_buffers");
+        let Some(buffers) = written.and_then(|text| oversized_buffers(text, memory)) else { continue };
         let at = path!["postgres", cluster.name];
         let quarter = Bytes::new((memory.get() / 4) >> 20 << 20).postgres();
         findings.push(
@@ -57,8 +56,7 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
             )
             .also(Place::Value(at.key("resources").key("memory")), format!("{memory} for a member"))
             .because(format!(
-                "shared_buffers {} ≥ {memory}, the limit of the pod, and connections need additional memory",
-                Bytes::new(buffers)
+                "shared_buffers {buffers} ≥ {memory}, the limit of the pod, and connections need additional memory"
             ))
             .fix(format!("write `shared_buffers: {quarter}`, a quarter, or more `resources: {{memory: …}}`")),
         );
@@ -66,34 +64,32 @@ fn find_oversized_shared_buffers(blueprint: &Blueprint, findings: &mut Vec<Diagn
 }
 
 fn find_oversized_shared_buffers_in_files(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    find_oversized_buffers_in_stores(view, findings);
+    check_stores(view, &["shared_buffers", "resources"], findings, |store| {
+        let setting = store.parameter("shared_buffers")?;
+        check_limit(setting.value, setting.place(), store.memory?.value.parse().ok()?, store.memory?.place())
+    });
     findings.extend(server_configs(view).filter_map(|server| {
         let setting = server.setting("shared_buffers")?;
-        let buffers = Bytes::new(size(setting.text, 8 << 10)?.ok()?);
         // Sidecars mount the file too, and the server has the largest limit.
         let limits = mounting_containers(view, server.tree).into_iter().map(|reader| {
             let limit = node_at(reader.container, &["resources", "limits", "memory"])?;
             Some((limit.scalar()?.text.parse::<Bytes>().ok()?, limit.span))
         });
         let (memory, at) = limits.collect::<Option<Vec<_>>>()?.into_iter().max_by_key(|(memory, _)| *memory)?;
-        (buffers >= memory).then(|| {
-            RULE.finding(setting.place(), "the server is killed when its cache has filled")
-                .also(Place::Span(at), "the limit of its container")
-                .because(format!("shared_buffers {buffers} ≥ {memory}, and connections need additional memory"))
-                .fix("set `shared_buffers` to a quarter of the limit")
-        })
+        check_limit(setting.text, setting.place(), memory, Place::Span(at))
     }));
 }
 
-fn find_oversized_buffers_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    check_stores(view, &["shared_buffers", "resources"], findings, |store| {
-        let (setting, limit) = (store.parameter("shared_buffers")?, store.memory?);
-        let (buffers, memory) = (Bytes::new(size(setting.value, 8 << 10)?.ok()?), limit.value.parse::<Bytes>().ok()?);
-        (buffers >= memory).then(|| {
-            RULE.finding(setting.place(), "the server is killed when its cache has filled")
-                .also(limit.place(), "the limit of its container")
-                .because(format!("shared_buffers {buffers} ≥ {memory}, and connections need additional memory"))
-                .fix("set `shared_buffers` to a quarter of the limit")
-        })
-    });
+/// A number alone counts pages of 8 kB.
+fn oversized_buffers(setting: &str, memory: Bytes) -> Option<Bytes> {
+    Some(Bytes::new(size(setting, 8 << 10)?.ok()?)).filter(|buffers| *buffers >= memory)
+}
+
+fn check_limit(setting: &str, place: Place, memory: Bytes, limit: Place) -> Option<Diagnostic> {
+    oversized_buffers(setting, memory).map(|buffers| {
+        RULE.finding(place, "the server is killed when its cache has filled")
+            .also(limit, "the limit of its container")
+            .because(format!("shared_buffers {buffers} ≥ {memory}, and connections need additional memory"))
+            .fix("set `shared_buffers` to a quarter of the limit")
+    })
 }
