@@ -26,15 +26,13 @@ static INNER: LazyLock<Option<Regex>> =
 /// A later pair of a connection string: `Server=db;Password=…`. ODBC's braces may enclose a `;`.
 static LATER: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"[;?]([A-Za-z_][A-Za-z0-9_-]*)=(\{[^\s{}]*\}|[^\s"'&;]+)"#).ok());
-/// MySQL's forms: the address of its Go driver, and the switch of its programs.
-static MYSQL: LazyLock<[Option<Regex>; 2]> = LazyLock::new(|| {
-    [r"\w:([^@\s]+)@(?:tcp|unix)\(", r#"\b(?:mysql|mariadb)[a-z-]*[ \t](?:[^|;&]*?[ \t])?-p["']?([^\s"']+)"#]
-        .map(|form| Regex::new(form).ok())
-});
+/// The address of MySQL's Go driver.
+static MYSQL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\w:([^@\s]+)@(?:tcp|unix)\(").ok());
 /// The value of an authorization header, or of a redis-cli or curl option.
 static AUTH_ARGUMENT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(concat!(
-        r"(?:\b(?:Bearer|Basic)|redis-cli\b[^|;&]*?[ \t](?:-a|--pass)|curl\b[^|;&]*?[ \t](?:-u|--user))[ \t]+",
+        r"(?:\b(?:Bearer|Basic)|(?:redis|valkey)-cli\b[^|;&]*?[ \t](?:-a|--pass)",
+        r"|curl\b[^|;&]*?[ \t](?:-u|--user))[ \t]+",
         r"([^\s\x22'\x5d}]+)"
     ))
     .ok()
@@ -70,6 +68,21 @@ static POSITIONAL: LazyLock<[Option<Regex>; 7]> = LazyLock::new(|| {
     ]
     .map(|form| Regex::new(form).ok())
 });
+/// A password behind `-p`: of a client that takes one there, or beside a user, unless it is a port.
+static SHORT_OPTION: LazyLock<[Option<Regex>; 3]> = LazyLock::new(|| {
+    const CLIENTS: &str = r"mongo(?:sh|dump|restore|export|import|stat)?|mysql\w*|mariadb[\w-]*|cqlsh|cypher-shell";
+    // Behind an option or in a path, the same word names a host or a directory.
+    const START: &str = r#"(?:^|[;&|(="'`\[]|bin/|-[a-z]*c\s|-\s|(?:^|\s)[^-\s]\S*\s)\s*"#;
+    // SQL may have a semicolon.
+    const ARGUMENTS: &str = r#"(?:[^|;&]|\s"[^"]*"|\s'[^']*'|; -\w)*?;?[ \t]"#;
+    const VALUE: &str = r#"["']?(\d*[^-$\d\s"':/;|&<>)`\\][^\s"']*)"#;
+    [
+        format!(r#"{START}(?:{CLIENTS})(?:[ \t]|[ \t]{ARGUMENTS})-p[ \t]*["']?([^-<>|\s"'][^\s"']*)"#),
+        format!(r"[ \t](?:-[uU]|--user){ARGUMENTS}-[pP][ \t]+{VALUE}"),
+        format!(r"[ \t]-p[ \t]+{VALUE}[^|;&]*?[ \t](?:-u[ \t]|--user)"),
+    ]
+    .map(|form| Regex::new(&form).ok())
+});
 /// The passwords of a user of Redis: `>secret`.
 static ACL: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"(?i)^[ \t]*user[ \t].*?[ \t][><]((?:.*[ \t][><])?\S+)").ok());
@@ -101,7 +114,13 @@ pub fn find(text: &str, part: Range<usize>, data: &[Range<usize>]) -> Vec<Range<
 /// The literal credentials in a value, sorted and disjoint. Unlike [`find`], it skips code that fetches one.
 pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
     let mut all: Vec<Range<usize>> = Vec::new();
-    for found in find(text, 0..text.len(), &[]) {
+    // A backslash continues a command. The offsets stay the same.
+    let mut ranges = find(text, 0..text.len(), &[]);
+    if text.contains("\\\n") {
+        ranges.extend(find(&text.replace("\\\n", "  "), 0..text.len(), &[]));
+        ranges.sort_by_key(|range| (range.start, range.end));
+    }
+    for found in ranges {
         let start = found.end - text[found.clone()].trim_start_matches(['"', '\'']).len();
         let value = text[start..found.end].trim_end_matches(['"', '\'']);
         // A backslash alone escapes the quote before the value.
@@ -109,6 +128,7 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
             || value.starts_with(['$', '`'])
             || value.starts_with(['{', '%']) && !is_escaped_password(value)
             || starts_with_slot(&text[start..])
+            || is_parameter_modifier(&text[..start], value)
             || is_wildcard_pattern(value)
             || is_fetched_login(&text[..start], value)
             || code::is_reference(text, found.start);
@@ -119,6 +139,13 @@ pub(crate) fn find_in_text(text: &str) -> Vec<Range<usize>> {
         }
     }
     all
+}
+
+/// Whether a value is the rest of `${NAME:-}`, `${NAME:-$OTHER}` or `${NAME:+…}`. A literal default may be a password.
+fn is_parameter_modifier(before: &str, value: &str) -> bool {
+    let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    before.strip_suffix(':').is_some_and(|before| before.trim_end_matches(is_name).ends_with("${"))
+        && (value == "-" || ["-$", "-}", "+", "?"].iter().any(|start| value.starts_with(start)))
 }
 
 /// Whether a value is a regular expression that matches any credential, as in `grep -oP '^password=\K.+'`.
@@ -155,7 +182,7 @@ pub(crate) fn find_in_args(words: &[String]) -> Vec<Vec<Range<usize>>> {
             true => std::iter::once(0..word.len()).collect(),
             false => own.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
         });
-        (start, option) = (end + 1, if word.starts_with('-') && !word.contains('=') { word } else { "" });
+        (start, option) = (end + 1, if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" });
     }
     found
 }
@@ -170,12 +197,14 @@ fn find_in_line(line: &str, before: &str, start: usize, found: &mut Vec<Range<us
         ranges.extend(find_redis_password(line));
     }
     // The expressions are slow, and most lines have none of their words.
-    let forms: [(&[&str], &Option<Regex>); 16] = [
+    let forms: [(&[&str], &Option<Regex>); 18] = [
+        (&[" -p", "\t-p"], &SHORT_OPTION[0]),
+        (&[" -p ", " -P "], &SHORT_OPTION[1]),
+        (&[" -p "], &SHORT_OPTION[2]),
         (&[">", "<"], &ACL),
         (&["@"], &ADDRESS),
-        (&["Bearer", "Basic", "redis-cli", "curl"], &AUTH_ARGUMENT),
-        (&["@"], &MYSQL[0]),
-        (&["mysql", "mariadb"], &MYSQL[1]),
+        (&["Bearer", "Basic", "-cli", "curl"], &AUTH_ARGUMENT),
+        (&["@"], &MYSQL),
         (&["'"], &LOGIN[0]),
         (&["login"], &LOGIN[1]),
         (&["uthorization", "UTHORIZATION"], &LOGIN[2]),
