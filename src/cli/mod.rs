@@ -15,6 +15,7 @@ mod paths;
 #[cfg(feature = "rego")]
 mod policies;
 mod starters;
+mod whole_file;
 
 use std::ffi::OsString;
 use std::path::Path;

@@ -13,6 +13,7 @@ use crate::blueprint::{Blueprint, load};
 use crate::cli::args::Check;
 use crate::cli::excluded::ExcludedNames;
 use crate::cli::output::Console;
+use crate::cli::whole_file::write_whole;
 use crate::cli::{ExitStatus, Failure, inputs, paths};
 use crate::diagnostics::gap::GapReason;
 use crate::diagnostics::{Diagnostic, Level, Place};
@@ -274,7 +275,7 @@ fn write_reports(
     };
     for (format, file) in formats {
         match file {
-            Some(file) => write_file(file, &text(*format))?,
+            Some(file) => write_whole(file, text(*format))?,
             None if *format == CheckFormat::Human => output.print_report(sections, gaps),
             None => {
                 output.print_result(&text(*format));
@@ -288,8 +289,4 @@ fn write_reports(
         output.print_gap_summary(gaps);
     }
     Ok(())
-}
-
-fn write_file(file: &Path, text: &str) -> Result<(), Failure> {
-    std::fs::write(file, text).map_err(|error| Failure::from_io("write", file, &error))
 }

@@ -1,18 +1,16 @@
 //! `hagen check --fix`: the values that rules know, written into the blueprint's own files.
 
-use std::fs::{File, OpenOptions};
-use std::io::{ErrorKind, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use similar::TextDiff;
 
 use super::checked::BlueprintRun;
 use crate::cli::Failure;
 use crate::cli::output::Console;
+use crate::cli::whole_file::write_whole;
 use crate::document::edit::{self, Replacement};
 use crate::document::text::Encoding;
 use crate::document::{Document, Source};
-use crate::env::{Env, Os};
 use crate::report::one_line;
 
 /// A file with the text that it shall have.
@@ -92,37 +90,12 @@ fn check_editable(document: &Document) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Creates a temporary file next to `path`, never overwriting an existing one.
-fn create_sibling(path: &Path) -> std::io::Result<(PathBuf, File)> {
-    for n in 0..100 {
-        let mut name = path.file_name().unwrap_or_default().to_os_string();
-        name.push(if n == 0 { ".hagen-new".to_owned() } else { format!(".hagen-new-{n}") });
-        let sibling = path.with_file_name(name);
-        match OpenOptions::new().write(true).create_new(true).open(&sibling) {
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            opened => return opened.map(|file| (sibling, file)),
-        }
-    }
-    Err(ErrorKind::AlreadyExists.into())
-}
-
 /// Replaces a file atomically, keeping its mode, encoding and line ends, and following symlinks.
 fn replace_file(path: &Path, text: &str) -> Result<(), Failure> {
     let failed = |error: std::io::Error| Failure::new(format!("{}: {error}", path.display()));
-    let path = Os.canonical(path).map_err(failed)?;
-    let mode = std::fs::metadata(&path).map_err(failed)?.permissions();
-    let bytes = std::fs::read(&path).map_err(failed)?;
+    let bytes = std::fs::read(path).map_err(failed)?;
     let encoding = Encoding::of(&bytes);
     let has_returns = crate::document::text::decode(bytes).is_ok_and(|old| old.contains('\r') && !old.contains('\n'));
     let text = &if has_returns { text.replace('\n', "\r") } else { text.to_owned() };
-    let (sibling, mut file) = create_sibling(&path).map_err(failed)?;
-    let written = file
-        .set_permissions(mode)
-        .and_then(|()| file.write_all(&encoding.encode(text)))
-        .and_then(|()| file.sync_all())
-        .and_then(|()| Os.rename(&sibling, &path));
-    written.map_err(|error| {
-        let _ = Os.remove_file(&sibling);
-        failed(error)
-    })
+    write_whole(path, encoding.encode(text))
 }

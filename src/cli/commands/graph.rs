@@ -3,6 +3,7 @@
 use super::rendering;
 use crate::cli::args::graph::Graph;
 use crate::cli::output::Console;
+use crate::cli::whole_file::write_whole;
 use crate::cli::{ExitStatus, Failure};
 use crate::report::graph::{self, Format};
 
@@ -24,7 +25,7 @@ pub(crate) fn run(args: &Graph, output: &mut Console) -> Result<ExitStatus, Fail
         text = format!("```mermaid\n{text}```\n");
     }
     match &args.output {
-        Some(file) => std::fs::write(file, text).map_err(|error| Failure::from_io("write", file, &error))?,
+        Some(file) => write_whole(file, text)?,
         None => output.print_result(&text),
     }
     Ok(ExitStatus::Ok)

@@ -8,6 +8,7 @@ use crate::cli::args::Check;
 use crate::cli::build::is_build_failure;
 use crate::cli::output::Console;
 use crate::cli::paths::{normalize, relative_to, with_slashes};
+use crate::cli::whole_file::write_whole;
 use crate::cli::{Failure, inputs};
 use crate::diagnostics::{BaselineState, Diagnostic, Level};
 use crate::document::{Document, text};
@@ -126,7 +127,7 @@ fn write_baseline(
     }
     let (count, files) = (new.len(), new.entries().map(|entry| &entry.file).collect::<BTreeSet<_>>().len());
     new.keep(former.clone(), |entry| !is_in_scope(entry) && !baseline::is_unreadable(&entry.rule));
-    std::fs::write(&file.path, new.text()).map_err(|error| Failure::from_io("write", &file.path, &error))?;
+    write_whole(&file.path, new.text())?;
     baseline::compare(&mut former, &mut candidates, BaselineState::Recorded, |name| {
         !file.directory.join(name).exists()
     });

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::cli::args::assess::Assess;
+use crate::cli::whole_file::write_whole;
 use crate::cli::{Failure, config_name};
 use crate::document::Document;
 use crate::report::one_line;
@@ -35,5 +36,5 @@ pub(super) fn write_html(
     }
     let texts: String = document.sources.iter().map(|source| source.text.as_str()).collect();
     let page = render(&crate::write::digest(texts.as_bytes()));
-    std::fs::write(file, page).map_err(|error| Failure::from_io("write", file, &error))
+    write_whole(file, page)
 }
