@@ -1,6 +1,6 @@
 //! Hands the steps of `hagen recover` to the scenarios.
 
-use crate::assess::derivation::Term;
+use crate::assess::derivation::{Derivation, Term};
 use crate::assess::scenarios::{RegionRecovery, StepWork};
 use crate::blueprint::storage::reserve_regions;
 use crate::blueprint::{Blueprint, ItemRef};
@@ -9,6 +9,9 @@ use crate::procedure::intent::{Intent, NewRegion};
 use crate::procedure::step::Mark;
 use crate::procedure::step_id::{StepId, StepKind};
 use crate::procedure::{Inputs, Procedure};
+
+const STORE_STEP: &str = "store.";
+const MORE_STORES: &str = "store.more";
 
 /// The steps that `hagen recover plan --lost REGION` would write.
 pub(super) fn plan_recovery(plan: &Plan<'_>, lost: &str) -> RegionRecovery {
@@ -49,7 +52,34 @@ pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery
             recovery.step_ids.entry(work).or_default().push(step.id.to_string());
         }
     }
+    for outage in [&mut recovery.writes, &mut recovery.serves] {
+        sum_store_steps(outage);
+    }
+    for ids in recovery.step_ids.values_mut().filter(|ids| ids.iter().any(|id| id.starts_with(STORE_STEP))) {
+        ids.push(MORE_STORES.to_owned());
+    }
     recovery
+}
+
+/// Every service gets a copy of the outage, so a step for each store would make the memory quadratic.
+fn sum_store_steps(outage: &mut Derivation) {
+    const MAX_SHOWN: usize = 20;
+    let mut in_a_row = 0;
+    for step in std::mem::take(&mut outage.steps) {
+        in_a_row = if step.id.starts_with(STORE_STEP) { in_a_row + 1 } else { 0 };
+        let Some(sum) = outage.steps.last_mut().filter(|_| in_a_row > MAX_SHOWN) else {
+            outage.steps.push(step);
+            continue;
+        };
+        sum.id = MORE_STORES.to_owned();
+        sum.what = format!("people recover or give up {} more stores", in_a_row - MAX_SHOWN + 1);
+        sum.source = "the sum of their steps in `hagen recover plan`".to_owned();
+        sum.time = sum.time.then(step.time);
+        sum.inputs.clear();
+        sum.needs.extend(step.needs.into_iter().filter(|need| need.is_unmet()));
+        sum.missing.extend(step.missing);
+        sum.missing.truncate(MAX_SHOWN);
+    }
 }
 
 fn step_work(blueprint: &Blueprint, id: &StepId) -> Vec<StepWork> {
