@@ -60,3 +60,22 @@ pub(super) fn is_unknown(object: &Value) -> bool {
 pub(super) fn is_namesake(object: &Value) -> bool {
     is_unknown(object) && listed_kinds().any(|(_, kind)| object["kind"] == kind)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kubernetes::tree::ObjectTree;
+
+    #[test]
+    fn the_shipped_role_and_dump_cover_every_kind() {
+        let role: Value = serde_yaml::from_str(include_str!("../../examples/running-cluster/role.yaml")).unwrap();
+        let script = include_str!("../../examples/running-cluster/dump.sh");
+        for (group, kind) in listed_kinds().chain(crate::import::managed::MANAGED_KINDS) {
+            let plural = format!("{}s", kind.to_lowercase()).replace("ys", "ies").replace("sss", "sses");
+            let plural = if kind == "Redis" { "redis" } else { &plural };
+            let rule = role["rules"].items().iter().find(|rule| rule["apiGroups"][0] == group).expect(group);
+            assert!(rule["resources"].items().contains(&plural.into()), "{plural}");
+            assert!(script.contains(format!(" {plural}.{group}").trim_end_matches('.')), "{plural}");
+        }
+    }
+}

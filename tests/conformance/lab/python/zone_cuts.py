@@ -12,7 +12,7 @@ from control_plane import LAB, ZONE, create, is_refused, listed, ready, run
 
 HAGEN, WORK, RESULTS = map(Path, sys.argv[1:4])
 WORKLOADS = ("Deployment", "StatefulSet")
-DUMPED = "deploy,sts,ds,rs,cronjob,job,pod,svc,endpointslice,hpa,ingress,netpol,cm,pvc,node,pv,storageclass"
+SHIPPED = LAB.parents[2] / "examples/running-cluster"
 # The scheduler tries a pod again after at most 10 s.
 QUIET, LIMIT = 12, 600
 # The only change to the manifests: without it, each cut would wait five minutes for the evictions.
@@ -42,15 +42,15 @@ class System:
             pod = workload["spec"]["template"]["spec"]
             pod["tolerations"] = [*(pod.get("tolerations") or ()), TOLERATION]
         create([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.name}}, *self.objects])
-        for account, binding in ("cluster-reader", "clusterrolebinding"), ("namespace-reader", "rolebinding"):
+        for account, binding, role in ("cluster-reader", "clusterrolebinding", "hagen-assess"), ("namespace-reader", "rolebinding", "reader"):
             run("kubectl", "-n", self.name, "create", "serviceaccount", account)
-            run("kubectl", "-n", self.name, "create", binding, f"{self.name}-{account}", "--clusterrole=reader", f"--serviceaccount={self.name}:{account}")
+            run("kubectl", "-n", self.name, "create", binding, f"{self.name}-{account}", f"--clusterrole={role}", f"--serviceaccount={self.name}:{account}")
             config = yaml.safe_load(Path(os.environ["KUBECONFIG"]).read_text())
             config["users"][0]["user"]["token"] = run("kubectl", "-n", self.name, "create", "token", account, "--duration=4h").strip()
             (WORK / f"{self.name}-{account}").write_text(json.dumps(config))
 
     def save_dump(self):
-        self.dump.write_text(run("kubectl", "-n", self.name, "get", DUMPED, "-o", "json"))
+        self.dump.write_text(run(SHIPPED / "dump.sh", self.name, f"--kubeconfig={WORK}/{self.name}-cluster-reader"))
 
     def predict(self, zone):
         """For each way to read the system, the outcome of each workload."""
@@ -120,7 +120,7 @@ def compare(system, zone, predicted, stopped):
 
 
 def check_audit_log():
-    """The readers may read Secrets, so the log shows that hagen does not try."""
+    """One reader may read Secrets, so the log shows that hagen does not try."""
     events = [json.loads(line) for line in (WORK / "cluster/logs/audit.json").read_text().splitlines()]
     requests = {(event["verb"], event.get("objectRef", {}).get("resource")) for event in events}
     if ("list", "pods") not in requests or any(verb not in ("get", "list") or resource == "secrets" for verb, resource in requests):
@@ -132,6 +132,7 @@ def main():
     systems = [System(Path(file)) for file in sys.argv[4:]]
     create([{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "reader"},
              "rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}]}])
+    run("kubectl", "apply", "-f", SHIPPED / "role.yaml")
     zones = collections.defaultdict(set)
     for node in listed("/api/v1/nodes"):
         zones[node["metadata"]["labels"][ZONE]].add(node["metadata"]["name"])
