@@ -515,7 +515,7 @@ class Kubelet:
         _, pod, environment = self.processes[name]
         user = str(pod["spec"]["securityContext"]["runAsUser"])
         call = ["nsenter", "--target", str(self.first(name)), "--mount", "--net", "--pid", "--ipc", "--root", "--wd",
-                "--setuid", user, "--setgid", user, *command]
+                "/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--groups=999", "--", *command]
         try:
             # With a session of its own, it does not share its CPU time with the control planes.
             return subprocess.run(call, input=given or "", capture_output=True, text=True, timeout=120, env=environment, check=False, start_new_session=True)
