@@ -55,11 +55,11 @@ fn begins_prose(rest: &str) -> bool {
         || rest.starts_with("==== START logs")
 }
 
+/// In doubt the prose ends: a syntax error is better than an object that is skipped in silence.
 fn ends_prose(rest: &str) -> bool {
     let document = rest.strip_prefix("---").map_or("", str::trim_start);
-    ["# Source:", "apiVersion:", "kind:"].iter().any(|start| document.starts_with(start))
-        || ["HOOKS:", "MANIFEST:", "==== END logs"].iter().any(|start| rest.starts_with(start))
-        || begins_list(rest)
+    ["#", "kind:"].iter().any(|start| document.starts_with(start))
+        || ["apiVersion:", "HOOKS:", "MANIFEST:", "==== END logs"].iter().any(|start| rest.starts_with(start))
         || begins_json_object(rest)
 }
 

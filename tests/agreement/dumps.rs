@@ -30,6 +30,8 @@ fn every_form_has_the_same_objects_for_every_command() {
             Vec::from_iter(lists.iter().map(Value::to_string)).join("\n")
         ),
         objects.iter().rev().map(Value::to_string).collect(),
+        format!("NOTES:\nThanks\n{}", plain.replace("---\n", "---\n# mine\n")),
+        plain.replace("---\n", "NOTES:\nThanks\n"),
         format!("{:#}", json!(objects)),
         lists.iter().rev().map(|list| serde_yaml::to_string(list).unwrap()).collect(),
         plain.replace("kind: Deployment", "kind:\n|-\n  Deployment").replace('\n', "\r\n"),
