@@ -17,6 +17,8 @@ fn a_store_loses_its_data_for_every_command_or_for_none() {
         ("shop/accounts:1, ports: [{containerPort: 5432}]", DATA, EMPTY, "warning"),
         ("mongo:7", "/data", CLAIM, "warning"),
         ("mongo:7, args: [--dbpath, /data]", "/data", CLAIM, ""),
+        ("bitnami/redis:7.4", "/data", CLAIM, "warning"),
+        ("redis:7.4", "/data", CLAIM, ""),
         ("mysql:8", "/srv", CLAIM, "error"),
         ("mysql:8, args: [--datadir=/srv/mysql]", "/srv", CLAIM, ""),
     ] {

@@ -3,7 +3,7 @@
 //! # What it finds
 //! A database, broker or search engine has its data directory on an `emptyDir`, on no volume, or on a `VOLUME` of its
 //! image that hides the claim. `hagen assess --from` recognises the same servers. Redis and Valkey count only if they are
-//! told to keep an append-only file.
+//! told to keep an append-only file, or mount a lasting volume elsewhere.
 //!
 //! The finding is an error for PostgreSQL, MySQL, MariaDB and MongoDB. It is a warning if other pods may have a copy, if
 //! only ports and mounts suggest the engine, or if the files do not prove where the data lies. It is an info for an
@@ -78,7 +78,8 @@ fn find_databases_without_volumes(files: &View<'_>, findings: &mut Vec<Diagnosti
 fn check_server(files: &View<'_>, workload: &ManifestWorkload<'_>, server: &ServerPod<'_, Node>) -> Option<Diagnostic> {
     let ServerPod { pod, engine, main, .. } = server;
     let data = server.data_place();
-    let is_cache = engine.family == EngineFamily::Redis && server.appends_to_log() != Some(true);
+    let has_claim = main.mounts().any(|(name, _)| pod.outlives_pod(name));
+    let is_cache = engine.family == EngineFamily::Redis && !has_claim && server.appends_to_log() != Some(true);
     let empty_dir = data.intended.and_then(|name| pod.volume(name).entry("emptyDir"));
     let is_incomplete = main.mounts().any(|(name, path)| !pod.volume(name).is_set() || is_templated(path));
     if !data.lasting.is_empty() || is_cache || is_incomplete && empty_dir.is_none() {
