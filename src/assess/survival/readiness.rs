@@ -32,7 +32,12 @@ impl StartupLimit {
             period: probe.map_or(default.period.into(), |probe| probe.period.secs().max(1)),
             failures: probe.and_then(|probe| probe.failures).unwrap_or(default.failures).into(),
         };
-        (limit.seconds() < start.secs()).then_some(limit)
+        limit.ends_before(start.secs()).then_some(limit)
+    }
+
+    /// Whether a container that takes this many seconds to start is killed.
+    pub(crate) const fn ends_before(self, start: u64) -> bool {
+        self.seconds() < start
     }
 
     pub(crate) const fn seconds(self) -> u64 {

@@ -51,6 +51,12 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["resources"])];
 
+/// If a target takes the surviving pods above their ceiling, returns the highest one that does not.
+fn lower_target(target: Percent, zones: u64, request: u64, ceiling: u64) -> Option<u64> {
+    let most = (100 * ceiling * (zones - 1)).checked_div(request * zones)?;
+    (target > Percent::whole(most)).then_some(most.max(1))
+}
+
 fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     // The region with the fewest zones loses the largest share; with one zone nothing is left, whatever the target.
     let Some(region) = blueprint.regions.iter().min_by_key(|region| region.spec.zones.len()) else { return };
@@ -58,10 +64,10 @@ fn find_high_cpu_targets(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
     if zones < 2 {
         return;
     }
-    let most = 100 * (zones - 1) / zones;
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let target = service.spec.autoscale.as_ref().and_then(|autoscale| autoscale.cpu);
-        let Some(target) = target.filter(|target| *target > Percent::whole(most)) else { continue };
+        let Some(target) = service.spec.autoscale.as_ref().and_then(|autoscale| autoscale.cpu) else { continue };
+        // A design counts on no spare CPU, so the ceiling is the request.
+        let Some(most) = lower_target(target, zones, 1, 1) else { continue };
         let at = path!["services", service.name, "autoscale", "cpu"];
         let left = zones - 1;
         let after = format_degraded_load(target, zones);
@@ -109,15 +115,11 @@ fn check_metric(
     let target = metric.target.filter(|_| metric.resource == "cpu")?;
     let counted = containers(workload.template)
         .filter(|container| metric.container.is_none_or(|name| text_at(container, &["name"]) == Some(name)));
-    let amounts: Option<Vec<(i64, i64)>> = counted.map(cpu_resources).collect();
+    let amounts: Option<Vec<(u64, u64)>> = counted.map(cpu_resources).collect();
     let (request, limit) = amounts?.into_iter().fold((0, 0), |sum, amount| (sum.0 + amount.0, sum.1 + amount.1));
-    // In thousandths of a core: what each pod needs, times 100.
-    let needed = request.checked_mul(target)?.checked_mul(ZONES)? / left;
-    if request == 0 || needed <= limit.checked_mul(100)? {
-        return None;
-    }
-    let after = format_degraded_load(Percent::whole(target.unsigned_abs()), ZONES.unsigned_abs());
-    let most = (limit * 100 * left / (request * ZONES)).max(1);
+    let percent = Percent::whole(target.unsigned_abs());
+    let most = lower_target(percent, ZONES.unsigned_abs(), request, limit)?;
+    let after = format_degraded_load(percent, ZONES.unsigned_abs());
     Some(
         RULE.finding(
             metric.place,
@@ -138,8 +140,8 @@ fn check_metric(
 }
 
 /// The CPU that a container requests and its limit, in thousandths of a core; none where it has no limit.
-fn cpu_resources(container: &Node) -> Option<(i64, i64)> {
-    let amount = |key| i32::try_from(stated_amount(container.get("resources")?, key)? / (ONE / 1000)).ok();
+fn cpu_resources(container: &Node) -> Option<(u64, u64)> {
+    let amount = |key| u32::try_from(stated_amount(container.get("resources")?, key)? / (ONE / 1000)).ok();
     Some((amount("cpu")?.into(), amount("limits.cpu")?.into()))
 }
 

@@ -59,12 +59,26 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WholeObject];
 
+/// What a budget lets node drains take.
+#[derive(PartialEq)]
+enum DrainLoss {
+    Quorum,
+    AllPods,
+}
+
+fn drain_loss(pods: i64, evictable: i64, needs_majority: bool) -> Option<DrainLoss> {
+    if evictable >= pods {
+        return (pods >= 2).then_some(DrainLoss::AllPods);
+    }
+    (needs_majority && pods >= 3 && 2 * (pods - evictable) <= pods).then_some(DrainLoss::Quorum)
+}
+
 fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let pods = blueprint.regions.iter().map(|region| (service.replicas(region).0, region));
         let Some((least, region)) = pods.filter(|(pods, _)| *pods >= 2).min_by_key(|(pods, _)| *pods) else { continue };
         let (disruption, at) = (service.spec.disruption, path!["services", service.name]);
-        if disruption < least {
+        if drain_loss(least.into(), disruption.into(), false).is_none() {
             continue;
         }
         let place = Place::Value(at.key("disruption"));
@@ -142,7 +156,7 @@ fn check_permissive_budget(
         votes &= containers(workload.template).any(needs_a_majority);
     }
     let gone = if may_go.is_some() { share.ceil_of(count) } else { count.saturating_sub(share.ceil_of(count)) };
-    if votes && count >= 3 && gone < count && 2 * (count - gone) <= count {
+    if drain_loss(count, gone, votes)? == DrainLoss::Quorum {
         return Some(
             RULE.finding(
                 Place::Span(node.span),
@@ -152,9 +166,6 @@ fn check_permissive_budget(
             .because("the remaining members are no majority (X-K8-10)")
             .fix("write `maxUnavailable: 1`"),
         );
-    }
-    if count < 2 || gone < count {
-        return None;
     }
     let mut found = RULE
         .finding(

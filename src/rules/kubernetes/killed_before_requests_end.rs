@@ -62,14 +62,21 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["lifecycle", "terminationGracePeriodSeconds"])];
 
+/// The time that a shutdown needs, if the grace period is shorter.
+fn needed_grace(grace: Duration, drain: Duration, longest_request: Duration) -> Option<Duration> {
+    let needed = Duration::from_millis(drain.millis().saturating_add(longest_request.millis()));
+    (grace < needed).then_some(needed)
+}
+
+fn from_secs(seconds: i64) -> Duration {
+    Duration::from_secs(seconds.max(0).unsigned_abs())
+}
+
 fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
         let Some(grace) = service.spec.shutdown.grace else { continue };
         let (drain, longest) = (service.spec.shutdown.drain, service.longest_request);
-        let needed = Duration::from_millis(drain.millis().saturating_add(longest.millis()));
-        if grace >= needed {
-            continue;
-        }
+        let Some(needed) = needed_grace(grace, drain, longest) else { continue };
         let Some((place, whose)) = longest_request_source(blueprint, service) else { continue };
         let at = path!["services", service.name, "shutdown"];
         findings.push(
@@ -149,10 +156,8 @@ fn find_short_grace_periods_in_files(files: &View<'_>, findings: &mut Vec<Diagno
             continue;
         };
         let drain = slept.map_or(0, |(seconds, _)| seconds);
-        let needed = drain + longest;
-        if grace >= needed {
-            continue;
-        }
+        let Some(needed) = needed_grace(from_secs(grace), from_secs(drain), from_secs(longest)) else { continue };
+        let needed = needed.secs();
         let written = node_at(workload.template, &path).filter(|node| !node.is_null());
         let mut found = RULE
             .finding(

@@ -82,14 +82,14 @@ fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
     }
 }
 
-/// A startup limit up to this is risky on a node where all pods start at once.
-const QUICK_START_SECS: i64 = 15;
+/// Seconds in which a small program starts on a node where all pods start at once.
+const QUICK_START_SECS: u64 = 16;
 
 /// Seconds in which a large Java program starts that has no data to go through.
-const SLOW_START_SECS: i64 = 120;
+const SLOW_START_SECS: u64 = 120;
 
 fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let enough = i64::from(STARTUP.period) * i64::from(STARTUP.failures);
+    let recovery_secs = u64::from(STARTUP.period * STARTUP.failures);
     for (object, template) in long_running_pods(files) {
         for container in containers(template) {
             let startup = ProbeEntry::from_container(container, "startupProbe");
@@ -102,13 +102,16 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
             if is_tcp_probe && startup.is_none() || starts_at_once(container) {
                 continue;
             }
-            let figures = live.initial_delay_secs().zip(live.failure_threshold()).zip(live.period_secs());
-            let Some(((delay, failures), period)) = figures else { continue };
-            let startup_limit = delay + failures * period;
-            let recovers = store.is_some() || slow && (startup_limit < SLOW_START_SECS || keeps_own_data(container));
-            if startup_limit > QUICK_START_SECS && (!recovers || startup_limit >= enough) {
-                continue;
-            }
+            let start = if store.is_some() || slow && keeps_own_data(container) {
+                recovery_secs
+            } else if slow {
+                SLOW_START_SECS
+            } else {
+                QUICK_START_SECS
+            };
+            let Some(limit) = live.startup_limit().filter(|limit| limit.ends_before(start)) else { continue };
+            let StartupLimit { delay, period, failures } = limit;
+            let startup_limit = limit.seconds();
             let container_name = container_label(object, container);
             let why = match store {
                 Some(store) => format!(
@@ -129,7 +132,7 @@ fn find_short_startup_limits_in_files(files: &View<'_>, findings: &mut Vec<Diagn
                      startup is fast",
                     STARTUP.period, STARTUP.failures
                 ));
-            if startup_limit > QUICK_START_SECS
+            if !limit.ends_before(QUICK_START_SECS)
                 && store.is_some()
                 && container.get("volumeMounts").is_none()
                 && !files.workloads().patches.may_write(object, &["volumeMounts"])

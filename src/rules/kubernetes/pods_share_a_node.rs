@@ -45,58 +45,54 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["affinity", "topologySpreadConstraints"])];
 
+fn check_spread(name: &str, place: Place, pods: i64, are_apart: bool) -> Option<Diagnostic> {
+    (pods >= 2 && !are_apart).then(|| RULE.finding(place, format!("the pods of `{name}` may share one node")))
+}
+
 fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let primary = blueprint.primary();
     let zones = primary.spec.zones.len();
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let (spread, min) = (&service.spec.spread, service.spec.replicas.min);
-        let apart = spread.zone == SpreadMode::Hard && min as usize <= zones;
-        if spread.node != SpreadMode::None || min < 2 || apart {
-            continue;
-        }
+        let are_apart = spread.node != SpreadMode::None || spread.zone == SpreadMode::Hard && min as usize <= zones;
         let at = path!["services", service.name];
+        let place = Place::Value(at.key("spread").key("node"));
+        let Some(finding) = check_spread(&service.name, place, min.into(), are_apart) else { continue };
         findings.push(
-            RULE.finding(
-                Place::Value(at.key("spread").key("node")),
-                format!("the pods of `{}` may share one node", service.name),
-            )
-            .label("not spread")
-            .also(Place::Value(at.key("replicas").key("min")), format!("{min} pods"))
-            .also(Place::Value(path!["regions", primary.name, "zones"]), format!("in {zones} zones"))
-            .because(if spread.zone == SpreadMode::Hard {
-                format!("with {min} pods in {zones} zones, two share a zone and may run on the same node (F-K8-09)")
-            } else {
-                "no zone or node constraint keeps the pods apart, so all may run on one node (F-K8-09)".to_owned()
-            })
-            .fix("write `node: soft`")
-            .edit(at.key("spread").key("node"), "soft"),
+            finding
+                .label("not spread")
+                .also(Place::Value(at.key("replicas").key("min")), format!("{min} pods"))
+                .also(Place::Value(path!["regions", primary.name, "zones"]), format!("in {zones} zones"))
+                .because(if spread.zone == SpreadMode::Hard {
+                    format!("with {min} pods in {zones} zones, two share a zone and may run on the same node (F-K8-09)")
+                } else {
+                    "no zone or node constraint keeps the pods apart, so all may run on one node (F-K8-09)".to_owned()
+                })
+                .fix("write `node: soft`")
+                .edit(at.key("spread").key("node"), "soft"),
         );
     }
 }
 
 fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for workload in workloads(files) {
-        let Some(least) = workload.min_replicas().filter(|least| least.count >= 2) else { continue };
-        if !workload.spread_constraints().any(|constraint| workload.is_selected_by_term(constraint))
-            || keeps_apart(workload)
-        {
-            continue;
-        }
+        let Some(least) = workload.min_replicas() else { continue };
+        let has_default_spread = !workload.spread_constraints().any(|term| workload.is_selected_by_term(term));
+        let are_apart = has_default_spread || keeps_apart(workload);
+        let name = object_label(workload.object);
+        let Some(finding) = check_spread(&name, workload.object.place(), least.count, are_apart) else { continue };
         findings.push(
-            RULE.finding(
-                workload.object.place(),
-                format!("the pods of `{}` may share one node", object_label(workload.object)),
-            )
-            .label("not spread over nodes")
-            .also(least.place, least.label)
-            .because(
-                "an explicit constraint replaces the default spread over nodes, so all pods may run on one node \
+            finding
+                .label("not spread over nodes")
+                .also(least.place, least.label)
+                .because(
+                    "an explicit constraint replaces the default spread over nodes, so all pods may run on one node \
                  (F-K8-09)",
-            )
-            .fix(
-                "write a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, or \
-                 preferred anti-affinity",
-            ),
+                )
+                .fix(
+                    "write a topologySpreadConstraint over kubernetes.io/hostname with maxSkew 1 and ScheduleAnyway, \
+                     or preferred anti-affinity",
+                ),
         );
     }
 }

@@ -86,9 +86,9 @@ fn find_bad_probe_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
 }
 
 /// A shorter pause must not restart a pod.
-const PAUSE_SECS: i64 = 10;
+const PAUSE_SECS: u64 = 10;
 /// A process that is unresponsive for this long has hung.
-const HANG_SECS: i64 = 30;
+const HANG_SECS: u64 = 30;
 
 fn find_bad_probe_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let traffic = TrafficIndex::from_view(files);
@@ -108,11 +108,12 @@ fn find_bad_probe_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
 /// A liveness probe that gives a process one second.
 fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diagnostic> {
     let probe = ProbeEntry::from_container(container, "livenessProbe")?;
+    let timings = probe.timings()?;
     let needs_response = ["exec", "grpc", "httpGet"].iter().any(|key| probe.entry.value.get(key).is_some());
     // A probe with its own grace period fences a process that must stop at once.
-    if probe.failure_threshold() == Some(1)
+    if timings.failures == 1
         && probe.explicit_field("timeoutSeconds").is_some()
-        && probe.timeout_secs()? < PAUSE_SECS
+        && timings.timeout < PAUSE_SECS
         && probe.explicit_field("terminationGracePeriodSeconds").is_none()
     {
         return Some(
@@ -124,10 +125,10 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
             .fix("write `failureThreshold: 3` or more"),
         );
     }
-    if !needs_response || probe.timeout_secs()? > 1 {
+    if !needs_response || timings.timeout > 1 {
         return None;
     }
-    let (soonest, failures) = (probe.earliest_failure()?, probe.failure_threshold()?);
+    let (soonest, failures) = (timings.earliest_failure(), timings.failures);
     if soonest >= HANG_SECS {
         return None;
     }

@@ -1,10 +1,18 @@
 //! Reads probes and shutdown hooks from manifests.
 
 use super::objects::{int_at, list_at, node_at, text_at};
+use super::times::ProbeTimings;
 use super::workloads::{containers, number_at_or};
+use crate::assess::survival::readiness::StartupLimit;
+use crate::blueprint::units::Duration;
 use crate::diagnostics::Place;
 use crate::document::Node;
 use crate::document::node::Entry;
+
+// The defaults of Kubernetes.
+const PERIOD_SECS: u64 = 10;
+const TIMEOUT_SECS: u64 = 1;
+const FAILURES: u64 = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct ProbeEntry<'a> {
@@ -34,37 +42,27 @@ impl<'a> ProbeEntry<'a> {
         (!node.is_null() && number_at_or(node, &[], 0) != Some(0)).then_some(node)
     }
 
-    fn number_or(self, key: &str, default: i64) -> Option<i64> {
-        match number_at_or(&self.entry.value, &[key], default)? {
+    fn number_or(self, key: &str, default: u64) -> Option<u64> {
+        match number_at_or(&self.entry.value, &[key], 0)? {
             0 => Some(default),
-            number => Some(number),
+            number => Some(number.unsigned_abs()),
         }
     }
 
-    pub(crate) fn period_secs(self) -> Option<i64> {
-        self.number_or("periodSeconds", 10)
+    pub(crate) fn timings(self) -> Option<ProbeTimings> {
+        Some(ProbeTimings {
+            period: self.number_or("periodSeconds", PERIOD_SECS)?,
+            timeout: self.number_or("timeoutSeconds", TIMEOUT_SECS)?,
+            failures: self.number_or("failureThreshold", FAILURES)?,
+        })
     }
 
-    pub(crate) fn timeout_secs(self) -> Option<i64> {
-        self.number_or("timeoutSeconds", 1)
-    }
-
-    pub(crate) fn failure_threshold(self) -> Option<i64> {
-        self.number_or("failureThreshold", 3)
-    }
-
-    pub(crate) fn initial_delay_secs(self) -> Option<i64> {
-        self.number_or("initialDelaySeconds", 0)
-    }
-
-    /// The shortest time to detect a hung process: (f − 1) · p (X-K8-2, X-K8-3).
-    pub(crate) fn earliest_failure(self) -> Option<i64> {
-        Some((self.failure_threshold()? - 1) * self.period_secs()?)
-    }
-
-    /// The latest: f · p + timeout.
-    pub(crate) fn latest_failure(self) -> Option<i64> {
-        Some(self.failure_threshold()? * self.period_secs()? + self.timeout_secs()?)
+    pub(crate) fn startup_limit(self) -> Option<StartupLimit> {
+        Some(StartupLimit {
+            delay: self.number_or("initialDelaySeconds", 0)?,
+            period: self.number_or("periodSeconds", PERIOD_SECS)?,
+            failures: self.number_or("failureThreshold", FAILURES)?,
+        })
     }
 
     pub(crate) fn http_path(self) -> Option<(&'a str, Place)> {
@@ -82,6 +80,13 @@ pub(super) struct PreStop<'a> {
     pub sleeps: Option<i64>,
     /// Whether sleeping is all that it does.
     pub only_sleeps: bool,
+}
+
+impl PreStop<'_> {
+    /// How long it runs, if that is known.
+    pub(super) fn duration(&self) -> Option<Duration> {
+        self.sleeps.filter(|_| self.only_sleeps).map(|seconds| Duration::from_secs(seconds.unsigned_abs()))
+    }
 }
 
 pub(super) fn pre_stops(template: &Node) -> Vec<PreStop<'_>> {

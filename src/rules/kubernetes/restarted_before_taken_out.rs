@@ -50,6 +50,21 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WorkloadFields(&["livenessProbe", "readinessProbe", "startupProbe"])];
 
+/// How often liveness fails before readiness. Pods that hagen designs are reported for both, manifests for `Always`.
+enum EarlyRestart {
+    Sometimes,
+    Always,
+}
+
+/// Returns how often a pod is restarted early, and the failure threshold of liveness that prevents it.
+fn early_restart(ready: ProbeTimings, live: ProbeTimings) -> Option<(EarlyRestart, u64)> {
+    let failures = ready.latest_failure() / live.period + 2;
+    if live.latest_failure() < ready.earliest_failure() {
+        return Some((EarlyRestart::Always, failures));
+    }
+    (live.earliest_failure() <= ready.latest_failure()).then_some((EarlyRestart::Sometimes, failures))
+}
+
 fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
         let probes = &service.spec.probes;
@@ -57,9 +72,7 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             continue;
         }
         let (ready, live) = (ProbeTimings::readiness(service), ProbeTimings::liveness(service));
-        if live.earliest_failure() > ready.latest_failure() {
-            continue;
-        }
+        let Some((_, failures)) = early_restart(ready, live) else { continue };
         let at = path!["services", service.name, "probes"];
         let written = service.spec.probes.liveness.is_some();
         // If only readiness is configured, blame it for being slower than the default liveness probe.
@@ -69,7 +82,6 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             format!("removed after {} s at the latest", ready.latest_failure()),
         ];
         let (label, also) = if written { (&words[0], &words[1]) } else { (&words[1], &words[0]) };
-        let failures = ready.latest_failure() / live.period + 2;
         let finding = RULE
             .finding(
                 Place::Value(at.key(here).key(if written { "failures" } else { "period" })),
@@ -96,11 +108,8 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 fn find_early_restarts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, template) in long_running_pods(files) {
         for container in containers(template) {
-            let (ready, live) = (
-                ProbeEntry::from_container(container, "readinessProbe"),
-                ProbeEntry::from_container(container, "livenessProbe"),
-            );
-            let Some((ready, live)) = ready.zip(live) else { continue };
+            let Some(ready) = ProbeEntry::from_container(container, "readinessProbe") else { continue };
+            let Some(live) = ProbeEntry::from_container(container, "livenessProbe") else { continue };
             if live.explicit_field("terminationGracePeriodSeconds").is_some() {
                 continue;
             }
@@ -120,11 +129,11 @@ fn find_early_restarts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
 }
 
 fn check_probe_order(container_name: &str, ready: ProbeEntry<'_>, live: ProbeEntry<'_>) -> Option<Diagnostic> {
-    let (killed, out) = (live.latest_failure()?, ready.earliest_failure()?);
-    if killed >= out {
-        return None;
-    }
-    let needed = ready.latest_failure()? / live.period_secs()? + 2;
+    let readiness = ready.timings()?;
+    let liveness = live.timings()?;
+    let (EarlyRestart::Always, needed) = early_restart(readiness, liveness)? else { return None };
+    let killed = liveness.latest_failure();
+    let out = readiness.earliest_failure();
     Some(
         RULE.finding(
             live.place_of("failureThreshold"),
@@ -135,11 +144,7 @@ fn check_probe_order(container_name: &str, ready: ProbeEntry<'_>, live: ProbeEnt
         .because(format!(
             "liveness gives up after {} × {} s + {} s = {killed} s, readiness after ({} − 1) × {} s = {out} s \
              (X-K8-2, X-K8-3)",
-            live.failure_threshold()?,
-            live.period_secs()?,
-            live.timeout_secs()?,
-            ready.failure_threshold()?,
-            ready.period_secs()?
+            liveness.failures, liveness.period, liveness.timeout, readiness.failures, readiness.period
         ))
         .fix(format!("write `failureThreshold: {needed}` for liveness, or probe readiness more often")),
     )

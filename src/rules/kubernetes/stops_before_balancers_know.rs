@@ -34,7 +34,7 @@
 //! F-K8-11, X-K8-9: Kubernetes, Pod Lifecycle, termination.
 
 use super::objects::node_at;
-use super::probes::pre_stops;
+use super::probes::{PreStop, pre_stops};
 use super::traffic::TrafficIndex;
 use super::volumes::is_console;
 use super::workloads::{number_at_or, object_label, unpatched_workloads};
@@ -59,11 +59,17 @@ const PREMISES: &[Premise] = &[Premise::WholeObject];
 /// The minimum time for an endpoint removal to reach all load balancers.
 const MIN_DRAIN: Duration = Duration::from_secs(5);
 
+/// `drain` is unknown where a hook does more than sleep, which may take long enough.
+fn is_too_short(drain: Option<Duration>) -> bool {
+    drain.is_some_and(|drain| drain < MIN_DRAIN)
+}
+
 fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let drain = service.spec.shutdown.drain;
         let hooks = service.block_fields(None).map(|fields| fields.container.field("lifecycle"));
-        if drain >= MIN_DRAIN || hooks.is_some_and(|hooks| hooks["preStop"].is_object()) {
+        let has_hook = hooks.is_some_and(|hooks| hooks["preStop"].is_object());
+        if !is_too_short((!has_hook).then_some(drain)) {
             continue;
         }
         let at = path!["services", service.name];
@@ -99,7 +105,7 @@ fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
 const SLEEP_SECS: i64 = 10;
 
 fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (traffic, least) = (TrafficIndex::from_view(files), MIN_DRAIN.secs());
+    let traffic = TrafficIndex::from_view(files);
     for workload in unpatched_workloads(files, &["lifecycle", "terminationGracePeriodSeconds"]) {
         let several = workload.has_replica_count() && workload.min_replicas().is_some_and(|least| least.count >= 2);
         if !several || is_console(workload) {
@@ -107,11 +113,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         }
         let Some((sender, sender_label)) = traffic.outside_traffic(workload) else { continue };
         let hooks = pre_stops(workload.template);
-        // Whatever else a hook does may take long enough.
-        if hooks
-            .iter()
-            .any(|hook| !hook.only_sleeps || hook.sleeps.is_none_or(|s| u64::try_from(s).is_ok_and(|s| s >= least)))
-        {
+        if !hooks.iter().map(PreStop::duration).all(is_too_short) {
             continue;
         }
         let path = ["spec", "terminationGracePeriodSeconds"];

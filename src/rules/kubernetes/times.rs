@@ -1,4 +1,4 @@
-//! The times of a service's probes, as they are rendered.
+//! The times of a probe, from a blueprint or a manifest.
 
 use crate::blueprint::Service;
 use crate::blueprint::raw::Probe;

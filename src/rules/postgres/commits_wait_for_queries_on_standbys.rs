@@ -46,26 +46,23 @@ pub(crate) static RULE: Rule = Rule {
 
 const DELAY: &str = "max_standby_streaming_delay";
 
+/// How long a query on a synchronous standby can block commits, if a caller would not wait for that.
+fn blocking_time(commit: &str, delay: Option<&str>, timeout: Option<Duration>) -> Option<Result<Duration, Unlimited>> {
+    let delay = time(delay.unwrap_or("30s"), 1).filter(|_| commit == "remote_apply")?;
+    match delay {
+        Ok(limit) if limit <= timeout? => None,
+        _ => Some(delay),
+    }
+}
+
 fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
-        if parameter_value(cluster, "synchronous_commit") != Some("remote_apply")
-            || !cluster.spec.replication.is_synchronous()
-        {
-            continue;
-        }
+        let commit = parameter_value(cluster, "synchronous_commit");
+        let Some(commit) = commit.filter(|_| cluster.spec.replication.is_synchronous()) else { continue };
         let written = parameter_value(cluster, DELAY);
-        let delay = match written {
-            None => Some(Ok(Duration::from_secs(30))),
-            Some(text) => time(text, 1),
-        };
         let shortest = shortest_caller_timeout(blueprint, cluster);
-        let (duration_text, waits) = match (delay, &shortest) {
-            (Some(Err(Unlimited)), _) => ("without any limit".to_owned(), None),
-            (Some(Ok(delay)), Some((service, timeout))) if delay > *timeout => {
-                (format!("for up to {delay}"), Some((*service, *timeout, delay)))
-            }
-            _ => continue,
-        };
+        let Some(delay) = blocking_time(commit, written, shortest.map(|(_, timeout)| timeout)) else { continue };
+        let duration_text = delay.map_or_else(|_| "without any limit".to_owned(), |delay| format!("for up to {delay}"));
         let at = parameter_path(cluster, if written.is_some() { DELAY } else { "synchronous_commit" });
         let mut finding = RULE.finding(
             Place::Value(at),
@@ -75,8 +72,8 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
             finding =
                 finding.also(Place::Value(parameter_path(cluster, "synchronous_commit")), "commits wait for replay");
         }
-        let why = match waits {
-            Some((service, timeout, delay)) => {
+        let why = match shortest.zip(delay.ok()) {
+            Some(((service, timeout), delay)) => {
                 let need = ItemRef::Postgres(&cluster.name).to_string();
                 finding = finding.also(
                     Place::Value(path!["services", service, "needs", need, "timeout"]),
@@ -111,9 +108,10 @@ fn find_commits_blocked_by_queries_in_files(files: &View<'_>, findings: &mut Vec
     for server in all_server_configs(files) {
         let named = server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty());
         let waits = named || server.patroni && is_synchronous(server.tree);
-        let commit = server.setting("synchronous_commit").filter(|commit| commit.text == "remote_apply" && waits);
-        let delay = server.setting(DELAY).filter(|delay| time(delay.text, 1) == Some(Err(Unlimited)));
-        let (Some(commit), Some(delay)) = (commit, delay) else { continue };
+        let Some((commit, delay)) = server.setting("synchronous_commit").zip(server.setting(DELAY)) else { continue };
+        if !waits || blocking_time(commit.text, Some(delay.text), None).is_none() {
+            continue;
+        }
         findings.push(
             RULE.finding(delay.place(), "a query on a standby may block commits without any limit")
                 .also(commit.place(), "commits wait for replay")

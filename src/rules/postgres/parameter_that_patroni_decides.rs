@@ -73,15 +73,7 @@ fn find_ignored_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 );
                 continue;
             }
-            let floor = FLOORS.into_iter().find(|(parameter, ..)| *parameter == name);
-            if let Some((_, least, default)) = floor.filter(|(_, least, _)| text.parse().is_ok_and(|n: u64| n < *least))
-            {
-                findings.push(minimum_finding(&at, name, cluster, &least.to_string(), default));
-            }
-            let kept = size(text, 1 << 20).is_some_and(|size| size.is_ok_and(|bytes| bytes < 16 << 20));
-            if name == "wal_keep_size" && kept {
-                findings.push(minimum_finding(&at, name, cluster, "16MB", "128MB"));
-            }
+            findings.extend(check_floor(name, text, ignored_finding(&at, name, cluster)));
         }
     }
 }
@@ -90,11 +82,19 @@ fn ignored_finding(at: &Path, name: &str, cluster: &Postgres) -> Diagnostic {
     RULE.finding(Place::Value(at.clone()), format!("`{name}` has no effect on `{}`", cluster.name))
 }
 
-fn minimum_finding(at: &Path, name: &str, cluster: &Postgres, least: &str, default: &str) -> Diagnostic {
-    ignored_finding(at, name, cluster)
-        .label(format!("below {least}"))
-        .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
-        .fix(format!("write {least} or more, or leave it out"))
+/// Completes the finding if a value is below Patroni's minimum.
+fn check_floor(name: &str, text: &str, ignored: Diagnostic) -> Option<Diagnostic> {
+    let (least, default) = match FLOORS.into_iter().find(|(parameter, ..)| *parameter == name) {
+        Some((_, least, default)) if text.parse::<u64>().ok()? < least => (least.to_string(), default),
+        None if name == "wal_keep_size" && size(text, 1 << 20)?.ok()? < 16 << 20 => ("16MB".to_owned(), "128MB"),
+        _ => return None,
+    };
+    Some(
+        ignored
+            .label(format!("below {least}"))
+            .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
+            .fix(format!("write {least} or more, or leave it out")),
+    )
 }
 
 /// Returns the value that Patroni forces and a fix; `None` if it accepts or would set the same value.
@@ -159,31 +159,17 @@ fn find_ignored_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
 /// A value that Patroni drops.
 fn check_minimum(entry: &Entry) -> Option<Diagnostic> {
     let text = entry.value.scalar()?.text.trim();
+    let ignored = RULE.finding(Place::Span(entry.value.span), format!("`{}` has no effect", entry.key.escape_debug()));
     if &*entry.key == "wal_level" && text == "minimal"
         || &*entry.key == "hot_standby" && parse_bool(text) == Some(false)
     {
         return Some(
-            RULE.finding(Place::Span(entry.value.span), format!("`{}` has no effect", entry.key))
+            ignored
                 .because("no standby could work with this value, so Patroni uses its default (R-PG-03)")
                 .fix("remove it"),
         );
     }
-    let floor = FLOORS.into_iter().find(|(name, ..)| *name == &*entry.key);
-    let (least, default) = match floor {
-        Some((_, least, default)) => {
-            (text.parse::<u64>().is_ok_and(|n| n < least).then(|| least.to_string())?, default)
-        }
-        None => {
-            let small = size(text, 1 << 20).is_some_and(|size| size.is_ok_and(|bytes| bytes < 16 << 20));
-            ((&*entry.key == "wal_keep_size" && small).then(|| "16MB".to_owned())?, "128MB")
-        }
-    };
-    Some(
-        RULE.finding(Place::Span(entry.value.span), format!("`{}` has no effect", entry.key.escape_debug()))
-            .label(format!("below {least}"))
-            .because(format!("Patroni ignores a value below {least} and uses its default, {default} (R-PG-03)"))
-            .fix(format!("write {least} or more, or leave it out")),
-    )
+    check_floor(&entry.key, text, ignored)
 }
 
 /// Whether the dynamic configuration or Patroni's default gives a member what it asks for in an ignored parameter.

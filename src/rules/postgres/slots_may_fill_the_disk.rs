@@ -48,16 +48,24 @@ pub(crate) static RULE: Rule = Rule {
     check: Check::Both(find_unbounded_slots, find_unbounded_slots_in_files),
 };
 
+/// The WAL that a slot may keep, if the volume cannot hold it.
+fn excessive_limit(text: &str, volume: Option<Bytes>) -> Option<Result<u64, Unlimited>> {
+    match size(text, 1 << 20)? {
+        Ok(kept) if kept < volume?.get() => None,
+        limit => Some(limit),
+    }
+}
+
 fn find_unbounded_slots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let Some(text) = parameter_value(cluster, "max_slot_wal_keep_size") else { continue };
         let volume = cluster.spec.storage.as_ref().filter(|_| cluster.on_kubernetes()).map(|storage| storage.size);
-        let limit = match size(text, 1 << 20) {
+        let limit = match excessive_limit(text, volume) {
             Some(Err(Unlimited)) => "without limit".to_owned(),
-            Some(Ok(kept)) if volume.is_some_and(|volume| kept >= volume.get()) => {
+            Some(Ok(kept)) => {
                 format!("up to {}", Bytes::new(kept))
             }
-            _ => continue,
+            None => continue,
         };
         let wal = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).filter(|wal| wal.get() > 0);
         let data = cluster.spec.data.as_ref().and_then(|data| data.size);
@@ -98,8 +106,7 @@ fn find_unbounded_slots_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
     for server in server_configs(files) {
         let limit = server.setting("max_slot_wal_keep_size");
         let place = match limit {
-            Some(limit) if size(limit.text, 1 << 20) == Some(Err(Unlimited)) => Some(limit.place()),
-            Some(_) => None,
+            Some(limit) => excessive_limit(limit.text, None).map(|_| limit.place()),
             None => slot_evidence(server, read),
         };
         let Some(place) = place else { continue };
@@ -148,10 +155,9 @@ fn find_unbounded_slots_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic
     const LIMIT: &str = "max_slot_wal_keep_size";
     check_stores(view, &[LIMIT], findings, |store| {
         let (place, label) = match store.parameter(LIMIT) {
-            Some(limit) => match size(limit.value, 1 << 20)? {
+            Some(limit) => match excessive_limit(limit.value, wal_volume(store).map(|volume| volume.value))? {
                 Err(Unlimited) => (limit.place(), "no limit"),
-                Ok(kept) if kept >= wal_volume(store)?.value.get() => (limit.place(), "at least the whole volume"),
-                Ok(_) => return None,
+                Ok(_) => (limit.place(), "at least the whole volume"),
             },
             None if store.keeps_slots && !store.is_partial && store.members?.value > 1 => {
                 (store.place(), "the operator keeps a slot for each standby, without a limit")

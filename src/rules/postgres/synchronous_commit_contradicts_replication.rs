@@ -56,12 +56,24 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::Assumed("the server runs, and no target says how much data may be lost")];
 
+/// Whether commits skip a synchronous standby, or wait for one that does not exist.
+fn contradicts(commit: &str, is_synchronous: bool) -> bool {
+    if is_synchronous {
+        commit.eq_ignore_ascii_case("local") || parse_bool(commit) == Some(false)
+    } else {
+        matches!(commit, "remote_apply" | "remote_write")
+    }
+}
+
 fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.is_self_hosted()) {
         let Some(value) = parameter_value(cluster, "synchronous_commit") else { continue };
+        if !contradicts(value, cluster.spec.replication.is_synchronous()) {
+            continue;
+        }
         let at = Place::Value(parameter_path(cluster, "synchronous_commit"));
         let replication = Place::Value(path!["postgres", cluster.name, "replication"]);
-        if !cluster.spec.replication.is_synchronous() && matches!(value, "remote_apply" | "remote_write") {
+        if !cluster.spec.replication.is_synchronous() {
             findings.push(
                 RULE.finding(at, format!("`{value}` waits for no standby of `{}`", cluster.name))
                     .also(
@@ -81,9 +93,6 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
             );
             continue;
         }
-        if !cluster.spec.replication.is_synchronous() || !(value == "local" || parse_bool(value) == Some(false)) {
-            continue;
-        }
         let rpo = strictest_target(blueprint, cluster, ObjectiveKind::Rpo, &FAILOVER);
         let Some(rpo) = rpo.filter(|rpo| rpo.time == Duration::from_secs(0)) else { continue };
         findings.push(
@@ -100,8 +109,9 @@ fn find_conflicting_synchronous_commit(blueprint: &Blueprint, findings: &mut Vec
 fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_conflicting_commits_in_stores(files, findings);
     for server in server_configs(files).filter(|server| server.patroni && is_synchronous(server.tree)) {
-        let returns = |commit: &str| commit.eq_ignore_ascii_case("local") || parse_bool(commit) == Some(false);
-        let Some(commit) = server.setting("synchronous_commit").filter(|commit| returns(commit.text)) else { continue };
+        let Some(commit) = server.setting("synchronous_commit").filter(|commit| contradicts(commit.text, true)) else {
+            continue;
+        };
         findings.push(
             RULE.finding(
                 commit.place(),
@@ -131,7 +141,7 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
     }
     for server in server_configs(files).filter(|server| !server.is_partial() && !is_synchronous(server.tree)) {
         let commit = server.setting("synchronous_commit");
-        let Some(commit) = commit.filter(|commit| matches!(commit.text, "remote_apply" | "remote_write")) else {
+        let Some(commit) = commit.filter(|commit| contradicts(commit.text, false)) else {
             continue;
         };
         if server.setting("synchronous_standby_names").is_some_and(|names| !names.text.is_empty()) {
@@ -158,16 +168,14 @@ fn find_conflicting_commits_in_stores(view: &View<'_>, findings: &mut Vec<Diagno
     check_stores(view, &["synchronous", "synchronous_mode"], findings, |store| {
         let (commit, mode) = (store.parameter("synchronous_commit")?, store.replication?);
         let finding = match mode.value {
-            StoreReplication::Synchronous { .. }
-                if commit.value == "local" || parse_bool(commit.value) == Some(false) =>
-            {
+            StoreReplication::Synchronous { .. } if contradicts(commit.value, true) => {
                 let title = format!("commits of `{}` return before a standby has them", store.name.escape_debug());
                 RULE.finding(commit.place(), title)
                     .also(mode.place(), "`synchronous_commit` overrides this")
                     .because("synchronous replication does not protect commits made with `off` or `local` (X-PT-14)")
             }
             StoreReplication::Asynchronous
-                if commit.value.starts_with("remote_") && store.parameter("synchronous_standby_names").is_none() =>
+                if contradicts(commit.value, false) && store.parameter("synchronous_standby_names").is_none() =>
             {
                 RULE.finding(commit.place(), format!("`{}` waits for no standby", commit.value.escape_debug()))
                     .because("the operator names no synchronous standby (F-PG-04)")
