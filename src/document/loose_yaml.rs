@@ -26,7 +26,9 @@ pub(super) fn join_block_indicators(text: &str) -> String {
 /// Joins each under-indented line of a quoted value to the line above, because libyaml accepts such lines. No offset
 /// changes.
 pub(super) fn join_quoted_lines(text: &str) -> String {
-    let (mut text, mut from, mut spent) = (text.to_owned(), 0, 0);
+    let mut text = text.to_owned();
+    let mut from = 0;
+    let mut spent = 0;
     while spent < MAX_REREAD_BYTES {
         let error =
             new_parser(&text[from..]).find_map(Result::err).filter(|error| error.info().ends_with(UNDER_INDENTED));

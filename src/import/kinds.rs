@@ -34,7 +34,7 @@ pub(crate) fn listed_kinds() -> impl Iterator<Item = (&'static str, &'static str
 
 /// The API group and the kind of an object, or of a reference to its owner.
 pub(super) fn group_and_kind(object: &Value) -> (&str, &str) {
-    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map_or("", |it| it.0);
+    let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map_or("", |parts| parts.0);
     (group, object["kind"].as_str().unwrap_or_default())
 }
 

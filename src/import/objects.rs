@@ -79,7 +79,7 @@ impl<'a> NamespaceObjects<'a> {
     pub(super) fn of_kind<'s>(&'s self, kind: &'s str) -> impl Iterator<Item = (&'a str, &'a Value)> + 's {
         self.index_of(kind)
             .range((kind, "")..)
-            .take_while(move |((own, _), _)| *own == kind)
+            .take_while(move |((listed, _), _)| *listed == kind)
             .map(|((_, name), item)| (*name, *item))
     }
 }

@@ -63,7 +63,10 @@ impl<'a> RelatedObjects<'a> {
             labels.map(|(key, value)| (key.as_str(), str_or_empty(value)))
         };
         let mut uses: BTreeMap<_, usize> = BTreeMap::new();
-        objects.of_kind("Service").flat_map(|(_, it)| selector(it)).for_each(|it| *uses.entry(it).or_default() += 1);
+        objects
+            .of_kind("Service")
+            .flat_map(|(_, service)| selector(service))
+            .for_each(|label| *uses.entry(label).or_default() += 1);
         for (name, service) in objects.of_kind("Service") {
             if let Some(label) = selector(service).min_by_key(|label| uses[label]) {
                 services.entry(label).or_default().push((name, service));
@@ -100,16 +103,18 @@ impl<'a> RelatedObjects<'a> {
 impl ImportedWorkload {
     /// Imports a workload. The error says why it cannot be.
     pub(super) fn import<'a>(related: &mut RelatedObjects<'a>, controller: &PodController<'_>) -> Result<Self, String> {
-        let (object, name) = (&*controller.object, controller.service.as_str());
-        let (kind, hook) =
-            (str_or_empty(&object["kind"]), str_or_empty(&object["metadata"]["annotations"]["helm.sh/hook"]));
+        let object = &*controller.object;
+        let name = controller.service.as_str();
+        let kind = str_or_empty(&object["kind"]);
+        let hook = str_or_empty(&object["metadata"]["annotations"]["helm.sh/hook"]);
         let mut spec = object["spec"].clone();
         rest::remove_nulls(&mut spec);
         let mut spec = spec.as_object().cloned().unwrap_or_default();
         let mut job_template = take_map(&mut spec, "jobTemplate");
         let mut job = take_map(&mut job_template, "spec");
         let mut template = take_map(if kind == "CronJob" { &mut job } else { &mut spec }, "template");
-        let (mut metadata, mut pod) = (take_map(&mut template, "metadata"), take_map(&mut template, "spec"));
+        let mut metadata = take_map(&mut template, "metadata");
+        let mut pod = take_map(&mut template, "spec");
         let mut own = Self {
             kind: controller.kind.to_owned(),
             name: controller.name.to_owned(),
@@ -244,7 +249,8 @@ impl ImportedWorkload {
     }
 
     fn import_selector(&mut self, spec: &mut JsonFields, metadata: &mut JsonFields) -> Result<Value, String> {
-        let (whole, mut labels) = (take_map(spec, "selector"), take_map(metadata, "labels"));
+        let whole = take_map(spec, "selector");
+        let mut labels = take_map(metadata, "labels");
         let selector = whole.get("matchLabels").and_then(Value::as_object).unwrap_or(&labels).clone();
         if selector.is_empty() || whole.is_empty() {
             return Err("it has no selector".to_owned());
@@ -269,12 +275,12 @@ impl ImportedWorkload {
         let has_balancer = all.len() > 1 && all.iter().any(|(_, service)| service["spec"]["type"] == "LoadBalancer");
         insert_nonempty(&mut self.rest, "exposed", has_balancer.then_some(true));
         let is_rendered = !self.rest.contains_key("unmanaged");
-        let free = all.into_iter().filter(|(own, item)| {
-            !is_rendered || !related.used.contains(own) && item["metadata"]["ownerReferences"][0].is_null()
+        let free = all.into_iter().filter(|(service_name, item)| {
+            !is_rendered || !related.used.contains(service_name) && item["metadata"]["ownerReferences"][0].is_null()
         });
-        let Some((own, service)) =
-            free.min_by_key(|(own, item)| (*own != name, item["spec"]["clusterIP"] == "None", *own))
-        else {
+        let Some((own, service)) = free.min_by_key(|(service_name, item)| {
+            (*service_name != name, item["spec"]["clusterIP"] == "None", *service_name)
+        }) else {
             return;
         };
         related.used.extend(is_rendered.then_some(own));
@@ -322,7 +328,7 @@ impl ImportedWorkload {
         let mut least = written.unwrap_or(1).clamp(1, 10_000);
         let mut replicas = json!({"min": least});
         if let Some(scaler) = scaler {
-            let own = str_or_empty(&scaler["metadata"]["name"]);
+            let scaler_name = str_or_empty(&scaler["metadata"]["name"]);
             least = scaler["spec"]["minReplicas"]
                 .as_u64()
                 .or_else(|| scaler["spec"]["minReplicaCount"].as_u64())
@@ -334,17 +340,17 @@ impl ImportedWorkload {
                 replicas["max"] = most.into();
                 insert_nonempty(&mut self.fields, "autoscale", targets);
                 insert_nonempty(&mut self.rest, "autoscalerMetadata", rest::user_metadata(scaler));
-                self.objects.push(("HorizontalPodAutoscaler", own.to_owned()));
+                self.objects.push(("HorizontalPodAutoscaler", scaler_name.to_owned()));
             } else {
                 self.notes.push(format!(
-                    "The autoscaler {own} sets its replicas. hagen does not manage it, because a blueprint cannot \
+                    "The autoscaler {scaler_name} sets its replicas. hagen does not manage it, because a blueprint cannot \
                      express all of its settings."
                 ));
             }
             insert_nonempty(
                 &mut self.rest,
                 "autoscaler",
-                (own != name || !self.fields.contains_key("autoscale")).then_some(own),
+                (scaler_name != name || !self.fields.contains_key("autoscale")).then_some(scaler_name),
             );
         }
         if kind == "DaemonSet" {
@@ -410,19 +416,19 @@ impl ImportedWorkload {
 
 /// The Services that a part of an Ingress or a route leads to.
 fn backend_services(value: &Value) -> Vec<&str> {
-    let own = [&value["service"]]
+    let names = [&value["service"]]
         .into_iter()
         .chain(array_or_empty(&value["backendRefs"]))
         .filter_map(|item| item["name"].as_str());
     let inner = array_or_empty(value).iter().chain(value.as_object().into_iter().flat_map(JsonFields::values));
-    own.chain(inner.flat_map(backend_services)).collect()
+    names.chain(inner.flat_map(backend_services)).collect()
 }
 
 /// The texts in a value that may never have been filled in.
 fn find_placeholders(value: &Value) -> Vec<&str> {
-    let own = value.as_str().filter(|text| is_placeholder(text));
+    let placeholder = value.as_str().filter(|text| is_placeholder(text));
     let inner = array_or_empty(value).iter().chain(value.as_object().into_iter().flat_map(JsonFields::values));
-    own.into_iter().chain(inner.flat_map(find_placeholders)).collect()
+    placeholder.into_iter().chain(inner.flat_map(find_placeholders)).collect()
 }
 
 /// The settings of one run of a job.

@@ -163,7 +163,7 @@ fn is_fetched_login(before: &str, value: &str) -> bool {
                 .strip_prefix('$')
                 .is_some_and(|name| is_credential_name(name) && !name.contains(char::is_numeric))
             || password.starts_with('$')
-                && [password.to_owned(), format!("{password}}}")].iter().any(|it| is_reference(it))
+                && [password.to_owned(), format!("{password}}}")].iter().any(|text| is_reference(text))
     };
     [" -u", " --user"].iter().any(|option| before.trim_end().ends_with(option))
         && value.split_once(':').is_some_and(|(_, password)| is_fetched(password))
@@ -171,16 +171,18 @@ fn is_fetched_login(before: &str, value: &str) -> bool {
 
 /// The same for each word of a command, where the word before may tell: `--password VALUE`.
 pub(crate) fn find_in_args(words: &[String]) -> Vec<Vec<Range<usize>>> {
-    let (all, mut start, mut option) = (find_in_text(&words.join(" ")), 0, "");
+    let all = find_in_text(&words.join(" "));
+    let mut start = 0;
+    let mut option = "";
     let mut found = Vec::new();
     for word in words {
         let end = start + word.len();
         let later = &all[all.partition_point(|range| range.end <= start)..];
         // One that runs on from an earlier word may cover others.
-        let own = later.iter().take_while(|range| range.start < end);
+        let inner = later.iter().take_while(|range| range.start < end);
         found.push(match !word.starts_with('-') && may_hold_credential(option, word) {
             true => std::iter::once(0..word.len()).collect(),
-            false => own.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
+            false => inner.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
         });
         (start, option) = (end + 1, if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" });
     }
@@ -290,7 +292,9 @@ pub fn of_secrets(text: &str) -> Vec<Range<usize>> {
     if !text.contains(KIND) {
         return found;
     }
-    let (mut is_secret, mut of_document, mut open) = (false, Vec::new(), None);
+    let mut is_secret = false;
+    let mut of_document = Vec::new();
+    let mut open = None;
     let mut start = 0;
     for line in text.split_inclusive('\n') {
         let ends = line.starts_with("---");

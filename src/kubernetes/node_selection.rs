@@ -75,8 +75,8 @@ impl<'a, T: ObjectTree> NodeCondition<'a, T> {
             "In" => is_listed,
             "NotIn" => !is_listed,
             "Exists" => label.is_some(),
-            "Gt" => numbers().is_some_and(|(own, limit)| own > limit),
-            "Lt" => numbers().is_some_and(|(own, limit)| own < limit),
+            "Gt" => numbers().is_some_and(|(actual, limit)| actual > limit),
+            "Lt" => numbers().is_some_and(|(actual, limit)| actual < limit),
             _ => label.is_none(),
         }
     }

@@ -44,16 +44,16 @@ impl ResourceRequest {
 
     /// The requests of a pod of a service or a job, with its other containers.
     pub(crate) fn for_service(service: &Service, region: &Region) -> Self {
-        let own = &service.spec.resources;
-        let mut total = Self::new(own.cpu(), own.memory());
+        let resources = &service.spec.resources;
+        let mut total = Self::new(resources.cpu(), resources.memory());
         let Some(fields) = service.pod_fields(Some(region)) else { return total };
         let usual = raw::Resources::default();
         let mut usual = Self::new(usual.cpu(), usual.memory());
         if service.spec.adopted.is_some() {
             usual = Self::default();
             let mut resources = json!({
-                "requests": {"cpu": own.requests.cpu, "memory": own.requests.memory.map(Bytes::get)},
-                "limits": {"cpu": own.limits.cpu, "memory": own.limits.memory.map(Bytes::get)},
+                "requests": {"cpu": resources.requests.cpu, "memory": resources.requests.memory.map(Bytes::get)},
+                "limits": {"cpu": resources.limits.cpu, "memory": resources.limits.memory.map(Bytes::get)},
             });
             merge_value(&mut resources, &Value::Object(FieldMap::new(fields.container.field("resources")).0.clone()));
             total = usual.overridden_by(&resources);
@@ -148,7 +148,8 @@ fn service_workload<'a>(
     region: &Region,
     plain: ScheduledWorkload<'a>,
 ) -> ScheduledWorkload<'a> {
-    let (profile, spread) = (PodProfile::new(blueprint, service, region), &service.spec.spread);
+    let profile = PodProfile::new(blueprint, service, region);
+    let spread = &service.spec.spread;
     let is_even = |domain, mode| {
         profile.common_domain().is_none()
             && (profile.is_exclusive(domain) || (mode == SpreadMode::Hard && profile.skew(domain) == 1))
@@ -203,21 +204,21 @@ fn build_workload<'a>(
         Kind::Router => new(postgres()?.tier.as_ref(), Zones::Even, fixed(100, 128)),
         Kind::Pool => {
             let spec = postgres()?;
-            let own = ResourceRequest::new(spec.pool.resources.cpu, spec.pool.resources.memory);
+            let request = ResourceRequest::new(spec.pool.resources.cpu, spec.pool.resources.memory);
             let has_fence = blueprint.has_fence(blueprint.postgres(component.item())?);
-            let own = own.with_container(has_fence, fence::REQUEST.0, fence::REQUEST.1);
+            let request = request.with_container(has_fence, fence::REQUEST.0, fence::REQUEST.1);
             new(
                 spec.tier.as_ref(),
                 Zones::Even,
-                own.with_container(exporters.is_some_and(|e| e.pgbouncer.is_some()) && !spec.uses_cnpg(), 10, 32),
+                request.with_container(exporters.is_some_and(|e| e.pgbouncer.is_some()) && !spec.uses_cnpg(), 10, 32),
             )
         }
         Kind::Member => {
             let spec = postgres()?;
-            let own = spec.resources.as_ref().unwrap_or(&MEMBER);
+            let resources = spec.resources.as_ref().unwrap_or(&MEMBER);
             // The operator's members export their own metrics.
             let exporters = exporters.filter(|_| !spec.uses_cnpg());
-            let request = ResourceRequest::new(own.cpu, own.memory)
+            let request = ResourceRequest::new(resources.cpu, resources.memory)
                 .with_container(spec.backup.is_some(), 100, 128)
                 .with_container(exporters.is_some_and(|e| e.postgres.is_some()), 20, 64)
                 .with_container(spec.backup.is_some() && exporters.is_some_and(|e| e.pgbackrest.is_some()), 20, 64);

@@ -151,7 +151,8 @@ fn run_file_checks(
     select_check: impl Fn(&Rule) -> Option<rule::FileCheckFn>,
 ) -> Vec<Diagnostic> {
     let checks: Vec<rule::FileCheckFn> = all().filter_map(select_check).collect();
-    let (mut by_rule, mut count) = (vec![Vec::new(); checks.len()], 0);
+    let mut by_rule = vec![Vec::new(); checks.len()];
+    let mut count = 0;
     for clusters in batches {
         count += clusters.len();
         let views: Vec<View<'_>> = clusters.iter().map(view).collect();
@@ -173,7 +174,8 @@ fn run_file_checks(
 
 /// Files that clusters share were checked once per cluster. The highest level counts, whatever their order.
 fn merge_repeats(findings: impl Iterator<Item = Diagnostic>) -> Vec<Diagnostic> {
-    let (mut merged, mut positions) = (Vec::<Diagnostic>::new(), HashMap::new());
+    let mut merged = Vec::<Diagnostic>::new();
+    let mut positions = HashMap::new();
     for found in findings {
         let key = (found.id.clone(), format!("{:?}", found.primary.place), found.title.clone());
         let at = *positions.entry(key).or_insert(merged.len());

@@ -190,7 +190,8 @@ fn resolve_shell(program: &str, container: &Node) -> Shell {
 fn has_old_dash(name: &str, tag: &str) -> bool {
     const OLD: [&str; 7] = ["bookworm", "bullseye", "buster", "focal", "jammy", "noble", "stretch"];
     let mut numbers = tag.split(['.', '-']).map_while(|part| part.parse::<u32>().ok());
-    let (major, minor) = (numbers.next(), numbers.next());
+    let major = numbers.next();
+    let minor = numbers.next();
     let is_old = match (name, major) {
         ("debian" | "postgres", Some(..=12)) | ("redis", Some(..=7)) | ("mariadb", Some(..=11)) => true,
         // The last releases before Debian 13.
@@ -240,7 +241,8 @@ impl<'a> Script<'a> {
 
     /// A script whose commands are parsed already.
     fn from_parsed(text: Cow<'a, str>, list: Arc<CommandList>, offsets: Offsets, file: u32) -> Self {
-        let (mut variables, mut changing) = (BTreeMap::new(), BTreeSet::new());
+        let mut variables = BTreeMap::new();
+        let mut changing = BTreeSet::new();
         for run in shell::flatten_commands(&text, &list, ShellOptions::default()) {
             // `export NAME=value` sets one as well.
             for word in run.assigned.iter().chain(run.words) {

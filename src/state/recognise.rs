@@ -172,7 +172,8 @@ fn parse_redis_settings(text: &str) -> Option<BTreeMap<String, String>> {
     let mut found = BTreeMap::new();
     for pair in lines.chunks(2) {
         // The order is arbitrary, so an empty value may come last, and trimming removes its line.
-        let (name, value) = (pair[0], pair.get(1).copied().unwrap_or_default());
+        let name = pair[0];
+        let value = pair.get(1).copied().unwrap_or_default();
         found.insert(name.to_owned(), value.to_owned());
     }
     ["maxmemory", "maxmemory-policy", "appendonly"].iter().all(|name| found.contains_key(*name)).then_some(found)

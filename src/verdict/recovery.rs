@@ -42,7 +42,7 @@ pub(super) fn derive_recovery(plan: &Plan<'_>, intent: Intent) -> RegionRecovery
         survivor: intent.to,
         reserve: intent
             .new
-            .and_then(|new| reserve_regions(&plan.blueprint.spec).into_iter().find(|it| it.name == new.name)),
+            .and_then(|new| reserve_regions(&plan.blueprint.spec).into_iter().find(|region| region.name == new.name)),
         writes: procedure.derivation(&[Mark::Writes]).unwrap_or_else(|| serves.clone()),
         serves,
         ..RegionRecovery::default()
@@ -86,12 +86,14 @@ fn step_work(blueprint: &Blueprint, id: &StepId) -> Vec<StepWork> {
     use StepKind as K;
     let Some(kind) = id.kind() else { return Vec::new() };
     // The steps of the only database do not name it.
-    let name = id.qualifier().or(blueprint.postgres.first().map(|it| it.name.as_str())).unwrap_or_default();
+    let name = id.qualifier().or(blueprint.postgres.first().map(|cluster| cluster.name.as_str())).unwrap_or_default();
     let data = |item: ItemRef<'_>| vec![StepWork::ProvidesData(item.to_string())];
     match kind {
         K::SeeLost | K::DecideLost => vec![StepWork::Decides],
         K::PgPromote | K::PgReplace | K::PgRestore | K::PgSeed => data(ItemRef::Postgres(name)),
-        K::ProjectLoad => blueprint.supabase_database().map(|it| data(ItemRef::Postgres(&it.name))).unwrap_or_default(),
+        K::ProjectLoad => {
+            blueprint.supabase_database().map(|cluster| data(ItemRef::Postgres(&cluster.name))).unwrap_or_default()
+        }
         K::RedisPromote | K::RedisForm => data(ItemRef::Redis(name)),
         K::StorePromote | K::StoreRestore | K::StoreEmpty | K::StoreLost => data(ItemRef::Store(name)),
         K::BrokerMove => data(ItemRef::Broker(name)),

@@ -7,15 +7,6 @@ use crate::support::Shell;
 const RELAY: &str = include_str!("../../blueprints/websocket-relay.yaml");
 const STANDBY: &str = include_str!("../conformance/blueprints/google-standby.yaml");
 
-/// Asserts that a file holds each text, whatever the alignment.
-#[track_caller]
-fn assert_contains(shell: &Shell, file: &str, texts: &[&str]) {
-    let all = shell.read(&format!("out/{file}")).split_whitespace().collect::<Vec<_>>().join(" ");
-    for text in texts {
-        assert!(all.contains(text), "{file} lacks {text}: {all}");
-    }
-}
-
 /// The worst outage of the services in a scenario.
 fn outage(shell: &Shell, scenario: &str) -> Value {
     let times: Value = serde_json::from_str(&shell.read("out/recovery-times.json")).unwrap();
@@ -50,10 +41,9 @@ fn a_service_gets_its_limits_and_the_addresses_of_its_needs() {
         "secret = \"openai-api-key\"",
         "secret = google_secret_manager_secret.bus_password.secret_id",
     ];
-    assert_contains(&shell, "europe-west1/terraform/service-relay.tf", &texts);
-    assert_contains(
-        &shell,
-        "europe-west1/terraform/memorystore.tf",
+    shell.assert_contains("out/europe-west1/terraform/service-relay.tf", &texts);
+    shell.assert_contains(
+        "out/europe-west1/terraform/memorystore.tf",
         &["tier = \"STANDARD_HA\"", "SERVER_AUTHENTICATION"],
     );
 }
@@ -68,30 +58,27 @@ fn internal_services_urls_and_buckets_come_with_their_rights() {
         "value = \"say \\\"$${name}\\\" and $(this)\"",
     ];
     let shell = Shell::with_overlay(STANDBY, "").render();
-    assert_contains(&shell, "europe-west1/terraform/service-api.tf", &texts);
-    assert_contains(&shell, "europe-west1/terraform/service-prices.tf", &["invoker_iam_disabled = false"]);
+    shell.assert_contains("out/europe-west1/terraform/service-api.tf", &texts);
+    shell.assert_contains("out/europe-west1/terraform/service-prices.tf", &["invoker_iam_disabled = false"]);
     // A bucket of one region must not keep the global root module from planning.
-    assert_contains(&shell, "europe-west1/terraform/gcs.tf", &["name = \"shop-images\""]);
-    assert_contains(&shell, "global/terraform/gcs.tf", &["[\"EUROPE-WEST1\", \"EUROPE-WEST4\"]", "ASYNC_TURBO"]);
+    shell.assert_contains("out/europe-west1/terraform/gcs.tf", &["name = \"shop-images\""]);
+    shell.assert_contains("out/global/terraform/gcs.tf", &["[\"EUROPE-WEST1\", \"EUROPE-WEST4\"]", "ASYNC_TURBO"]);
 }
 
 #[test]
 fn the_backends_follow_the_strategy_and_the_lost_regions() {
     let backends = |overlay: &str, regions: &str| {
-        assert_contains(
-            &Shell::with_overlay(RELAY, overlay).render(),
-            "global/terraform/balancer.tf",
-            &[&format!("setunion([{regions}], var.activated)")],
-        );
+        Shell::with_overlay(RELAY, overlay)
+            .render()
+            .assert_contains("out/global/terraform/balancer.tf", &[&format!("setunion([{regions}], var.activated)")]);
     };
     backends("", "\"us-central1\", \"europe-west1\"");
     backends("strategy: active-passive", "\"us-central1\"");
     backends("regions: {us-central1: {lost: true}, europe-west1: {role: primary}}", "\"europe-west1\"");
     let shell = Shell::with_overlay(RELAY, "strategy: pilot-light").render();
-    assert_contains(&shell, "europe-west1/terraform/service-relay.tf", &["lookup(var.min_instances, \"relay\", 0)"]);
-    assert_contains(
-        &shell,
-        "runbooks/region-us-central1.md",
+    shell.assert_contains("out/europe-west1/terraform/service-relay.tf", &["lookup(var.min_instances, \"relay\", 0)"]);
+    shell.assert_contains(
+        "out/runbooks/region-us-central1.md",
         &["do not move by themselves", "activated = [\"europe-west1\"]"],
     );
 }
@@ -106,9 +93,8 @@ fn a_reserve_creates_nothing_until_it_is_activated() {
         assert_eq!(text.matches("\nresource ").count() - roles, text.matches("var.active ? 1 : 0").count(), "{file}");
         assert!(!shell.read(&format!("out/us-central1/terraform/{file}.tf")).contains("var.active"));
     }
-    assert_contains(
-        &shell,
-        "runbooks/reserve-us-west1.md",
+    shell.assert_contains(
+        "out/runbooks/reserve-us-west1.md",
         &["active = true", "drained = [\"us-central1\", \"europe-west1\"]"],
     );
 }
@@ -118,9 +104,9 @@ fn exports_and_the_state_are_kept_as_long_as_declared() {
     let shell = Shell::with_overlay(RELAY, "").render();
     let texts =
         ["schedule = \"0 * * * *\"", "gs://agent-network-exports/agent-network/memorystore/bus/us-central1.rdb"];
-    assert_contains(&shell, "us-central1/terraform/exports.tf", &texts);
+    shell.assert_contains("out/us-central1/terraform/exports.tf", &texts);
     let texts = ["time = 7 matches_prefix = [\"agent-network/memorystore/bus/\"]", "days_since_noncurrent_time = 90"];
-    assert_contains(&shell, "global/terraform/gcs.tf", &texts);
+    shell.assert_contains("out/global/terraform/gcs.tf", &texts);
 }
 
 #[test]
@@ -178,9 +164,8 @@ fn beside_a_database_the_recovery_also_moves_cloud_run() {
     let shell = Shell::with_overlay(STANDBY, "postgres: {main: {manager: cloud-sql, endpoint: 10.0.0.5}}").render();
     shell.run("recover plan b.yaml o.yaml --lost europe-west1 -o dr").exits(0);
     assert!(shell.read("dr/README.md").contains("remove-backend"));
-    assert_contains(
-        &shell,
-        "runbooks/google-region-europe-west1.md",
+    shell.assert_contains(
+        "out/runbooks/google-region-europe-west1.md",
         &["active = true", "memorystore-sessions.md#import-an-export"],
     );
 }

@@ -5,14 +5,6 @@ use crate::support::Shell;
 const FASTAPI: &str = include_str!("../../blueprints/fastapi-supabase.yaml");
 const VERCEL: &str = include_str!("../../blueprints/vercel-supabase.yaml");
 
-#[track_caller]
-fn assert_contains(shell: &Shell, file: &str, parts: &[&str]) {
-    let text = shell.read(&format!("out/{file}")).split_whitespace().collect::<Vec<_>>().join(" ");
-    for part in parts {
-        assert!(text.contains(part), "{file} lacks {part}:\n{text}");
-    }
-}
-
 fn paths(shell: &Shell) -> Vec<String> {
     shell.files("out").iter().map(|path| path.trim_start_matches("out/").to_owned()).collect()
 }
@@ -29,63 +21,56 @@ fn worst_case(shell: &Shell, scenario: &str) -> (serde_json::Value, serde_json::
 fn pods_reach_the_pooler_with_the_user_and_port_that_it_wants() {
     let url = |user: &str, host: &str| format!("postgresql://{user}:$(MAIN_PASSWORD)@{host}/postgres?sslmode=require");
     let (file, user) = ("us-east-1/kubernetes/backend.yaml", "postgres.abcdefghijklmnopqrst");
-    assert_contains(
-        &Shell::with_overlay(FASTAPI, "").render(),
-        file,
+    Shell::with_overlay(FASTAPI, "").render().assert_contains(
+        &format!("out/{file}"),
         &[&url(user, "aws-0-us-east-1.pooler.supabase.com:6543"), "port: 6543"],
     );
     let direct = "services: {backend: {needs: {postgres.main: {via: direct}}}}";
-    assert_contains(
-        &Shell::with_overlay(FASTAPI, direct).render(),
-        file,
+    Shell::with_overlay(FASTAPI, direct).render().assert_contains(
+        &format!("out/{file}"),
         &[&url(user, "aws-0-us-east-1.pooler.supabase.com:5432"), "port: 5432"],
     );
     let unpooled =
         Shell::with_overlay(FASTAPI, &format!("{direct}\nplatform: {{supabase: {{pooler: null}}}}")).render();
-    assert_contains(&unpooled, file, &[&url("postgres", "db.abcdefghijklmnopqrst.supabase.co:5432")]);
+    unpooled.assert_contains(&format!("out/{file}"), &[&url("postgres", "db.abcdefghijklmnopqrst.supabase.co:5432")]);
 }
 
 #[test]
 fn terraform_adopts_the_projects_and_cannot_destroy_them() {
     let shell = Shell::with_overlay(FASTAPI, "").render();
-    assert_contains(
-        &shell,
-        "us-east-1/terraform/supabase.tf",
+    shell.assert_contains(
+        "out/us-east-1/terraform/supabase.tf",
         &["id = \"abcdefghijklmnopqrst\"", "prevent_destroy = true"],
     );
     let function =
         ["/supabase/functions/auth-gateway/index.ts", "\"FASTAPI_ORIGIN_URL\" value = \"https://api.example.com\""];
-    assert_contains(&shell, "us-east-1/terraform/functions.tf", &function);
+    shell.assert_contains("out/us-east-1/terraform/functions.tf", &function);
     let shell = Shell::with_overlay(VERCEL, "platform: {supabase: {region: eu-west-1}}").render();
-    assert_contains(
-        &shell,
-        "global/terraform/vercel.tf",
+    shell.assert_contains(
+        "out/global/terraform/vercel.tf",
         &["prevent_destroy = true", "value_wo = var.postgres_main_url", "function_default_regions, \"dub1\")"],
     );
-    assert_contains(&shell, "global/terraform/switches.tf", &["key = \"EDGE_CONFIG\""]);
+    shell.assert_contains("out/global/terraform/switches.tf", &["key = \"EDGE_CONFIG\""]);
 }
 
 #[test]
 fn jobs_are_cronjobs_with_kubernetes_and_workflows_without() {
     let shell = Shell::with_overlay(FASTAPI, "").render();
-    assert_contains(
-        &shell,
-        "us-east-1/kubernetes/50-postgres-main.yaml",
+    shell.assert_contains(
+        "out/us-east-1/kubernetes/50-postgres-main.yaml",
         &["name: dump-main", "name: test-dump-main", "port: 5432"],
     );
-    assert_contains(&shell, "us-east-1/kubernetes/50-secrets-keys.yaml", &["name: BACKEND_OPENAI_API_KEY"]);
+    shell.assert_contains("out/us-east-1/kubernetes/50-secrets-keys.yaml", &["name: BACKEND_OPENAI_API_KEY"]);
     assert!(!paths(&shell).iter().any(|path| path.contains("workflows")));
     let shell = Shell::with_overlay(VERCEL, "").render();
-    assert_contains(
-        &shell,
-        "global/backups/workflows/dump-main.yaml",
+    shell.assert_contains(
+        "out/global/backups/workflows/dump-main.yaml",
         &["17 */6 * * *", "secrets.POSTGRES_MAIN_DUMP_URL"],
     );
-    assert_contains(&shell, "global/backups/workflows/copy-files.yaml", &["secrets.SUPABASE_S3_SECRET_KEY"]);
+    shell.assert_contains("out/global/backups/workflows/copy-files.yaml", &["secrets.SUPABASE_S3_SECRET_KEY"]);
     assert!(!shell.read("out/global/backups/workflows/test-dump-main.yaml").contains("DUMP_URL"));
-    assert_contains(
-        &shell,
-        "us-east-1/alerts/own-backups.rules.yaml",
+    shell.assert_contains(
+        "out/us-east-1/alerts/own-backups.rules.yaml",
         &["type=\"dump\"", "type=\"objects\"", "type=\"secrets\""],
     );
 }
@@ -148,7 +133,7 @@ fn a_recovery_leads_to_the_pages_of_the_providers() {
     // The project does not move with the services.
     assert!(shell.read("dr/joining/us-east-1/terraform/supabase.tf").contains("\"us-east-1\""));
     let shell = Shell::with_overlay(VERCEL, "").render();
-    assert_contains(&shell, "runbooks/region-us-east-1.md", &["(supabase-lost.md)", "| project.load |"]);
+    shell.assert_contains("out/runbooks/region-us-east-1.md", &["(supabase-lost.md)", "| project.load |"]);
 }
 
 #[test]

@@ -6,15 +6,6 @@ use crate::support::Shell;
 
 const BLUEPRINT: &str = include_str!("../conformance/blueprints/providers.yaml");
 
-#[track_caller]
-fn assert_contains(shell: &Shell, file: &str, texts: &[&str]) {
-    let all = shell.read(file).split_whitespace().collect::<Vec<_>>().join(" ");
-    for text in texts {
-        let (wanted, text) = text.strip_prefix('!').map_or((true, *text), |text| (false, text));
-        assert_eq!(all.contains(text), wanted, "{text} in {file}:\n{}", shell.read(file));
-    }
-}
-
 /// The outage and the loss of an item in the first case of a scenario: seconds, or why there are none.
 fn figures(overlay: &str, scenario: &str, which: &str, item: &str) -> [String; 2] {
     let result = Shell::with_overlay(BLUEPRINT, overlay).run("assess b.yaml o.yaml --format json");
@@ -41,15 +32,15 @@ fn services_write_to_the_primary_region_and_read_their_own() {
         "secretName: rds-authority",
         "port: 9094",
     ];
-    assert_contains(&shell, "out/eu-west-1/kubernetes/api.yaml", &api);
-    assert_contains(&shell, "out/README.md", &["of api; it stands in a URL"]);
+    shell.assert_contains("out/eu-west-1/kubernetes/api.yaml", &api);
+    shell.assert_contains("out/README.md", &["of api; it stands in a URL"]);
     let worker = [
         "TASKS_HOST: clustercfg.shop-tasks-eu-west-1.",
         "MAILS_URL: https://sqs.eu-west-1.",
         "SHOP_API: http://api:8080",
         "10.20.0.4/32",
     ];
-    assert_contains(&shell, "out/eu-west-1/kubernetes/worker.yaml", &worker);
+    shell.assert_contains("out/eu-west-1/kubernetes/worker.yaml", &worker);
 }
 
 #[test]
@@ -60,7 +51,7 @@ fn without_an_address_the_whole_url_is_the_only_secret() {
         "!LEGACY_PASSWORD",
         "!LEGACY_HOST",
     ];
-    assert_contains(&shell, "out/us-east-1/kubernetes/worker.yaml", &wanted);
+    shell.assert_contains("out/us-east-1/kubernetes/worker.yaml", &wanted);
 }
 
 #[test]
@@ -100,16 +91,11 @@ fn a_failover_promotes_each_copy_and_keeps_its_name() {
         "copy.postgres-orders",
         "!redis.promote.tasks",
     ];
-    assert_contains(&shell, "dr/README.md", &steps);
-    assert_contains(
-        &shell,
-        "dr/alone/eu-west-1/kubernetes/api.yaml",
-        &["@shop-orders-eu-west-1.def456.", "!us-east-1"],
-    );
+    shell.assert_contains("dr/README.md", &steps);
+    shell.assert_contains("dr/alone/eu-west-1/kubernetes/api.yaml", &["@shop-orders-eu-west-1.def456.", "!us-east-1"]);
     let kept = ["identifier = \"shop-orders-eu-west-1\"", "prevent_destroy = true", "!replicate_source_db ="];
-    assert_contains(&shell, "dr/alone/eu-west-1/terraform/postgres-orders.tf", &kept);
-    assert_contains(
-        &shell,
+    shell.assert_contains("dr/alone/eu-west-1/terraform/postgres-orders.tf", &kept);
+    shell.assert_contains(
         "dr/joining/us-west-2/terraform/postgres-orders.tf",
         &["shop-orders-us-west-2", "replicate_source_db ="],
     );
@@ -119,8 +105,7 @@ fn a_failover_promotes_each_copy_and_keeps_its_name() {
 fn a_planned_move_forces_nothing_and_drops_no_resource() {
     let shell = Shell::with_overlay(BLUEPRINT, "").render();
     shell.run("recover plan b.yaml --planned --to eu-west-1 -o dr").exits(0);
-    assert_contains(
-        &shell,
+    shell.assert_contains(
         "dr/README.md",
         &[
             "switchover-global-cluster",
@@ -144,15 +129,12 @@ fn a_planned_move_forces_nothing_and_drops_no_resource() {
 fn alerts_name_what_the_exporter_is_told_to_fetch() {
     let shell = Shell::with_overlay(BLUEPRINT, "").render();
     let rules = ["aws_rds_aurora_global_dbreplication_lag_maximum{dbcluster_identifier=~\"shop-catalog-eu-west-1\"}"];
-    assert_contains(&shell, "out/eu-west-1/alerts/providers.rules.yaml", &rules);
-    assert_contains(
-        &shell,
-        "out/eu-west-1/alerts/cloudwatch.yml",
-        &["AuroraGlobalDBReplicationLag", "region: eu-west-1"],
-    );
-    assert_contains(&shell, "out/us-east-1/alerts/providers.rules.yaml", &["ProviderStoreDown", "!ProviderCopyLag"]);
+    shell.assert_contains("out/eu-west-1/alerts/providers.rules.yaml", &rules);
+    shell
+        .assert_contains("out/eu-west-1/alerts/cloudwatch.yml", &["AuroraGlobalDBReplicationLag", "region: eu-west-1"]);
+    shell.assert_contains("out/us-east-1/alerts/providers.rules.yaml", &["ProviderStoreDown", "!ProviderCopyLag"]);
     let shell = Shell::with_overlay(BLUEPRINT, "monitoring: {exporters: null}").render();
-    assert_contains(&shell, "out/global/alerts/README.md", &["postgres.orders: no alerts"]);
+    shell.assert_contains("out/global/alerts/README.md", &["postgres.orders: no alerts"]);
 }
 
 #[test]
@@ -226,6 +208,6 @@ fn services_on_cloud_run_are_led_to_the_promoted_database() {
         ),
     );
     shell.run("recover plan b.yaml --lost us-central1 -o dr").exits(0);
-    assert_contains(&shell, "dr/README.md", &["run.clients", "alone/europe-west1/terraform"]);
-    assert_contains(&shell, "dr/alone/europe-west1/terraform/service-api.tf", &["10.1.0.3", "!10.0.0.3"]);
+    shell.assert_contains("dr/README.md", &["run.clients", "alone/europe-west1/terraform"]);
+    shell.assert_contains("dr/alone/europe-west1/terraform/service-api.tf", &["10.1.0.3", "!10.0.0.3"]);
 }

@@ -75,6 +75,15 @@ impl Shell {
     }
 
     /// The directory.
+    /// Asserts that a file has these texts, and lacks those that begin with `!`. Runs of white space count as one.
+    pub fn assert_contains(&self, file: &str, texts: &[&str]) {
+        let all = self.read(file).split_whitespace().collect::<Vec<_>>().join(" ");
+        for text in texts {
+            let (wanted, text) = text.strip_prefix('!').map_or((true, *text), |text| (false, text));
+            assert_eq!(all.contains(text), wanted, "{text} in {file}:\n{}", self.read(file));
+        }
+    }
+
     pub fn path(&self) -> &Path {
         self.directory.path()
     }

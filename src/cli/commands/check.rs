@@ -32,8 +32,8 @@ use crate::{loading, rules};
 pub(crate) fn run(args: &Check, output: &mut Console) -> Result<ExitStatus, Failure> {
     let today = args.now.clone().unwrap_or_else(clock::today);
     let rules = RegoRules::read(&args.own)?;
-    let own = rules.as_ref().map(RegoRules::ids);
-    let flags = Flags { fail_on: args.fail_on, levels: args.levels.clone(), today, own };
+    let rego_ids = rules.as_ref().map(RegoRules::ids);
+    let flags = Flags { fail_on: args.fail_on, levels: args.levels.clone(), today, own: rego_ids };
     if let Some((message, hint)) = policy::unknown(&flags) {
         return Err(Failure::new(message).hint(hint));
     }
@@ -240,7 +240,7 @@ impl BlueprintChecker<'_> {
         let mut found = rules::check_assessed(&assessed);
         // Reading the rendered files needs most of the memory.
         drop(assessed);
-        let of_policies = self.rego.map(|own| own.evaluate(blueprint, document, &set, output)).transpose()?;
+        let of_policies = self.rego.map(|rego| rego.evaluate(blueprint, document, &set, output)).transpose()?;
         let shown = rendered::check_owned(blueprint, document, set, &found.findings, self.has_custom_templates);
         found.findings.extend(shown.into_iter().chain(of_policies.into_iter().flatten()));
         Ok(found)
@@ -260,7 +260,8 @@ fn write_reports(
         return Err(Failure::new("two reports cannot share the terminal").hint("give one of them a file: `json=FILE`"));
     }
     overwrites::check_report_paths(args, sections)?;
-    let (look, places) = (report::Look { color: false, ..output.report_style() }, output.location_limit());
+    let look = report::Look { color: false, ..output.report_style() };
+    let places = output.location_limit();
     let forge_gaps = || -> Vec<LocatedGap> {
         gaps.iter().map(|gap| LocatedGap { file: paths::in_repository(&gap.file), ..gap.clone() }).collect()
     };

@@ -50,7 +50,8 @@ fn find_backups_without_data(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     }
     // Velero copies the files of these pods without being asked by the Schedule.
     let marker = ["metadata", "annotations", "backup.velero.io/backup-volumes"];
-    let opted_in = all_objects(view).filter(|it| it.template().is_some_and(|pod| node_at(pod, &marker).is_some()));
+    let opted_in =
+        all_objects(view).filter(|object| object.template().is_some_and(|pod| node_at(pod, &marker).is_some()));
     let opted_in: BTreeSet<&str> = opted_in.map(|object| object.namespace()).collect();
     let is_saved = |namespace: &str| {
         namespace == "*" && (!opted_in.is_empty() || schedules.iter().any(|other| other.data_gap.is_none()))
@@ -63,7 +64,8 @@ fn find_backups_without_data(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool) -> Option<Diagnostic> {
-    let (gap, name) = (schedule.data_gap?, schedule.object.name().escape_debug());
+    let gap = schedule.data_gap?;
+    let name = schedule.object.name().escape_debug();
     let finding = RULE.finding(gap.place(), format!("the backups of `{name}` hold no data of volumes"));
     let (why, fix, doubt) = match gap.value {
         VeleroDataGap::Pods => {
@@ -82,7 +84,8 @@ fn check_contents(schedule: &VeleroSchedule<'_>, is_saved: impl Fn(&str) -> bool
         ),
     };
     let included = schedule.included_namespaces();
-    let is_extra = if included.is_empty() { is_saved("*") } else { included.iter().all(|it| is_saved(it.value)) };
+    let is_extra =
+        if included.is_empty() { is_saved("*") } else { included.iter().all(|namespace| is_saved(namespace.value)) };
     (!is_extra).then(|| doubted(finding.because(why).fix(fix), doubt))
 }
 
@@ -113,13 +116,14 @@ fn check_selector(view: &View<'_>, schedule: &VeleroSchedule<'_>) -> Option<Diag
 fn check_namespaces(view: &View<'_>, schedules: &[VeleroSchedule<'_>]) -> Option<Diagnostic> {
     let claims = all_objects(view).filter(has_claims);
     let owners = claims.chain(view.stores().iter().filter_map(|store| store.object));
-    let namespaces: BTreeSet<&str> = owners.filter_map(|it| text_at(it.node, &["metadata", "namespace"])).collect();
+    let namespaces: BTreeSet<&str> =
+        owners.filter_map(|owner| text_at(owner.node, &["metadata", "namespace"])).collect();
     let (covered, missed): (Vec<&str>, Vec<&str>) =
-        namespaces.iter().copied().partition(|namespace| schedules.iter().any(|it| it.covers(namespace)));
+        namespaces.iter().copied().partition(|namespace| schedules.iter().any(|schedule| schedule.covers(namespace)));
     let included: Vec<_> = schedules.iter().flat_map(VeleroSchedule::included_namespaces).collect();
     let mut unknown = included.iter().filter(|name| !namespaces.contains(name.value));
     let (place, namespace) =
-        unknown.find_map(|it| Some((it.place(), nearest(it.value, missed.iter().copied())?))).or_else(|| {
+        unknown.find_map(|name| Some((name.place(), nearest(name.value, missed.iter().copied())?))).or_else(|| {
             let place = included.first().map_or(schedules.first()?.object.place(), |name| name.place());
             covered.is_empty().then_some((place, *missed.first()?))
         })?;

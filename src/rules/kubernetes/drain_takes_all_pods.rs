@@ -77,7 +77,8 @@ fn find_unprotected_pods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         let pods = blueprint.regions.iter().map(|region| (service.replicas(region).0, region));
         let Some((least, region)) = pods.filter(|(pods, _)| *pods >= 2).min_by_key(|(pods, _)| *pods) else { continue };
-        let (disruption, at) = (service.spec.disruption, path!["services", service.name]);
+        let disruption = service.spec.disruption;
+        let at = path!["services", service.name];
         if drain_loss(least.into(), disruption.into(), false).is_none() {
             continue;
         }
@@ -100,7 +101,8 @@ fn find_unprotected_pods_in_files(files: &View<'_>, findings: &mut Vec<Diagnosti
     let budgets: Vec<Object<'_>> = objects_of_kind(files, "PodDisruptionBudget").collect();
     let selectors: Vec<_> = budgets.iter().map(|budget| budget_selector(*budget).map(Selector::Labels)).collect();
     let selecting = BySelector::new(&selectors);
-    let (all, traffic) = (workloads(files), TrafficIndex::from_view(files));
+    let all = workloads(files);
+    let traffic = TrafficIndex::from_view(files);
     let mut labelled = ByLabel::default();
     all.iter().enumerate().for_each(|(number, workload)| labelled.add(number, &workload.labels));
     findings.extend(budgets.iter().filter_map(|budget| check_permissive_budget(*budget, all, &labelled)));
@@ -143,9 +145,12 @@ fn check_permissive_budget(
 ) -> Option<Diagnostic> {
     let selector = budget_selector(budget).filter(|selector| selector.map().is_some())?;
     let written = |key| node_at(budget.node, &["spec", key]).and_then(|node| Some((node, IntOrPercent::parse(node)?)));
-    let (may_go, must_stay) = (written("maxUnavailable"), written("minAvailable"));
+    let may_go = written("maxUnavailable");
+    let must_stay = written("minAvailable");
     let (node, share) = may_go.or(must_stay)?;
-    let (mut count, mut picked, mut votes) = (0i64, Vec::new(), true);
+    let mut count = 0i64;
+    let mut picked = Vec::new();
+    let mut votes = true;
     let near = labelled.candidates(Selector::Labels(selector)).unwrap_or_else(|| (0..all.len()).collect());
     let here = near.into_iter().filter_map(|number| all.get(number));
     let here = here.filter(|workload| workload.object.namespace() == budget.namespace());

@@ -75,7 +75,8 @@ fn from_secs(seconds: i64) -> Duration {
 fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes() && service.spec.port != 0) {
         let Some(grace) = service.spec.shutdown.grace else { continue };
-        let (drain, longest) = (service.spec.shutdown.drain, service.longest_request);
+        let drain = service.spec.shutdown.drain;
+        let longest = service.longest_request;
         let Some(needed) = needed_grace(grace, drain, longest) else { continue };
         let Some((place, whose)) = longest_request_source(blueprint, service) else { continue };
         let at = path!["services", service.name, "shutdown"];
@@ -95,7 +96,8 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
 
 /// Finds the timeout that determines the longest request; `None` if the duration is assumed.
 fn longest_request_source(blueprint: &Blueprint, service: &Service) -> Option<(Place, &'static str)> {
-    let (at, longest) = (path!["services", service.name], service.longest_request);
+    let at = path!["services", service.name];
+    let longest = service.longest_request;
     if service.spec.route.as_ref().is_some_and(|route| route.timeout == longest) {
         return Some((Place::Value(at.key("route").key("timeout")), "its route waits"));
     }

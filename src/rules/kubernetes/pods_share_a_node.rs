@@ -53,7 +53,8 @@ fn find_missing_node_spreads(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
     let primary = blueprint.primary();
     let zones = primary.spec.zones.len();
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
-        let (spread, min) = (&service.spec.spread, service.spec.replicas.min);
+        let spread = &service.spec.spread;
+        let min = service.spec.replicas.min;
         let are_apart = spread.node != SpreadMode::None || spread.zone == SpreadMode::Hard && min as usize <= zones;
         let at = path!["services", service.name];
         let place = Place::Value(at.key("spread").key("node"));
@@ -99,9 +100,11 @@ fn find_missing_node_spreads_in_files(files: &View<'_>, findings: &mut Vec<Diagn
 
 /// Whether something keeps the pods of a workload on different nodes, or asks for it.
 fn keeps_apart(workload: &ManifestWorkload<'_>) -> bool {
-    let own = |term: &Node| node_at(term, &["labelSelector"]).is_some_and(|selector| workload.is_selected_by(selector));
+    let selects_itself =
+        |term: &Node| node_at(term, &["labelSelector"]).is_some_and(|selector| workload.is_selected_by(selector));
     let apart = |term: &Node| {
-        text_at(term, &["topologyKey"]).is_some_and(|key| key.ends_with("/hostname") || is_zone(key)) && own(term)
+        text_at(term, &["topologyKey"]).is_some_and(|key| key.ends_with("/hostname") || is_zone(key))
+            && selects_itself(term)
     };
     workload
         .required_anti_affinity()

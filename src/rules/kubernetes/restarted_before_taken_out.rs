@@ -71,7 +71,8 @@ fn find_early_restarts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         if service.keeps(KeptPart::Probes) && (probes.readiness.is_none() || probes.liveness.is_none()) {
             continue;
         }
-        let (ready, live) = (ProbeTimings::readiness(service), ProbeTimings::liveness(service));
+        let ready = ProbeTimings::readiness(service);
+        let live = ProbeTimings::liveness(service);
         let Some((_, failures)) = early_restart(ready, live) else { continue };
         let at = path!["services", service.name, "probes"];
         let written = service.spec.probes.liveness.is_some();
@@ -119,7 +120,7 @@ fn find_early_restarts_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>
                 lower(&mut found, Level::Info, "no other pod can take the requests");
             } else if live
                 .explicit_field("exec")
-                .is_some_and(|own| ready.explicit_field("exec").is_none_or(|other| !other.same(own)))
+                .is_some_and(|command| ready.explicit_field("exec").is_none_or(|other| !other.same(command)))
             {
                 files.mark_doubted(&mut found, "the command of the liveness probe may still succeed in a slow pod");
             }

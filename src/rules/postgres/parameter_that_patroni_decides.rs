@@ -63,7 +63,8 @@ const FLOORS: [(&str, u64, &str); 5] = [
 fn find_ignored_parameters(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres.iter().filter(|cluster| cluster.uses_patroni()) {
         for (name, value) in &cluster.spec.parameters {
-            let (name, text) = (name.as_str(), value.0.trim());
+            let name = name.as_str();
+            let text = value.0.trim();
             let at = parameter_path(cluster, name);
             if let Some((instead, fix)) = patroni_override(cluster, name, text) {
                 findings.push(

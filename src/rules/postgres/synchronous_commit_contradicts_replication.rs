@@ -130,7 +130,7 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
         let switch = |name| node_at(tree, &["bootstrap", "dcs", name]);
         let is_off = switch("synchronous_mode").is_none_or(|mode| node_as_bool(Some(mode)) == Some(false));
         if let Some(strict) =
-            switch("synchronous_mode_strict").filter(|it| is_off && node_as_bool(Some(it)) == Some(true))
+            switch("synchronous_mode_strict").filter(|switch| is_off && node_as_bool(Some(switch)) == Some(true))
         {
             findings.push(
                 RULE.finding(Place::Span(strict.span), "`synchronous_mode_strict` waits for no standby")
@@ -166,7 +166,8 @@ fn find_conflicting_synchronous_commit_in_files(files: &View<'_>, findings: &mut
 
 fn find_conflicting_commits_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["synchronous", "synchronous_mode"], findings, |store| {
-        let (commit, mode) = (store.parameter("synchronous_commit")?, store.replication?);
+        let commit = store.parameter("synchronous_commit")?;
+        let mode = store.replication?;
         let finding = match mode.value {
             StoreReplication::Synchronous { .. } if contradicts(commit.value, true) => {
                 let title = format!("commits of `{}` return before a standby has them", store.name.escape_debug());

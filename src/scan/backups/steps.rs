@@ -97,7 +97,7 @@ fn read_dump<T: ObjectTree>(
         _ => "",
     };
     let sections = flag_values(&words, "--section");
-    let lacks_rows = !sections.is_empty() && sections.iter().all(|it| lists_word("pre-data post-data", it));
+    let lacks_rows = !sections.is_empty() && sections.iter().all(|section| lists_word("pre-data post-data", section));
     StepDump {
         family,
         host: host.and_then(|host| Some(basename(&host).split([':', ',']).next()?.to_owned())),
@@ -231,7 +231,7 @@ impl<T: ObjectTree> JobStep<'_, T> {
 
     /// The age at which it deletes files from a volume.
     pub(crate) fn retention(&self, volume: &str) -> Option<Duration> {
-        let deletes = self.program() == "find" && self.paths().any(|it| self.view.volume_at(&it) == Some(volume));
+        let deletes = self.program() == "find" && self.paths().any(|path| self.view.volume_at(&path) == Some(volume));
         let pair = self.words.windows(2).find(|pair| deletes && lists_word("-mtime -mmin", &pair[0]))?;
         let count = u64::from(pair[1].strip_prefix('+')?.parse::<u16>().ok()?);
         // `-mtime +7` matches from the eighth whole day on.

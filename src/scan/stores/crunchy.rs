@@ -23,8 +23,8 @@ const NO_DEFAULT_SPREAD: &str = "spec.disableDefaultPodScheduling";
 pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
     // In a dump, Percona's operator owns a PostgresCluster that repeats its own object.
     let is_copy = |node| items(node, "metadata.ownerReferences").any(|owner| text(owner, "kind") == Some(PERCONA.1));
-    let own = resources(files, CLUSTER).filter(|cluster| !is_copy(cluster.node));
-    own.chain(resources(files, PERCONA)).map(read_cluster).collect()
+    let clusters = resources(files, CLUSTER).filter(|cluster| !is_copy(cluster.node));
+    clusters.chain(resources(files, PERCONA)).map(read_cluster).collect()
 }
 
 fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
@@ -59,7 +59,7 @@ fn read_instances<'a>(store: &mut DataStore<'a>, node: &'a Node) {
     let Some(&set) = sets.first() else { return };
     let data = stated_text(set, "dataVolumeClaimSpec.resources.requests.storage");
     let wal = stated_text(set, "walVolumeClaimSpec.resources.requests.storage");
-    let volume = StoreVolume::Persistent { size: data.map(|it| it.value), wal_size: wal.map(|it| it.value) };
+    let volume = StoreVolume::Persistent { size: data.map(|size| size.value), wal_size: wal.map(|size| size.value) };
     store.volume = wal.or(data).map(|at| at.with(volume));
     store.memory = stated_text(set, "resources.limits.memory");
 }
@@ -165,7 +165,8 @@ fn read_site<'a>(node: &'a Node, repository: &'a Node, name: &'a str, kind: Opti
 fn add_pod_groups<'a>(store: &mut DataStore<'a>, node: &'a Node) {
     const OWNER: &str = "postgres-operator.crunchydata.com/cluster";
     const ROLE: &str = "postgres-operator.crunchydata.com/role";
-    let (name, shared) = (store.name, field(node, "spec.metadata.labels"));
+    let name = store.name;
+    let shared = field(node, "spec.metadata.labels");
     let port = |node| text(node, "port").and_then(|port| port.parse().ok()).unwrap_or(PORT);
     let labels = [
         (OWNER, name),

@@ -115,7 +115,9 @@ fn selects_pods(rule: &Node, pods: &StorePods<'_>) -> bool {
     let fixed = pods.labels.iter().filter_map(|(key, value)| Some((*key, value.as_deref()?))).collect();
     field(rule, "labelSelector").is_some_and(|selector| {
         let requirements = Selector::Labels(selector).requirements();
-        requirements.iter().all(|it| it.matches(&fixed) || pods.labels.contains(&(it.key, None)))
+        requirements
+            .iter()
+            .all(|requirement| requirement.matches(&fixed) || pods.labels.contains(&(requirement.key, None)))
     })
 }
 

@@ -89,7 +89,8 @@ fn read_placement<'a>(store: &mut DataStore<'a>, cluster: Object<'a>, operator: 
 /// The names under the operator's default `secret_name_template`.
 fn list_secrets(node: &Node, name: &str) -> Vec<String> {
     let prepared = entries(node, "spec.preparedDatabases").iter();
-    let prepared = prepared.flat_map(|it| ["owner", "reader", "writer"].map(|role| format!("{}_{role}_user", it.key)));
+    let prepared =
+        prepared.flat_map(|database| ["owner", "reader", "writer"].map(|role| format!("{}_{role}_user", database.key)));
     let users = entries(node, "spec.users").iter().map(|user| user.key.to_string());
     let users = users.chain(prepared).chain(["postgres".to_owned()]);
     users.map(|user| format!("{}.{name}.credentials.postgresql.acid.zalan.do", user.replace('_', "-"))).collect()

@@ -54,7 +54,7 @@ pub(super) async fn list_namespace(
             Err(error) => return Err(reader.connection_error(&error)),
         }
     }
-    if ["deployments", "statefulsets"].iter().all(|kind| denied.iter().any(|own| own == kind)) {
+    if ["deployments", "statefulsets"].iter().all(|kind| denied.iter().any(|refused| refused == kind)) {
         let why = format!("this login may not list the workloads of the namespace `{name}`");
         let hint = "select another `--namespace` or `--context`, or ask for the role `view` in this namespace";
         return Err(SourceError::new("kubernetes", why, hint));

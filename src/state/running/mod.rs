@@ -90,11 +90,14 @@ impl RunningSources {
         let entries = std::fs::read_dir(directory).and_then(Iterator::collect::<Result<Vec<_>, _>>);
         let mut entries = entries.map_err(|why| SourceError::new(&name, why, "name a readable directory"))?;
         entries.sort_by_cached_key(|entry| (entry.path().is_dir(), entry.file_name()));
-        let (known, first_object, mut is_complete) = (self.texts.len(), self.objects.len(), None);
+        let known = self.texts.len();
+        let first_object = self.objects.len();
+        let mut is_complete = None;
         for entry in entries {
-            let (path, own) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-            let is_data = recognise::is_data(&own) || own.ends_with(".tfstate");
-            if own.starts_with('.') || own.starts_with("kustomization.") || !is_data && !path.is_dir() {
+            let path = entry.path();
+            let file_name = entry.file_name().to_string_lossy().into_owned();
+            let is_data = recognise::is_data(&file_name) || file_name.ends_with(".tfstate");
+            if file_name.starts_with('.') || file_name.starts_with("kustomization.") || !is_data && !path.is_dir() {
                 continue;
             }
             let name = path.display().to_string();

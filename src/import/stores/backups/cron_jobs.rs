@@ -36,8 +36,10 @@ pub(super) fn read_cron_jobs(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
     let targets = std::cell::LazyCell::new(|| DumpTargets::new(objects, draft));
     let databases = std::cell::LazyCell::new(|| database_claims(objects, draft));
     for (service, workload) in draft.services.iter().filter(|(_, workload)| workload.kind != "Job") {
-        let (known, mut doubt) = (found.backups.len(), None);
-        let mut images = array_or_empty(&workload.pod["containers"]).iter().map(|it| str_or_empty(&it["image"]));
+        let known = found.backups.len();
+        let mut doubt = None;
+        let mut images =
+            array_or_empty(&workload.pod["containers"]).iter().map(|container| str_or_empty(&container["image"]));
         let mut is_suspect = images.any(|image| image_program(image).contains("backup"));
         if workload.kind == "CronJob" {
             let pod = workload.pod_in(objects);
@@ -76,7 +78,7 @@ pub(super) fn read_cron_jobs(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
 fn database_claims(objects: &NamespaceObjects<'_>, draft: &Draft<'_>) -> BTreeSet<String> {
     let servers = draft.services.iter().filter_map(|(name, workload)| StoreServer::find(objects, name, workload));
     let mut claims = BTreeSet::new();
-    for server in servers.filter(|it| it.engine.is_database && it.engine.family != EngineFamily::Redis) {
+    for server in servers.filter(|server| server.engine.is_database && server.engine.family != EngineFamily::Redis) {
         for volume in server.data_volumes() {
             claims.extend(volume.key.clone());
             claims.extend((0..server.pods()).map(|at| format!("{}-{}-{at}", volume.name, server.workload.name)));
@@ -110,7 +112,8 @@ fn apply_status(backup: &mut FoundBackup, object: &Value, objects: &NamespaceObj
 
 impl BackupCronJob<'_> {
     fn new_backup(&self) -> FoundBackup {
-        let (kind, name) = (&self.workload.kind, &self.workload.name);
+        let kind = &self.workload.kind;
+        let name = &self.workload.name;
         let object = self.objects.find(kind, name);
         let mut backup = FoundBackup::scheduled(Origin::new(kind, name, ""), str_or_empty(&object["spec"]["schedule"]));
         if object["spec"]["suspend"] == true {
@@ -127,9 +130,11 @@ impl BackupCronJob<'_> {
         at: usize,
         dump: &StepDump,
     ) -> Result<(BackupSubject, FoundBackup), &'static str> {
-        let (step, mut backup) = (&self.job.steps[at], self.new_backup());
+        let step = &self.job.steps[at];
+        let mut backup = self.new_backup();
         let store = targets.find_store(self.workload, step, dump).ok_or("hagen cannot find the store that it dumps")?;
-        let (target, field) = (&self.draft.stores[store], step.view.origin("command").field);
+        let target = &self.draft.stores[store];
+        let field = step.view.origin("command").field;
         if dump.is_partial {
             backup.reject("it dumps only the schema, the roles or single tables", &field, "dump the whole database");
         } else if dump.is_filtered {
@@ -140,7 +145,8 @@ impl BackupCronJob<'_> {
             if target.spec.services.first().is_some_and(|writer| self.misses_database(writer.as_str(), step)) {
                 return Err("it does not name the database that its server creates");
             }
-            let (job, name) = (&self.workload.name, &target.name);
+            let job = &self.workload.name;
+            let name = &target.name;
             backup.assumptions.push(format!("{name}: it has no database besides those that {job} dumps"));
         }
         if dump.hides_failure {
@@ -155,7 +161,7 @@ impl BackupCronJob<'_> {
                 let lasting = self.volumes.iter().find(|lasting| lasting.name == volume);
                 backup.spec.claim = lasting.and_then(|lasting| lasting.key.clone());
                 backup.spec.in_cluster = backup.spec.claim.is_none();
-                backup.spec.retention = self.job.steps.iter().filter_map(|it| it.retention(volume)).min();
+                backup.spec.retention = self.job.steps.iter().filter_map(|step| step.retention(volume)).min();
             }
             DumpDestination::Pod(_) => {
                 backup.reject("the dump is deleted with the job's pod", &field, UPLOAD);
@@ -172,21 +178,23 @@ impl BackupCronJob<'_> {
     }
 
     fn misses_database(&self, service: &str, step: &JobStep<'_>) -> bool {
-        let server = self.draft.services.get(service).and_then(|it| StoreServer::find(self.objects, service, it));
+        let server =
+            self.draft.services.get(service).and_then(|workload| StoreServer::find(self.objects, service, workload));
         let created = server.as_ref().and_then(|server| server.variable(&["DB", "DATABASE"]));
         let Some(created) = created.filter(|name| !["postgres", "repmgr"].contains(name)) else { return false };
         let output = step.dump.as_ref().and_then(|dump| dump.path.as_deref());
         let is_output = |word: &str| output.is_some_and(|path| word.ends_with(path));
         let defaults = ["PGDATABASE", "PGUSER"].into_iter().filter_map(|name| step.view.variables.get(name));
-        let words = step.words.iter().map(|it| Some(it.as_str())).chain(defaults.map(Option::as_deref));
-        let may_name = |word: &str| word.contains('$') || word.split(['=', '/', '?', ' ']).any(|it| it == created);
+        let words = step.words.iter().map(|word| Some(word.as_str())).chain(defaults.map(Option::as_deref));
+        let may_name = |word: &str| word.contains('$') || word.split(['=', '/', '?', ' ']).any(|part| part == created);
         !step.view.has_hidden_variables()
             && !words.filter(|word| !word.is_some_and(is_output)).any(|word| word.is_none_or(may_name))
     }
 
     /// Only an endpoint tells the place. The region of a client need not be that of its bucket.
     fn locate_upload(&self, backup: &mut FoundBackup) {
-        let tools = self.job.steps.iter().filter(|it| it.is_sending() || it.is_transfer && it.program() == "mc");
+        let tools =
+            self.job.steps.iter().filter(|step| step.is_sending() || step.is_transfer && step.program() == "mc");
         let is_endpoint = |name: &str| ["ENDPOINT", "MC_HOST_", "REPOSITORY"].iter().any(|word| name.contains(word));
         let mut texts = tools.flat_map(|step| {
             let variables = step.view.variables.iter().filter(|(name, _)| is_endpoint(name));
@@ -203,7 +211,7 @@ impl BackupCronJob<'_> {
         for step in self.job.steps.iter().filter(|step| step.is_sending()) {
             let mounts = array_or_empty(&step.view.container["volumeMounts"]).iter();
             let is_named =
-                |mount: &&Value| step.words.iter().any(|it| is_within(str_or_empty(&mount["mountPath"]), it));
+                |mount: &&Value| step.words.iter().any(|word| is_within(str_or_empty(&mount["mountPath"]), word));
             for mount in mounts.filter(|mount| str_or_empty(&mount["subPath"]).is_empty()).filter(is_named) {
                 let volume = self.volumes.iter().find(|volume| mount["name"] == volume.name);
                 let mut backup = self.new_backup();
@@ -211,10 +219,12 @@ impl BackupCronJob<'_> {
                 let repositories = step.view.variables.iter().filter(|(name, _)| name.contains("_REPO"));
                 let flagged = step.words.windows(2).filter(|pair| pair[0] == "-r" || pair[0] == "--repo");
                 let flagged = flagged.filter(|_| step.program() == "restic").map(|pair| &pair[1]);
-                backup.spec.in_cluster =
-                    repositories.filter_map(|(_, it)| it.as_ref()).chain(flagged).any(|it| it.starts_with('/'));
+                backup.spec.in_cluster = repositories
+                    .filter_map(|(_, repository)| repository.as_ref())
+                    .chain(flagged)
+                    .any(|repository| repository.starts_with('/'));
                 self.locate_upload(&mut backup);
-                all.extend(volume.and_then(|it| it.key.clone()).map(|key| (step, key, backup)));
+                all.extend(volume.and_then(|volume| volume.key.clone()).map(|key| (step, key, backup)));
             }
         }
         all

@@ -42,7 +42,7 @@ pub(in crate::import) fn import_backups(objects: &NamespaceObjects<'_>, draft: &
             spec.unusable.is_some(),
             spec.max_age.is_none(),
             is_local,
-            spec.region.as_ref().is_none_or(|it| *it == home),
+            spec.region.as_ref().is_none_or(|region| *region == home),
             spec.max_age,
         )
     });
@@ -89,9 +89,12 @@ fn add_unlisted(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, found: &mut B
 /// A claim that only jobs mount and that receives dumps holds no data of its own.
 fn mark_dump_claims(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_>, found: &BackupFindings) {
     let servers = draft.services.iter().filter(|(_, workload)| !workload.fields.contains_key("job"));
-    let served =
-        BTreeSet::from_iter(servers.flat_map(|(name, it)| lasting_volumes(objects, name, it)).filter_map(|it| it.key));
-    for claim in found.backups.iter().filter_map(|(_, it)| it.spec.claim.as_ref()).filter(|it| !served.contains(*it)) {
+    let served = BTreeSet::from_iter(
+        servers.flat_map(|(name, item)| lasting_volumes(objects, name, item)).filter_map(|item| item.key),
+    );
+    for claim in
+        found.backups.iter().filter_map(|(_, item)| item.spec.claim.as_ref()).filter(|item| !served.contains(*item))
+    {
         draft.claim_protection.entry(claim.clone()).or_default().scratch = true;
     }
 }
@@ -107,11 +110,13 @@ fn add_to_store(draft: &mut Draft<'_>, at: usize, backup: FoundBackup) {
 }
 
 fn add_to_claim(draft: &mut Draft<'_>, name: &str, backup: FoundBackup) {
-    let (claim, spec) = (draft.claim_protection.entry(name.to_owned()).or_default(), backup.spec);
+    let claim = draft.claim_protection.entry(name.to_owned()).or_default();
+    let spec = backup.spec;
     if claim.backup.is_some() || claim.scratch {
         return;
     }
-    let (at, object) = (path!["claims", name, "backup"], backup.object);
+    let at = path!["claims", name, "backup"];
+    let object = backup.object;
     let reason = match spec.unusable.as_deref() {
         Some(reason) => reason,
         None if spec.in_cluster || spec.claim.is_some() => "its copies are in the same cluster",

@@ -68,7 +68,8 @@ fn list_subjects<'a>(
 ) -> Vec<(BackupSubject, Vec<VeleroVolume<'a>>)> {
     let mut all = Vec::new();
     let claims = Vec::from_iter(objects.of_kind("PersistentVolumeClaim").map(|(_, claim)| claim));
-    for (at, store) in draft.stores.iter().enumerate().filter(|(_, it)| it.spec.volume != Some(MemberVolume::Pod)) {
+    for (at, store) in draft.stores.iter().enumerate().filter(|(_, store)| store.spec.volume != Some(MemberVolume::Pod))
+    {
         // A replica has all the data only if the store replicates.
         let members = store.spec.services.iter().take(if store.spec.replicates() { usize::MAX } else { 1 });
         for (name, workload) in members.filter_map(|name| draft.services.get_key_value(name.as_str())) {
@@ -77,7 +78,7 @@ fn list_subjects<'a>(
             if volumes.iter().all(|volume| volume.key.is_some()) {
                 all.push((
                     BackupSubject::Store(at),
-                    volumes.iter().map(|it| mounted_by(objects, workload, it)).collect(),
+                    volumes.iter().map(|volume| mounted_by(objects, workload, volume)).collect(),
                 ));
             }
         }
@@ -140,7 +141,7 @@ pub(super) fn read_schedules(objects: &NamespaceObjects<'_>, draft: &Draft<'_>, 
 impl ScheduleReader<'_> {
     fn read_backup(&self, draft: &Draft<'_>) -> FoundBackup {
         let schedule = self.schedule;
-        let time = schedule.schedule.map_or("", |it| it.value);
+        let time = schedule.schedule.map_or("", |cron| cron.value);
         let mut backup = FoundBackup::scheduled(Origin::new("Schedule", schedule.object.name(), ""), time);
         let ttl = schedule.setting("ttl").filter(|ttl| !matches!(*ttl, "" | "0s")).unwrap_or(DEFAULT_TTL);
         backup.spec.retention = go_duration(ttl).map(|ttl| Duration::from_secs(ttl.as_secs()));
@@ -150,7 +151,8 @@ impl ScheduleReader<'_> {
         match location(&["spec", "config", "s3Url"]) {
             Some(url) => locate_endpoint(self.objects, draft, url, &mut backup.spec),
             None => {
-                backup.spec.region = location(&["spec", "config", "region"]).filter(|it| is_name(it)).map(Into::into)
+                backup.spec.region =
+                    location(&["spec", "config", "region"]).filter(|region| is_name(region)).map(Into::into)
             }
         }
         if schedule.paused.is_some() {

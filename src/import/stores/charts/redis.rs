@@ -39,7 +39,7 @@ pub(super) fn read_redis(group: &mut ServerGroup<'_>, created_replicas: Option<u
 fn read_lag(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, needs_replica: bool) {
     let found = settings.find(&["min-replicas-max-lag", "min-slaves-max-lag"]);
     let seconds = found.as_ref().map_or(Some(DEFAULT_MAX_LAG_SECONDS), |found| found.number(0));
-    group.spec.lag = seconds.filter(|it| needs_replica && *it > 0).map(|it| Duration::from_secs(it.into()));
+    group.spec.lag = seconds.filter(|lag| needs_replica && *lag > 0).map(|lag| Duration::from_secs(lag.into()));
     let found = found.or_else(|| settings.find(&["appendonly"]));
     let origin = found.map_or_else(|| group.writer.main.origin("args"), |found| found.origin);
     let advice = "run 2 or more replicas with `min-replicas-to-write 1` and a low `min-replicas-max-lag`";
@@ -54,7 +54,9 @@ fn is_bare_bitnami(view: &ContainerView<'_>) -> bool {
 fn read_persistence(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>) {
     let writer = group.writer;
     let has_log = writer.appends_to_log().unwrap_or(is_bare_bitnami(&writer.main) && group.spec.volume.is_none());
-    let no_snapshots = settings.find(&["save"]).filter(|it| it.word(0).is_empty() || it.word(0).starts_with("--"));
+    let no_snapshots = settings
+        .find(&["save"])
+        .filter(|directive| directive.word(0).is_empty() || directive.word(0).starts_with("--"));
     if has_log || !writer.unread_settings().is_empty() {
         return;
     }
@@ -75,9 +77,11 @@ pub(super) fn cluster_replicas(settings: &ServerSettings<'_>) -> Option<u32> {
 }
 
 fn read_cluster(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, created_replicas: Option<u32>) {
-    let (pods, stated) = (group.pods(), group.writer.variable(&["CLUSTER_REPLICAS"]).and_then(|it| it.parse().ok()));
+    let pods = group.pods();
+    let stated = group.writer.variable(&["CLUSTER_REPLICAS"]).and_then(|count| count.parse().ok());
     (group.spec.replication, group.spec.failover.mode) = (None, None);
-    let Some(replicas) = cluster_replicas(settings).or(stated).or(created_replicas).filter(|it| *it < pods) else {
+    let Some(replicas) = cluster_replicas(settings).or(stated).or(created_replicas).filter(|count| *count < pods)
+    else {
         group.spec.unread.push("the sources do not show how many replicas each shard has".to_owned());
         return;
     };

@@ -40,7 +40,7 @@ impl<'a> StoreServer<'a> {
     }
 
     pub(crate) fn pods(&self) -> u32 {
-        let scaled = self.workload.fields.get("replicas").and_then(|it| it.as_u64().or(it["min"].as_u64()));
+        let scaled = self.workload.fields.get("replicas").and_then(|count| count.as_u64().or(count["min"].as_u64()));
         self.pod.object["spec"]["replicas"].as_u64().or(scaled).unwrap_or(1).min(MAX_PODS) as u32
     }
 

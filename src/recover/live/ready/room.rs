@@ -33,19 +33,19 @@ fn object_name(object: &Value) -> &str {
 impl PodDemand {
     fn may_run_on(&self, node: &Value) -> bool {
         let is_tolerated = |taint: &Value| {
-            array_or_empty(&self.pod["tolerations"]).iter().any(|it| {
-                ["key", "effect"].iter().all(|key| it[key].is_null() || it[key] == taint[key])
-                    && (it["operator"] == "Exists" || it["value"] == taint["value"])
+            array_or_empty(&self.pod["tolerations"]).iter().any(|toleration| {
+                ["key", "effect"].iter().all(|key| toleration[key].is_null() || toleration[key] == taint[key])
+                    && (toleration["operator"] == "Exists" || toleration["value"] == taint["value"])
             })
         };
         let Some(selection) = self.pod.as_object().map(NodeSelection::from_pod) else { return false };
         node["spec"]["unschedulable"] != true
             && array_or_empty(&node["status"]["conditions"])
                 .iter()
-                .any(|it| it["type"] == "Ready" && it["status"] == "True")
+                .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
             && array_or_empty(&node["spec"]["taints"])
                 .iter()
-                .all(|it| it["effect"] == "PreferNoSchedule" || is_tolerated(it))
+                .all(|taint| taint["effect"] == "PreferNoSchedule" || is_tolerated(taint))
             && selection.allows(|condition| condition.accepts(node["metadata"]["labels"][condition.key].as_str()))
     }
 }
@@ -87,15 +87,19 @@ pub(crate) fn judge_room(
 
 /// The largest pods come first, because they are the hardest to place.
 fn list_demands(staged: &[Value], running: &[Value]) -> Vec<PodDemand> {
-    let ready: BTreeMap<_, _> =
-        running.iter().map(|it| ((it["kind"].as_str(), object_name(it)), &it["status"]["readyReplicas"])).collect();
+    let ready: BTreeMap<_, _> = running
+        .iter()
+        .map(|workload| ((workload["kind"].as_str(), object_name(workload)), &workload["status"]["readyReplicas"]))
+        .collect();
     let scalers = staged.iter().map(|object| &object["spec"]).filter_map(|spec| {
         let least = spec["minReplicas"].as_i64().or_else(|| spec["minReplicaCount"].as_i64());
         spec["scaleTargetRef"]["name"].as_str().zip(least)
     });
     let least: BTreeMap<&str, i64> = scalers.collect();
     let demands = staged.iter().filter_map(|object| {
-        let (kind, name, spec) = (object["kind"].as_str(), object_name(object), &object["spec"]);
+        let kind = object["kind"].as_str();
+        let name = object_name(object);
+        let spec = &object["spec"];
         let (wanted, pod) = match kind? {
             "Deployment" | "StatefulSet" => {
                 (spec["replicas"].as_i64().or_else(|| least.get(name).copied()), spec["template"]["spec"].clone())
@@ -157,7 +161,8 @@ fn place_pods(demands: &[PodDemand], nodes: &[Value], requested: &BTreeMap<Strin
     let mut free: Vec<[i128; 3]> = nodes.iter().map(free_on).collect();
     let mut left_over = Vec::new();
     for demand in demands {
-        let (size, mut count) = (RESOURCES.map(|resource| pod_amount(&demand.pod, resource)), demand.count);
+        let size = RESOURCES.map(|resource| pod_amount(&demand.pod, resource));
+        let mut count = demand.count;
         for (_, free) in nodes.iter().zip(&mut free).filter(|(node, _)| demand.may_run_on(node)) {
             let fitting = free.iter().zip(size).filter_map(|(free, size)| free.checked_div(size)).min();
             let placed = fitting.unwrap_or(0).clamp(0, count);

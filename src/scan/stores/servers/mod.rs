@@ -66,12 +66,14 @@ fn declares_port<T: ObjectTree>(container: &T, engine: &KnownEngine) -> bool {
 fn find_engine<T: ObjectTree>(container: &T) -> Option<&'static KnownEngine> {
     let program = basename(container.at("command").items().first().map_or("", |word| word.text("")));
     let has_marks = |engine: &&KnownEngine| {
-        let mut paths = container.at("volumeMounts").items().iter().map(|it| it.text("mountPath"));
+        let mut paths = container.at("volumeMounts").items().iter().map(|mount| mount.text("mountPath"));
         let is_listening = declares_port(container, engine);
         let marks = [
             is_listening,
             image_has(container, |word| engine.is_plain_image(word) || is_listening && word == "db"),
-            paths.any(|path| engine.directories.iter().any(|own| own != "/data" && is_within(path, own))),
+            paths.any(|path| {
+                engine.directories.iter().any(|directory| directory != "/data" && is_within(path, directory))
+            }),
             engine.family == EngineFamily::Postgres
                 && container.at("env").items().iter().any(|variable| variable.text("name") == "PGDATA"),
         ];
@@ -90,7 +92,7 @@ fn runs_sentinel<T: ObjectTree>(view: &ContainerView<'_, T>) -> bool {
 fn runs_server<T: ObjectTree>(view: &ContainerView<'_, T>, engine: &KnownEngine) -> bool {
     let starts = |list: &str| started_programs(view).any(|program| lists_word(list, program));
     let has_ports = !view.container.at("ports").items().is_empty();
-    let has_data = view.mounts().any(|(_, path)| engine.directories.iter().any(|own| is_within(path, own)));
+    let has_data = view.mounts().any(|(_, path)| engine.directories.iter().any(|directory| is_within(path, directory)));
     let keeps_entrypoint = view.container.at("command").items().is_empty()
         && command_line(view.container).first().is_none_or(|word| !word.ends_with("sh"));
     started_programs(view).any(|program| engine.is_started_by(program) || program.contains("entrypoint"))
