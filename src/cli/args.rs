@@ -333,6 +333,10 @@ pub struct Diff {
     /// Accept differences up to this risk: they are shown, but do not cause exit status 1.
     #[arg(long, value_enum, value_name = "RISK")]
     pub max_risk: Option<Risk>,
+    /// Exit with 1 if a target that held in the earlier tree now fails or cannot be judged, or if a target is loosened
+    /// or removed. Differences then count only above `--max-risk`.
+    #[arg(long)]
+    pub fail_on_regression: bool,
     /// Accept the changes that hagen cannot rate in this object, file or field, as the report names it: 'Cluster shop/main',
     /// 'backup.sh', 'spec.plugins' or 'Cluster shop/main:spec.plugins'. Rated changes still count. Repeat the flag for more names.
     #[arg(long, value_name = "NAME", requires = "max_risk", value_parser = NonEmptyStringValueParser::new())]

@@ -16,6 +16,7 @@ fn is_compared(path: &str, kind: &str) -> bool {
     kind != ArtifactKind::Kubernetes.name()
         && !is_chaos(path)
         && path != crate::verdict::times::PATH
+        && path != crate::verdict::record::PATH
         && !super::terraform::is_compared_by_resource(path)
 }
 

@@ -16,6 +16,7 @@ mod prometheus;
 mod reach;
 pub(crate) mod ready;
 mod redis;
+pub(crate) mod regression;
 mod renames;
 mod route53;
 mod standby_limits;
@@ -215,10 +216,8 @@ pub(crate) fn compare_all(
     if !terraform.is_empty() {
         take(terraform_state::compare_sources(set, selection, terraform, previous));
     }
-    let trees =
-        || state.deployed.iter().filter_map(|source| if let Deployed::Tree(tree) = source { Some(tree) } else { None });
-    trees().for_each(|tree| all.add(files::provenance_notes(blueprint, tree)));
-    match trees().next().or(previous).map_or(Ok(Vec::new()), |tree| times::compare_times(set, tree)) {
+    state.trees().for_each(|tree| all.add(files::provenance_notes(blueprint, tree)));
+    match state.trees().next().or(previous).map_or(Ok(Vec::new()), |tree| times::compare_times(set, tree)) {
         Ok(times) => all.times = times,
         Err(why) => all.notes.push(why),
     }

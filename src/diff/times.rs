@@ -39,7 +39,7 @@ impl TimeChange {
     }
 }
 
-fn parse_times(text: &str) -> Option<RecoveryTimes> {
+pub(super) fn parse_times(text: &str) -> Option<RecoveryTimes> {
     serde_json::from_str::<RecoveryTimes>(text).ok().filter(|times| times.schema == SCHEMA)
 }
 

@@ -135,6 +135,11 @@ pub struct State {
 }
 
 impl State {
+    /// The sources that are rendered trees.
+    pub(crate) fn trees(&self) -> impl Iterator<Item = &Tree> {
+        self.deployed.iter().filter_map(|source| if let Deployed::Tree(tree) = source { Some(tree) } else { None })
+    }
+
     /// Gives manifests without a namespace the one that they are applied to.
     pub(crate) fn set_default_namespace(&mut self, namespace: &str) {
         let is_cluster_wide = |kind: &str| {
@@ -174,7 +179,7 @@ pub struct SourceError {
 }
 
 impl SourceError {
-    fn new(source: &str, why: impl ToString, hint: impl Into<String>) -> Self {
+    pub(crate) fn new(source: &str, why: impl ToString, hint: impl Into<String>) -> Self {
         // Server messages can be long.
         const MAX_BYTES: usize = 2000;
         let why = why.to_string();

@@ -3,6 +3,7 @@
 pub(crate) mod availability;
 pub(crate) mod condition;
 pub(crate) mod model;
+pub(crate) mod record;
 pub(crate) mod remediation;
 pub(crate) mod standing;
 pub(crate) mod times;

@@ -3,11 +3,14 @@
 use super::live;
 use super::rendering::{self, VerifiedRender};
 use super::source_error::to_failure;
+use crate::blueprint::Blueprint;
 use crate::cli::args::Diff;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure, paths};
+use crate::diff::regression::{Regression, find_regressions};
 use crate::diff::{Comparison, DiffSources, Masks, Options, compare_all, ready};
 use crate::env::clock;
+use crate::report::diff::GateResults;
 use crate::report::{self, DiffFormat};
 use crate::state;
 
@@ -62,6 +65,16 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         comparison.differences.sort_by_key(crate::diff::Difference::risk);
     }
     comparison.accept_unrated(&args.accept_unrated);
+    let mut regressions = None;
+    if args.fail_on_regression {
+        match compare_targets(blueprint, &state, previous.as_ref(), &mut comparison.notes) {
+            Ok(found) => regressions = Some(found),
+            Err(problem) => source_errors.push(problem),
+        }
+    }
+    let stores = args.ready.then(|| ready::check_stores(blueprint, (&set, &selection), &state, clock::seconds()));
+    let obstacles = stores.as_deref().map(list_obstacles);
+    let gates = GateResults { regressions: regressions.as_deref(), obstacles: obstacles.as_deref() };
     let message: Vec<String> = source_errors
         .iter()
         .map(|problem| format!("{}: {}", problem.source, problem.why))
@@ -74,19 +87,8 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         max: args.max_risk,
         unread: &message,
     };
-    print_diff(args, &shown, output);
-    if comparison.is_elsewhere() {
-        output.note(
-            "nothing that is rendered is deployed, so the system is new or the sources show the wrong one; \
-             `--max-risk` accepts neither case",
-        );
-    }
-    for message in &comparison.over_budget {
-        output.note(&format!("over the budget: {}", report::one_line(message)));
-    }
-    for message in comparison.adopted.iter().chain(&comparison.notes).chain(&comparison.unknown).chain(&unreached) {
-        output.note(&format!("note: {}", report::one_line(message)));
-    }
+    print_diff(args, &shown, gates, output);
+    print_notes(&comparison, &unreached, output);
     // An empty comparison does not count as clean.
     let troubles = (source_errors.len() + comparison.refused.len()).max(usize::from(comparison.is_nothing()));
     *has_metrics = true;
@@ -105,47 +107,71 @@ fn compare_and_report(args: &Diff, output: &mut Console, has_metrics: &mut bool)
         return Err(Failure::new("these sources contain nothing that is rendered, so nothing was compared")
             .hint("`hagen help diff` lists the sources; check whether `--only` or `--region` excludes their content"));
     }
-    let stores = if args.ready {
-        ready::check_stores(blueprint, (&set, &selection), &state, clock::seconds())
-    } else {
-        Vec::new()
-    };
-    Ok(exit_status(args, &comparison).max(report_readiness(args, &stores, output)))
+    if let Some(stores) = &stores {
+        report_readiness(stores, output);
+    }
+    let fails = !gates.objections(&shown).is_empty() || !gates.is_gated(&shown) && !comparison.differences.is_empty();
+    Ok(if fails && !args.exit_zero { ExitStatus::DoesNotPass } else { ExitStatus::Ok })
+}
+
+/// Compares the targets with those of the first tree among the sources, or else of `--previous`.
+fn compare_targets(
+    blueprint: &Blueprint,
+    state: &state::State,
+    previous: Option<&state::Tree>,
+    notes: &mut Vec<String>,
+) -> Result<Vec<Regression>, state::SourceError> {
+    const HINT: &str = "name a tree that was rendered with the family `docs`, in `--against` or `--previous`";
+    let tree = state.trees().next().or(previous).ok_or_else(|| "no source is a rendered tree".to_owned());
+    tree.and_then(|tree| find_regressions(blueprint, tree, notes))
+        .map_err(|why| state::SourceError::new("--fail-on-regression", why, HINT))
+}
+
+fn print_notes(comparison: &Comparison, unreached: &[String], output: &mut Console) {
+    if comparison.is_elsewhere() {
+        output.note(
+            "nothing that is rendered is deployed, so the system is new or the sources show the wrong one; \
+             `--max-risk` accepts neither case",
+        );
+    }
+    for message in &comparison.over_budget {
+        output.note(&format!("over the budget: {}", report::one_line(message)));
+    }
+    for message in comparison.adopted.iter().chain(&comparison.notes).chain(&comparison.unknown).chain(unreached) {
+        output.note(&format!("note: {}", report::one_line(message)));
+    }
+}
+
+fn list_obstacles(stores: &[ready::StoreReadiness]) -> Vec<String> {
+    let obstacles =
+        stores.iter().flat_map(|store| store.obstacles.iter().map(|why| format!("not ready: {}: {why}", store.name)));
+    obstacles.map(|line| report::one_line(&line)).collect()
 }
 
 /// Says which stores are ready for a deployment.
-fn report_readiness(args: &Diff, stores: &[ready::StoreReadiness], output: &mut Console) -> ExitStatus {
-    let obstacles =
-        stores.iter().flat_map(|store| store.obstacles.iter().map(|why| format!("not ready: {}: {why}", store.name)));
-    let obstacles: Vec<String> = obstacles.map(|line| report::one_line(&line)).collect();
+fn report_readiness(stores: &[ready::StoreReadiness], output: &mut Console) {
+    let obstacles = list_obstacles(stores);
     obstacles.iter().for_each(|line| output.print_stderr(&format!("{line}\n")));
-    if args.ready && obstacles.is_empty() {
+    if obstacles.is_empty() {
         let names: Vec<&str> = stores.iter().map(|store| store.name.as_str()).collect();
         output.note(&format!(
             "ready: {}",
             if names.is_empty() { "the blueprint has no store".to_owned() } else { names.join(", ") }
         ));
     }
-    if obstacles.is_empty() { ExitStatus::Ok } else { ExitStatus::DoesNotPass }
 }
 
-fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, output: &mut Console) {
+fn print_diff(args: &Diff, shown: &report::diff::DiffReport<'_>, gates: GateResults<'_>, output: &mut Console) {
     match args.format {
         DiffFormat::Human => {
-            let text = report::diff::human(shown, args.unified, output.colors_results());
+            let mut text = report::diff::human(shown, args.unified, output.colors_results());
+            text.extend(gates.describe_regressions().map(|line| format!("regression: {}\n", report::one_line(&line))));
             if args.no_pager { output.print_result(&text) } else { output.print_paged(&text) }
         }
-        DiffFormat::Json => output.print_result(&report::diff::json(shown)),
+        DiffFormat::Json => output.print_result(&report::diff::gated_json(shown, gates)),
         DiffFormat::Markdown => {
             let shown = report::diff::DiffReport { document: &paths::with_repository_paths(shown.document), ..*shown };
-            output.print_result(&report::diff::markdown_within(&shown, args.limit));
+            output.print_result(&report::diff::gated_markdown(&shown, gates, args.limit));
         }
     }
-}
-
-fn exit_status(args: &Diff, comparison: &Comparison) -> ExitStatus {
-    let counts = comparison.differences.iter().any(|item| args.max_risk.map_or(!args.ready, |max| item.exceeds(max)))
-        || !comparison.over_budget.is_empty()
-        || comparison.is_elsewhere();
-    if counts && !args.exit_zero { ExitStatus::DoesNotPass } else { ExitStatus::Ok }
 }

@@ -5,7 +5,8 @@ use schemars::generate::SchemaSettings;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::DiffReport;
+use super::{DiffReport, GateResults};
+use crate::diff::regression::Regression;
 use crate::diff::{Change, ChangeKind, Difference, TimeChange};
 use crate::report::place;
 
@@ -36,6 +37,8 @@ struct DiffJson<'a> {
     notes: &'a [String],
     /// The changes in recovery times. Empty unless an earlier tree has them.
     recovery_times: &'a [TimeChange],
+    /// The targets that the change breaks, loosens or removes. Null without `--fail-on-regression`.
+    regressions: Option<&'a [Regression]>,
 }
 
 /// An object, a rule or a file that is not deployed as rendered.
@@ -112,6 +115,10 @@ pub fn schema() -> Value {
 
 /// For programs.
 pub fn json(diff: &DiffReport<'_>) -> String {
+    gated_json(diff, GateResults::default())
+}
+
+pub(crate) fn gated_json(diff: &DiffReport<'_>, gates: GateResults<'_>) -> String {
     let comparison = diff.comparison;
     let report = DiffJson {
         schema: "hagen.dev/diff/v1",
@@ -125,6 +132,7 @@ pub fn json(diff: &DiffReport<'_>) -> String {
         over_budget: &comparison.over_budget,
         notes: &comparison.notes,
         recovery_times: &comparison.times,
+        regressions: gates.regressions,
     };
     place::sanitize_json(&serde_json::to_string_pretty(&report).unwrap_or_default()) + "\n"
 }

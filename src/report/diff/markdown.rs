@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::human::{Paint, write_changes};
-use super::{DiffReport, difference_marker, group_by_key, risk_label, times};
+use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
 use crate::diff::{Difference, Risk, TimeChange};
 use crate::report::fit::{self, LIMIT};
 use crate::report::markdown::{code_span, escape_html, escape_text};
@@ -16,7 +16,19 @@ pub fn markdown(report: &DiffReport<'_>) -> String {
 
 /// Formats a pull request comment of at most `limit` bytes.
 pub fn markdown_within(report: &DiffReport<'_>, limit: usize) -> String {
-    let mut out = format!("### hagen diff: {}\n", report.summary_line());
+    gated_markdown(report, GateResults::default(), limit)
+}
+
+pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, limit: usize) -> String {
+    let mut out = "### hagen diff: ".to_owned();
+    if let Some(headline) = gates.headline(report) {
+        let words = Vec::from_iter(headline.split_inclusive(' ').map(str::to_owned));
+        out += &escape_text(&fit::take_fitting(&words, limit / 5, |_| "…".to_owned()));
+        out += "\n\n";
+    }
+    out += &(report.summary_line() + "\n");
+    let regressions = Vec::from_iter(gates.describe_regressions().map(|text| format!("\n- {}\n", escape_text(&text))));
+    out += &fit::take_fitting(&regressions, limit / 10, |at| format!("\n- and {} more\n", regressions.len() - at));
     let notes: Vec<String> = report.notes().map(|note| format!("\n> {}\n", escape_text(note))).collect();
     out +=
         &fit::take_fitting(&notes, limit / 4, |at| format!("\n> More notes are in the log ({}).\n", notes.len() - at));

@@ -1,5 +1,6 @@
 //! Formats a comparison as text, JSON, Markdown or Prometheus metrics.
 
+mod gate;
 mod human;
 mod json;
 mod markdown;
@@ -13,8 +14,11 @@ use crate::diagnostics::Place;
 use crate::diff::{ChangeKind, Comparison, Difference, Risk};
 use crate::document::Document;
 
+pub(crate) use gate::GateResults;
 pub use human::human;
+pub(crate) use json::gated_json;
 pub use json::{json, schema};
+pub(crate) use markdown::gated_markdown;
 pub use markdown::{markdown, markdown_within};
 pub use metrics::metrics;
 

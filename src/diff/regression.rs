@@ -1,0 +1,131 @@
+//! Finds the targets that a change breaks, loosens or removes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::times::parse_times;
+use crate::blueprint::Blueprint;
+use crate::state::{Tree, Written};
+use crate::verdict::Assessed;
+use crate::verdict::model::Verdict;
+use crate::verdict::record::{self, RecordedObjective, RecordedTarget, TargetRecord};
+use crate::verdict::times::{self, RecoveryTimes};
+
+/// What happens to a target.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RegressionKind {
+    Fails,
+    Unknown,
+    Removed,
+    Loosened,
+}
+
+/// A target that is worse than in the earlier tree.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct Regression {
+    pub what: RegressionKind,
+    pub objective: RecordedObjective,
+    /// The earlier target in seconds, or in percent. Null if the items had no such figure.
+    pub before: Option<f64>,
+    /// The target now. Null if there is none.
+    pub after: Option<f64>,
+    /// The ids of `hagen assess`. Empty for availability.
+    pub scenarios: BTreeSet<String>,
+    /// The services and stores that regress in one or more of these scenarios.
+    pub items: BTreeSet<String>,
+}
+
+/// Compares the targets of a blueprint with those of a tree. The error says why they cannot be compared.
+pub(crate) fn find_regressions(
+    blueprint: &Blueprint,
+    tree: &Tree,
+    notes: &mut Vec<String>,
+) -> Result<Vec<Regression>, String> {
+    if tree.written == Written::Later {
+        return Ok(Vec::new());
+    }
+    let assessed = Assessed::new(blueprint);
+    let unreadable = || format!("{} has no readable {}", tree.source, record::PATH);
+    if let Some((_, text)) = tree.files.get(record::PATH) {
+        let before = TargetRecord::parse(text).ok_or_else(unreadable)?;
+        return Ok(compare_records(&before, &TargetRecord::new(assessed.assessment())));
+    }
+    let times = tree.files.get(times::PATH).and_then(|(_, text)| parse_times(text)).ok_or_else(unreadable)?;
+    let before = TargetRecord::from_times(&times);
+    if before.targets().next().is_some() {
+        notes.push(format!("{}, so only the worst verdict of each tier and store is compared", unreadable()));
+    }
+    Ok(compare_records(&before, &TargetRecord::from_times(&RecoveryTimes::new(blueprint, assessed.assessment()))))
+}
+
+#[derive(Default)]
+struct RegressionGroups(BTreeMap<(RegressionKind, RecordedObjective, [Option<u64>; 2]), Regression>);
+
+impl RegressionGroups {
+    fn add(&mut self, what: RegressionKind, item: &str, figure: &RecordedTarget, targets: [Option<f64>; 2]) {
+        let [before, after] = targets;
+        let objective = figure.objective;
+        let empty = Regression { what, objective, before, after, scenarios: BTreeSet::new(), items: BTreeSet::new() };
+        let key = (what, objective, targets.map(|target| target.map(f64::to_bits)));
+        let group = self.0.entry(key).or_insert(empty);
+        group.scenarios.extend((objective != RecordedObjective::Availability).then(|| figure.scenario.clone()));
+        group.items.insert(item.to_owned());
+    }
+}
+
+/// A service or store that is gone has no regression: its removal has a risk instead.
+fn compare_records(before: &TargetRecord, after: &TargetRecord) -> Vec<Regression> {
+    let sources = BTreeSet::from_iter(before.targets().map(|old| (&old.source, old.objective)));
+    let missed = before.targets().filter(|old| !old.misses.is_empty());
+    let missed = BTreeSet::from_iter(missed.map(|old| (&old.source, old.key())));
+    let mut groups = RegressionGroups::default();
+    for (item, figures) in &after.items {
+        let former = Vec::from_iter(before.items.get(item).into_iter().flatten().filter(|old| old.target.is_some()));
+        for old in &former {
+            let new = figures.iter().find(|new| new.key() == old.key());
+            let what = match new {
+                Some(new) => compare_target(old, new),
+                None => judge_lost_figure(old, figures, after),
+            };
+            if let Some(what) = what {
+                groups.add(what, item, old, [old.target, new.and_then(|new| new.target)]);
+            }
+        }
+        // A new service or dependency can break a target that held for all others.
+        for new in figures.iter().filter(|new| former.iter().all(|old| old.key() != new.key())) {
+            let held = sources.contains(&(&new.source, new.objective)) && !missed.contains(&(&new.source, new.key()));
+            if let Some(what) = new_miss(new, &BTreeMap::new()).filter(|_| held) {
+                groups.add(what, item, new, [None, new.target]);
+            }
+        }
+    }
+    groups.0.into_values().collect()
+}
+
+fn compare_target(old: &RecordedTarget, new: &RecordedTarget) -> Option<RegressionKind> {
+    if new.target.is_none() {
+        return Some(RegressionKind::Removed);
+    }
+    let is_looser = match old.objective {
+        RecordedObjective::Rto | RecordedObjective::Rpo => new.target > old.target,
+        RecordedObjective::Availability => new.target < old.target,
+    };
+    new_miss(new, &old.misses).or(is_looser.then_some(RegressionKind::Loosened))
+}
+
+fn new_miss(new: &RecordedTarget, known: &BTreeMap<String, Verdict>) -> Option<RegressionKind> {
+    let worst = new.misses.iter().filter(|(case, _)| !known.contains_key(*case)).map(|(_, verdict)| *verdict).max()?;
+    Some(if worst == Verdict::Fails { RegressionKind::Fails } else { RegressionKind::Unknown })
+}
+
+/// It is no regression if a fault no longer affects the item at all.
+fn judge_lost_figure(old: &RecordedTarget, figures: &[RecordedTarget], after: &TargetRecord) -> Option<RegressionKind> {
+    if after.unjudged.contains(&old.source) {
+        return old.misses.is_empty().then_some(RegressionKind::Unknown);
+    }
+    let is_affected = figures.iter().any(|new| new.scenario == old.scenario);
+    (is_affected || old.objective == RecordedObjective::Availability).then_some(RegressionKind::Removed)
+}
