@@ -77,6 +77,19 @@ pub(crate) struct BlueprintFindings {
     pub withheld: Vec<Diagnostic>,
 }
 
+impl BlueprintFindings {
+    /// With TG001 as an error, a finding of a lower level must not stand in for a missed target.
+    pub(crate) fn add_gated_misses(&mut self, assessed: &Assessed<'_>, flags: &policy::Flags) {
+        let blueprint = assessed.plan.blueprint;
+        if !policy::is_raised_to_error(&targets::recovery_misses_its_target::RULE, &blueprint.spec.policy, flags) {
+            return;
+        }
+        let mut misses = targets::every_miss(blueprint, assessed.assessment());
+        misses.retain(|miss| self.findings.iter().all(|known| known.key() != miss.key()));
+        self.findings.extend(misses);
+    }
+}
+
 /// The same on the plan that the renderers read. The verdicts are judged last, because they leave out what the other
 /// rules report.
 pub(crate) fn check_assessed(assessed: &Assessed<'_>) -> BlueprintFindings {

@@ -200,6 +200,11 @@ fn configured_level<'a>(
     }
 }
 
+pub(super) fn is_raised_to_error(rule: &super::Rule, policy: &Policy, flags: &Flags) -> bool {
+    let finding = rule.finding(Place::Value(Path::root()), "");
+    matches!(configured_level(&finding, &policy.levels, flags), Some((PolicyLevel::Error, _)))
+}
+
 /// The findings with their configured levels; without those that are turned off.
 pub fn leveled(
     policy: &Policy,

@@ -176,7 +176,7 @@ fn check_base(
             runs.push(BlueprintRun { loaded, findings: problems });
             continue;
         };
-        let found = checker.run_rules(blueprint, &loaded.document, output)?;
+        let found = checker.run_rules(blueprint, &loaded.document, flags, output)?;
         let judge = |findings| policy::apply(&blueprint.spec.policy, &loaded.document, flags, findings);
         let mut verdict = judge(problems.into_iter().chain(found.findings).collect());
         if !found.withheld.is_empty() {
@@ -225,6 +225,7 @@ impl BlueprintChecker<'_> {
         &self,
         blueprint: &Blueprint,
         document: &Document,
+        flags: &Flags,
         output: &mut Console,
     ) -> Result<rules::BlueprintFindings, Failure> {
         let all = Selection::default();
@@ -238,6 +239,7 @@ impl BlueprintChecker<'_> {
             }
         }
         let mut found = rules::check_assessed(&assessed);
+        found.add_gated_misses(&assessed, flags);
         // Reading the rendered files needs most of the memory.
         drop(assessed);
         let of_policies = self.rego.map(|rego| rego.evaluate(blueprint, document, &set, output)).transpose()?;

@@ -1,6 +1,7 @@
 //! Rules for targets, claims and capacity.
 
 use super::prelude::*;
+use crate::verdict::standing::Standing;
 mod depends_on_others_without_bound;
 mod drills_leave_no_trace;
 mod expected_downtime_exceeds_the_budget;
@@ -10,13 +11,13 @@ mod needs_what_recovers_later;
 mod nothing_to_recover_to;
 mod objective_above_what_is_bought;
 mod one_outage_exceeds_the_budget;
-mod recovery_misses_its_target;
+pub(super) mod recovery_misses_its_target;
 mod store_without_rpo;
 mod target_cannot_be_judged;
 
 use super::Rule;
 use crate::assess::requirement::RequirementStatus;
-use crate::verdict::model::Assessment;
+use crate::verdict::model::{Assessment, Row};
 
 mod misses;
 mod reported;
@@ -65,4 +66,20 @@ pub(super) fn verdict_findings<'a>(
         misses::Certainty::Unknown => target_cannot_be_judged::miss_finding(miss),
     };
     needs.chain(misses.iter().map(finding)).collect()
+}
+
+/// TG001 for each missed target that no accepted risk covers, also if another rule names the cause.
+pub(super) fn every_miss(blueprint: &Blueprint, assessment: &Assessment) -> Vec<Diagnostic> {
+    let mut missed = assessment.clone();
+    let rows = missed.scenarios.iter_mut().flat_map(|scenario| &mut scenario.rows);
+    for figure in rows.flat_map(Row::figures_mut).filter(|figure| figure.standing() != Standing::Fails) {
+        figure.target = None;
+    }
+    let reported = reported::ReportedCauses::default();
+    let needs = unmet::find_unmet_needs(&missed, &reported);
+    let lost = needs.iter().filter(|unmet| unmet.need.status == RequirementStatus::Lost);
+    let mut findings = Vec::from_iter(lost.map(recovery_misses_its_target::need_finding));
+    let misses = misses::find_misses(blueprint, &missed, &reported);
+    findings.extend(misses.iter().map(recovery_misses_its_target::miss_finding));
+    findings
 }
