@@ -7,6 +7,7 @@ pub mod cron;
 pub(crate) mod date;
 pub(crate) mod engines;
 pub(crate) mod image;
+pub(crate) mod keys;
 pub(crate) mod quantities;
 pub mod secrets;
 pub mod units;

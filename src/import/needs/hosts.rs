@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::keys::{KeyMeaning, mentions_store, mentions_telemetry};
 use crate::knowledge::engines::lists_word;
+use crate::knowledge::keys::{KeyMeaning, mentions_store, mentions_telemetry};
 use crate::scan::stores::hosting::connection_names;
 
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";

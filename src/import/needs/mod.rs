@@ -3,7 +3,6 @@
 mod directory;
 mod evidence;
 mod hosts;
-mod keys;
 mod parties;
 mod policies;
 mod references;

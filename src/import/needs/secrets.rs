@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::keys::{KeyMeaning, mentions_certificate, mentions_credential, mentions_store};
 use super::parties::{Parties, PartyId};
 use super::references::{SettingsDelivery, SettingsReference, all_containers, list_references};
+use crate::knowledge::keys::{KeyMeaning, mentions_certificate, mentions_credential, mentions_store};
 
 /// The stores that use each Secret.
 #[derive(Default)]

@@ -1,5 +1,6 @@
 //! Tells from the name of a variable, setting or flag whether its value is an address.
 
+use crate::document::url::UrlParts;
 use crate::knowledge::engines::lists_word;
 
 const HOST_WORDS: &str = "host hosts hostname hostnames hostaddr pghost pghostaddr dbhost addr addrs address addresses";
@@ -26,7 +27,7 @@ const STORE_STEMS: &str = "postgres pgsql redis valkey keydb dragonfly mysql mar
 
 /// The meaning of a value, going by its name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum KeyMeaning {
+pub(crate) enum KeyMeaning {
     Host,
     /// Often an address.
     Peer,
@@ -50,7 +51,7 @@ fn split_words(name: &str) -> Vec<String> {
     words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
-pub(super) fn has_word(name: &str, list: &str) -> bool {
+pub(crate) fn has_word(name: &str, list: &str) -> bool {
     split_words(name).iter().any(|word| lists_word(list, word))
 }
 
@@ -59,22 +60,22 @@ fn is_engine(word: &str) -> bool {
 }
 
 /// Whether a name mentions a database, cache or broker.
-pub(super) fn mentions_store(name: &str) -> bool {
+pub(crate) fn mentions_store(name: &str) -> bool {
     split_words(name).iter().any(|word| lists_word(STORE_WORDS, word) || is_engine(word))
 }
 
-pub(super) fn mentions_certificate(name: &str) -> bool {
+pub(crate) fn mentions_certificate(name: &str) -> bool {
     has_word(name, CERTIFICATE_WORDS)
 }
 
 /// Whether a name is that of a password, a user or a certificate, or of the file that holds one.
-pub(super) fn mentions_credential(name: &str) -> bool {
+pub(crate) fn mentions_credential(name: &str) -> bool {
     let lists = [CREDENTIAL_WORDS, CERTIFICATE_WORDS, "user username login"];
     KeyMeaning::from_name(name) == KeyMeaning::Label && lists.iter().any(|list| has_word(name, list))
 }
 
 impl KeyMeaning {
-    pub(super) fn from_name(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         let words = split_words(name);
         let words: Vec<&str> = words.iter().map(String::as_str).filter(|it| !lists_word(FILLER_WORDS, it)).collect();
         let has = |list| words.iter().any(|word| lists_word(list, word));
@@ -103,13 +104,13 @@ impl KeyMeaning {
         }
     }
 
-    pub(super) fn is_address(self) -> bool {
+    pub(crate) fn is_address(self) -> bool {
         matches!(self, Self::Host | Self::Peer | Self::Client)
     }
 }
 
 /// Whether a setting makes a program keep its data in a file of SQLite.
-pub(super) fn selects_sqlite(name: &str, value: &str) -> bool {
+pub(crate) fn selects_sqlite(name: &str, value: &str) -> bool {
     let driver = value.trim_start_matches("jdbc:").split([':', '+']).next().unwrap_or_default();
     let is_sqlite = ["sqlite", "sqlite3"].iter().any(|word| driver.eq_ignore_ascii_case(word))
         || value.ends_with(".sqlite")
@@ -122,8 +123,22 @@ pub(super) fn selects_sqlite(name: &str, value: &str) -> bool {
 }
 
 /// Whether a setting names a receiver of traces or metrics. Their exporters drop what they cannot send.
-pub(super) fn mentions_telemetry(name: &str) -> bool {
+pub(crate) fn mentions_telemetry(name: &str) -> bool {
     const WORDS: [&str; 9] =
         ["otel", "otlp", "opentelemetry", "telemetry", "tracing", "jaeger", "zipkin", "statsd", "apm"];
     split_words(name).iter().any(|word| WORDS.contains(&word.as_str()))
+}
+
+/// Whether a setting names a host, a database or a bucket.
+pub(crate) fn names_location(name: &str) -> bool {
+    let words = split_words(name);
+    let noun = words.iter().map(String::as_str).rfind(|word| *word != "name");
+    KeyMeaning::from_name(name).is_address()
+        || matches!(noun, Some("db" | "dbname" | "database" | "pgdatabase" | "bucket" | "keyspace"))
+}
+
+/// Whether a setting decides which store a program uses, going by its name or the scheme of its value.
+pub(crate) fn selects_store(name: &str, value: &str) -> bool {
+    names_location(name) && (mentions_store(name) || has_word(name, "bucket dbname pgdatabase"))
+        || UrlParts::split(value).scheme.is_some_and(|scheme| mentions_store(scheme) || matches!(scheme, "s3" | "gs"))
 }

@@ -1,0 +1,145 @@
+//! Raises the rating of changes that are applied as easily as a release, but whose effect outlasts a rollback.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{Change, ChangeKind, Difference, Risk, RiskRating};
+use crate::blueprint::names::env_prefix;
+use crate::blueprint::{Blueprint, NeedTarget};
+use crate::document::url::UrlParts;
+use crate::knowledge::engines::KnownEngine;
+use crate::knowledge::image::ImageName;
+use crate::knowledge::keys::{names_location, selects_store};
+use crate::render::{ArtifactKind, ArtifactSet};
+
+/// A larger first number of a tag is a year or counts builds.
+const MAX_MAJOR_VERSION: u32 = 99;
+
+pub(super) fn rate_lasting_effects(blueprint: &Blueprint, set: &ArtifactSet, differences: &mut [Difference]) {
+    let variables = StoreVariables::new(blueprint);
+    let has_alerts = set.values().any(|artifact| {
+        artifact.kind == ArtifactKind::PrometheusRules || artifact.text.contains("\nkind: PrometheusRule\n")
+    });
+    for difference in differences {
+        if !has_alerts && removes_alerts(difference) {
+            let rating = RiskRating::new(Risk::Outage, "no alert is left, so nobody is told of a failure")
+                .by("keep `monitoring`, or put other alerts in place first");
+            difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());
+        }
+        variables.rate_other_stores(difference);
+        let is_stateful = difference.subject.starts_with("StatefulSet ");
+        for change in difference.changes.iter_mut().filter(|change| is_routine(change)) {
+            if let Some(rating) = rate_major_version(change, is_stateful) {
+                change.graded = rating;
+            }
+        }
+    }
+}
+
+/// A new image of a store's members already costs a brief outage.
+fn is_routine(change: &Change) -> bool {
+    change.graded.risk <= Risk::BriefOutage && !matches!(change.what, ChangeKind::Foreign(_))
+}
+
+fn removes_alerts(difference: &Difference) -> bool {
+    difference.what == ChangeKind::Left
+        && (difference.subject.starts_with("PrometheusRule ") || difference.subject.ends_with(".rules.yaml"))
+}
+
+/// A tag with one number, such as `api:41`, is a version only for a store.
+fn major_version(image: &str, is_store: bool) -> Option<u32> {
+    let version = ImageName::parse(image).tag.trim_start_matches('v').split(['-', '_']).next()?;
+    let major = version.split_once('.').map(|(major, _)| major).or(is_store.then_some(version))?;
+    major.parse().ok().filter(|major| *major <= MAX_MAJOR_VERSION)
+}
+
+fn rate_major_version(change: &Change, is_stateful: bool) -> Option<RiskRating> {
+    let before = change.before.as_ref()?.as_str().filter(|_| change.at.ends_with(".image"))?;
+    let is_store = is_stateful || KnownEngine::from_image(before).is_some();
+    let old = major_version(before, is_store)?;
+    let new = major_version(change.after.as_ref()?.as_str()?, is_store)?;
+    let doubt = "hagen cannot tell whether its data and callers are compatible";
+    (old != new).then(|| RiskRating::unrated(format!("the image goes from major version {old} to {new}; {doubt}")))
+}
+
+/// The variables through which services find their stores.
+#[derive(Default)]
+struct StoreVariables {
+    /// The prefixes of the variables of each need, and the names in its `env`.
+    stores: BTreeSet<String>,
+    /// The same for services, and for the stores that hagen runs, whose several addresses all lead to the same data.
+    rendered: BTreeSet<String>,
+    /// The variables that a service sets itself.
+    written: BTreeSet<String>,
+}
+
+fn has_prefix(prefixes: &BTreeSet<String>, name: &str) -> bool {
+    prefixes.contains(name) || name.match_indices('_').any(|(end, _)| prefixes.contains(&name[..end]))
+}
+
+/// The variable that a change sets, in a ConfigMap or a container.
+fn variable_name(change: &Change) -> Option<&str> {
+    let in_container = change.at.split_once(".env[").and_then(|(_, rest)| rest.split(']').next());
+    in_container.or_else(|| change.at.strip_prefix("data."))
+}
+
+fn text_of(value: Option<&Value>) -> &str {
+    value.and_then(|value| value.as_str().or(value["value"].as_str())).unwrap_or_default()
+}
+
+/// The host and the database of an address. Logins, ports and options do not say whose data it is.
+fn location(value: Option<&Value>) -> (&str, &str) {
+    let url = UrlParts::split(text_of(value));
+    let path = url.rest[url.authority().len()..].split('?').next().unwrap_or_default();
+    (url.host_and_port().0, path.trim_end_matches('/'))
+}
+
+impl StoreVariables {
+    fn new(blueprint: &Blueprint) -> Self {
+        let postgres = blueprint.postgres.iter().filter(|store| store.is_self_hosted()).map(|store| &store.name);
+        let redis = blueprint.redis.iter().filter(|store| store.is_self_hosted()).map(|store| &store.name);
+        let self_hosted = BTreeSet::from_iter(postgres.chain(redis));
+        let mut variables = Self::default();
+        for service in blueprint.services.iter().chain(&blueprint.jobs) {
+            variables.written.extend(service.spec.env.keys().map(ToString::to_string));
+            variables.written.extend(service.spec.secrets.keys().map(ToString::to_string));
+            for need in service.needs.iter().filter(|need| !need.is_external()) {
+                let names = need.spec.env.iter().map(ToString::to_string).chain([env_prefix(&need.name)]);
+                if need.target == NeedTarget::Service || self_hosted.contains(&need.name) {
+                    variables.rendered.extend(names.clone());
+                }
+                if need.target != NeedTarget::Service {
+                    variables.stores.extend(names);
+                }
+            }
+        }
+        variables
+    }
+
+    fn selects_store(&self, change: &Change) -> bool {
+        let Some(name) = variable_name(change) else { return false };
+        if has_prefix(&self.rendered, name) && !self.written.contains(name) {
+            return false;
+        }
+        selects_store(name, text_of(change.before.as_ref().or(change.after.as_ref())))
+            || has_prefix(&self.stores, name) && names_location(name)
+    }
+
+    /// Rates an address that changes, or that goes while another one comes.
+    fn rate_other_stores(&self, difference: &mut Difference) {
+        let addresses = difference.changes.iter_mut().filter(|change| is_routine(change) && self.selects_store(change));
+        let (old, added): (Vec<_>, Vec<_>) = addresses.partition(|change| change.before.is_some());
+        for change in old {
+            let before = location(change.before.as_ref());
+            let moves = match &change.after {
+                Some(after) => before != location(Some(after)),
+                None => !added.is_empty() && added.iter().all(|new| before != location(new.after.as_ref())),
+            };
+            if moves {
+                let why = "the pods are pointed at another store, and hagen cannot tell whether it holds the same data";
+                change.graded = RiskRating::unrated(why);
+            }
+        }
+    }
+}
