@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::conditions::is_unset;
+use super::creation::reference_to;
 use super::paths::{path_prefixes, without_keys};
 use super::resource::{TerraformResource, TerraformValue, plain_text};
 use crate::diff::{Change, ChangeKind, Risk, RiskRating};
@@ -60,16 +61,24 @@ const SYNTAXES: [ExpirySyntax; 2] = [
 pub(crate) struct BucketHistory {
     new: BTreeSet<String>,
     unversioned: BTreeSet<String>,
+    /// The references to the new resources of all types.
+    pub(super) created: BTreeSet<String>,
 }
 
 impl BucketHistory {
-    /// Reads the resources before and after a change. Only `aws_s3_bucket` and its `_versioning` matter.
+    /// Reads the resources before and after a change.
     pub(crate) fn new<'a>(
         before: impl IntoIterator<Item = &'a TerraformResource>,
         after: impl IntoIterator<Item = &'a TerraformResource>,
     ) -> Self {
-        let (mut existing, mut versioned) = (BTreeSet::new(), BTreeSet::new());
+        let mut existing = BTreeSet::new();
+        let mut versioned = BTreeSet::new();
+        let after = Vec::from_iter(after);
+        let mut created = BTreeSet::from_iter(after.iter().copied().filter_map(reference_to));
         for resource in before {
+            if let Some(reference) = reference_to(resource) {
+                created.remove(&reference);
+            }
             let name = resource.text("bucket").map(str::to_owned);
             if resource.kind == "aws_s3_bucket_versioning" || has_versioning(resource) {
                 versioned.extend(name.clone());
@@ -78,7 +87,7 @@ impl BucketHistory {
         }
         let buckets = after.into_iter().filter(|resource| resource.kind == "aws_s3_bucket");
         let wanted: BTreeSet<String> = buckets.filter_map(|bucket| bucket.text("bucket")).map(str::to_owned).collect();
-        Self { new: &wanted - &existing, unversioned: &existing - &versioned }
+        Self { new: &wanted - &existing, unversioned: &existing - &versioned, created }
     }
 
     pub(super) fn is_new(&self, bucket: &str) -> bool {
@@ -146,7 +155,8 @@ impl ExpirySyntax {
                 rules.entry(block).or_default().insert(field, value);
             }
         }
-        let (mut all, mut rest) = (ExpiryDays::new(), resource.clone());
+        let mut all = ExpiryDays::new();
+        let mut rest = resource.clone();
         for (block, fields) in rules {
             let Some(days) = self.read_rule(fields.clone()) else { continue };
             for (key, count) in days {
@@ -181,7 +191,8 @@ pub(super) fn compare_expiry(
         } else {
             RiskRating::new(Risk::Reload, "this setting deletes nothing sooner than before")
         };
-        let (before, after) = (old.get(key).copied().map(Value::from), new.get(key).copied().map(Value::from));
+        let before = old.get(key).copied().map(Value::from);
+        let after = new.get(key).copied().map(Value::from);
         let scope = if prefix.is_empty() { String::new() } else { format!("[{prefix}]") };
         let what = change_kind(before.is_some(), after.is_some());
         Change { at: format!("{}{scope}.{name}", syntax.block), what, before, after, owner: None, graded }

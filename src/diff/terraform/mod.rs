@@ -4,6 +4,7 @@
 //! one rating from each source.
 
 mod conditions;
+mod creation;
 mod evaluate;
 mod expiry;
 mod paths;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::conditions::{AttributeEdit, is_additive, is_unset};
+use super::creation::changes_nothing_else;
 use super::expiry::{BucketHistory, change_kind, compare_expiry};
 use super::paths::{path_prefixes, without_keys};
 use super::resource::{TerraformResource, TerraformValue};
@@ -34,6 +35,9 @@ pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistor
         return RiskRating::unrated(format!(
             "the resource is new, but its `{path}` changes a resource that may be in use"
         ));
+    }
+    if resource.rules.create.is_none() && changes_nothing_else(resource, &history.created) {
+        return RiskRating::new(Risk::None, "the resource is new");
     }
     let rating = rate_action(resource.rules.create.as_ref(), "creating", resource);
     if !history.expires_existing(resource) {

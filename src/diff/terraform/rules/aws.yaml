@@ -175,14 +175,12 @@
     aws_s3_bucket_versioning aws_s3_bucket_object_lock_configuration aws_s3_bucket_lifecycle_configuration
     aws_s3_bucket_replication_configuration aws_s3_bucket_server_side_encryption_configuration aws_s3_bucket_policy
     aws_s3_bucket_public_access_block aws_kms_alias
-  create: new
   rules:
     bucket region: {any: other-store}
 
 - types: >-
     aws_s3_bucket_versioning aws_s3_bucket_object_lock_configuration aws_backup_vault_lock_configuration
     aws_s3_bucket_public_access_block aws_s3_bucket_server_side_encryption_configuration
-  create: new
   delete: unprotected
   rules:
     versioning_configuration.status min_retention_days: *guard
@@ -190,6 +188,12 @@
     block_public_acls block_public_policy ignore_public_acls restrict_public_buckets: *guard
     rule.bucket_key_enabled rule.apply_server_side_encryption_by_default.sse_algorithm: {any: in-place}
     rule.apply_server_side_encryption_by_default.kms_master_key_id: {any: less-access}
+
+# A new block or key can cut off the users of a bucket that exists, so creation.yaml rates those.
+- types: >-
+    aws_s3_bucket_versioning aws_s3_bucket_lifecycle_configuration aws_s3_bucket_policy aws_kms_alias
+    aws_s3_bucket_object_lock_configuration aws_backup_vault_lock_configuration
+  create: new
 
 # Rules that delete by age and prefix alone are compared by their effect; see expiry.rs.
 - types: aws_s3_bucket_lifecycle_configuration
