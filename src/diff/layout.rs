@@ -151,6 +151,10 @@ fn membership_changes(
     changes
 }
 
+fn common_slots(member: &Member, (first, last): (u16, u16)) -> usize {
+    member.slots.iter().map(|(from, to)| (first.max(*from)..=last.min(*to)).len()).sum()
+}
+
 fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
     let names = match_nodes(declared, live);
     let by_name: BTreeMap<&str, &Member> =
@@ -169,11 +173,11 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
             .flatten()
             .filter_map(|r| Some(r.as_str()?.to_owned()))
             .collect();
-        // The current primary is the node that serves the shard's first slot.
-        let serves = |member: &&Member| {
-            !member.failed && member.slots.iter().any(|(first, last)| (*first..=*last).contains(&range.0))
-        };
-        let Some(primary) = live.nodes.iter().find(|member| serves(member) && member.primary.is_none()) else {
+        let primaries = live.nodes.iter().filter(|member| !member.failed && member.primary.is_none());
+        // Tools split the slots differently, so a neighbour may serve a few of a shard's slots.
+        let best = primaries.clone().max_by_key(|member| common_slots(member, range));
+        let served: usize = primaries.map(|member| common_slots(member, range)).sum();
+        let Some(primary) = best.filter(|_| 2 * served > (range.0..=range.1).len()) else {
             let rating =
                 RiskRating::new(Risk::BriefOutage, "no node serves these slots: their keys cannot be read or written")
                     .by(if declared.uses_sentinel() {
