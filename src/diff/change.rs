@@ -167,6 +167,14 @@ impl Difference {
         self.changes.iter().map(|change| change.graded.risk).max().unwrap_or(Risk::None)
     }
 
+    pub(super) fn is_alert_rules(&self) -> bool {
+        self.subject.starts_with("PrometheusRule ") || self.subject.ends_with(".rules.yaml")
+    }
+
+    pub(crate) fn is_monitoring(&self) -> bool {
+        self.is_alert_rules() || self.artifact.contains("dashboards")
+    }
+
     pub(super) fn sort_key(&self) -> (Option<&str>, &str, &str) {
         (self.region.as_deref(), &self.artifact, &self.subject)
     }

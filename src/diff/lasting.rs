@@ -22,7 +22,7 @@ pub(super) fn rate_lasting_effects(blueprint: &Blueprint, set: &ArtifactSet, dif
         artifact.kind == ArtifactKind::PrometheusRules || artifact.text.contains("\nkind: PrometheusRule\n")
     });
     for difference in differences {
-        if !has_alerts && removes_alerts(difference) {
+        if !has_alerts && difference.what == ChangeKind::Left && difference.is_alert_rules() {
             let rating = RiskRating::new(Risk::Outage, "no alert is left, so nobody is told of a failure")
                 .by("keep `monitoring`, or put other alerts in place first");
             difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());
@@ -40,11 +40,6 @@ pub(super) fn rate_lasting_effects(blueprint: &Blueprint, set: &ArtifactSet, dif
 /// A new image of a store's members already costs a brief outage.
 fn is_routine(change: &Change) -> bool {
     change.graded.risk <= Risk::BriefOutage && !matches!(change.what, ChangeKind::Foreign(_))
-}
-
-fn removes_alerts(difference: &Difference) -> bool {
-    difference.what == ChangeKind::Left
-        && (difference.subject.starts_with("PrometheusRule ") || difference.subject.ends_with(".rules.yaml"))
 }
 
 /// A tag with one number, such as `api:41`, is a version only for a store.

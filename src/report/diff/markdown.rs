@@ -3,11 +3,18 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::edits::{ValueEdit, all_edits, without_repeats};
 use super::human::{Paint, write_changes};
 use super::{DiffReport, GateResults, difference_marker, group_by_key, risk_label, times};
-use crate::diff::{Difference, Risk, TimeChange};
+use crate::diff::{ChangeKind, Difference, Risk, TimeChange};
 use crate::report::fit::{self, LIMIT};
 use crate::report::markdown::{code_span, escape_html, escape_text};
+
+const MAX_TIME_ROWS: usize = 10;
+/// The lines of values in the details of a change that needs at most a restart.
+const MAX_ROUTINE_LINES: usize = 20;
+/// The objects or files that a row or a block names before it counts the others.
+const NAMED: usize = 3;
 
 /// For a pull request, in a size that GitHub takes.
 pub fn markdown(report: &DiffReport<'_>) -> String {
@@ -37,9 +44,11 @@ pub(crate) fn gated_markdown(report: &DiffReport<'_>, gates: GateResults<'_>, li
     if all.is_empty() {
         return out;
     }
+    let nearest = all.iter().copied().map(ChangeLayer::of).min().unwrap_or(ChangeLayer::System);
     all.sort_by_key(|difference| Reverse((difference.risk(), difference.rated_risk())));
-    out += &render_table(report, &all, limit.saturating_sub(out.len() + omitted_note(all.len()).len()));
-    out += &render_details(&all, limit.saturating_sub(out.len()));
+    let groups = group_by_key(&all, |difference| GroupingKey::new(difference, nearest));
+    out += &render_table(report, &groups, limit.saturating_sub(out.len() + omitted_note(all.len()).len()));
+    out += &render_details(&groups, nearest, limit.saturating_sub(out.len()));
     out
 }
 
@@ -48,10 +57,12 @@ fn recovery_times(changes: &[TimeChange], room: usize) -> String {
     const HEAD: &str = "\n| recovery from | worst case | what is measured | verdict |\n|---|---|---|---|\n";
     let row = |(at, change): (usize, &TimeChange)| {
         let [scenario, time, subject, verdict] = times::change_cells(change).map(|cell| escape_text(&cell));
-        let (head, bold) = (if at == 0 { HEAD } else { "" }, if change.changes_verdict() { "**" } else { "" });
+        let head = if at == 0 { HEAD } else { "" };
+        let bold = if change.changes_verdict() { "**" } else { "" };
         format!("{head}| {scenario} | {time} | {subject} | {bold}{verdict}{bold} |\n")
     };
     let rows: Vec<String> = changes.iter().enumerate().map(row).collect();
+    let room = room.min(fit::total_size(&rows[..rows.len().min(MAX_TIME_ROWS)]));
     fit::take_fitting(&rows, room, |at| {
         format!("\n`hagen diff` prints {} more of the recovery times.\n", rows.len() - at)
     })
@@ -70,30 +81,37 @@ fn region_list(group: &[&Difference]) -> String {
     Vec::from_iter(group.iter().map(|difference| region_name(difference)).collect::<BTreeSet<_>>()).join(", ")
 }
 
-/// A row for what changes alike in all regions. Where rows do not fit, those of the lowest risks are counted by risk.
-fn render_table(report: &DiffReport<'_>, all: &[&Difference], room: usize) -> String {
+/// The objects and files of a group. Those beyond `most` are counted.
+fn list_subjects(group: &[&Difference], most: usize, quote: fn(&str) -> String) -> String {
+    let mut names = BTreeSet::new();
+    for difference in group {
+        let former = difference.moved_from.as_ref().map(|from| format!(" (was {})", strip_region(difference, from)));
+        names.insert(format!("{}{}", strip_region(difference, &difference.subject), former.unwrap_or_default()));
+    }
+    let mut named = Vec::from_iter(names.iter().take(most).map(|name| quote(name)));
+    named.extend((names.len() > most).then(|| format!("and {} more", names.len() - most)));
+    named.join(", ")
+}
+
+fn table_row(report: &DiffReport<'_>, group: &[&Difference]) -> String {
+    let first = group[0];
+    let origin = report.locate_origin(first).filter(|_| group.iter().all(|other| other.origin == first.origin));
+    let from = origin.map(|(path, file, line)| format!("{} {}:{line}", code_span(&path), escape_text(&file)));
+    let most = if first.risk() > Risk::RollingRestart { 4 * NAMED } else { NAMED };
+    format!(
+        "| {} | {} | {} | {} | {} |\n",
+        difference_marker(first),
+        list_subjects(group, most, code_span),
+        risk_label(first),
+        escape_text(&region_list(group)),
+        from.unwrap_or_default()
+    )
+}
+
+/// A row for each group. Where rows do not fit, those of the lowest risks are counted by risk.
+fn render_table(report: &DiffReport<'_>, groups: &[Vec<&Difference>], room: usize) -> String {
     const HEAD: &str = "\n| | what | risk | where | from |\n|---|---|---|---|---|\n";
-    let cells = |difference: &Difference| {
-        let former = difference
-            .moved_from
-            .as_ref()
-            .map(|from| format!(" (was {})", strip_region(difference, from)))
-            .unwrap_or_default();
-        format!(
-            "| {} | {} | {} |",
-            difference_marker(difference),
-            code_span(&format!("{}{former}", strip_region(difference, &difference.subject))),
-            risk_label(difference)
-        )
-    };
-    let groups = group_by_key(all, cells);
-    let row = |group: &Vec<&Difference>| {
-        let from = report
-            .locate_origin(group[0])
-            .map(|(path, file, line)| format!("{} {}:{line}", code_span(&path), escape_text(&file)));
-        format!("{} {} | {} |\n", cells(group[0]), escape_text(&region_list(group)), from.unwrap_or_default())
-    };
-    let rows: Vec<String> = groups.iter().map(row).collect();
+    let rows: Vec<String> = groups.iter().map(|group| table_row(report, group)).collect();
     let counted = |at: usize| {
         let mut counts: BTreeMap<(Risk, String), usize> = BTreeMap::new();
         for group in &groups[at..] {
@@ -105,24 +123,57 @@ fn render_table(report: &DiffReport<'_>, all: &[&Difference], room: usize) -> St
 }
 
 /// The values behind a click; equal ones once. Long blocks are cut before any block is left out.
-fn render_details(all: &[&Difference], room: usize) -> String {
+fn render_details(groups: &[Vec<&Difference>], nearest: ChangeLayer, room: usize) -> String {
     /// A block that is cut keeps at least so much, to be worth its click.
     const LEAST: usize = 1200;
-    let groups = group_by_key(all, grouping_key);
+    let groups = Vec::from_iter(groups.iter().filter(|group| ChangeLayer::of(group[0]) == nearest));
     let sizes = groups.iter().map(|group| details_block(group, usize::MAX).len()).collect();
     let share = fit::max_part_size(sizes, room).max(LEAST);
     let blocks: Vec<String> = groups.iter().map(|group| details_block(group, share)).collect();
-    fit::take_fitting(&blocks, room, |at| omitted_note(groups[at..].iter().map(Vec::len).sum()))
+    fit::take_fitting(&blocks, room, |at| omitted_note(groups[at..].iter().map(|group| group.len()).sum()))
 }
 
-/// The change without its region, line numbers and context lines.
-fn grouping_key(difference: &Difference) -> String {
-    let mut lines = body_lines(difference);
-    if !difference.hunks.is_empty() {
-        lines.retain(|line| ["  +", "  -", "="].iter().any(|start| line.starts_with(start)));
-        lines.push(strip_region(difference, &difference.subject).rsplit('/').next().unwrap_or_default().to_owned());
+/// Alerts follow from the system, and pages from both. Only the first layer that changes has details.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum ChangeLayer {
+    System,
+    Alerts,
+    Pages,
+}
+
+impl ChangeLayer {
+    fn of(difference: &Difference) -> Self {
+        if difference.risk() <= Risk::Metadata && difference.subject == difference.artifact {
+            Self::Pages
+        } else if difference.what == ChangeKind::Changed
+            && difference.risk() <= Risk::Reload
+            && difference.is_monitoring()
+        {
+            Self::Alerts
+        } else {
+            Self::System
+        }
     }
-    lines.concat().replace(region_name(difference), "\0")
+}
+
+/// Differences with the same key follow from the same edits, and have the same effect.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct GroupingKey<'a> {
+    marker: char,
+    risk: String,
+    reasons: BTreeSet<(&'a str, Option<&'a str>)>,
+    edits: BTreeSet<ValueEdit>,
+}
+
+impl<'a> GroupingKey<'a> {
+    fn new(difference: &'a Difference, nearest: ChangeLayer) -> Self {
+        let key = Self { marker: difference_marker(difference), risk: risk_label(difference), ..Self::default() };
+        if ChangeLayer::of(difference) > nearest {
+            return key;
+        }
+        let reasons = difference.changes.iter().map(|change| (&*change.graded.why, change.graded.how.as_deref()));
+        Self { reasons: reasons.collect(), edits: all_edits(difference), ..key }
+    }
 }
 
 fn omitted_note(count: usize) -> String {
@@ -132,7 +183,11 @@ fn omitted_note(count: usize) -> String {
 /// The lines that people read of a difference.
 fn body_lines(difference: &Difference) -> Vec<String> {
     let mut body = String::new();
-    write_changes(difference, false, Paint(false), &mut body);
+    let (short, repeats) = without_repeats(difference);
+    write_changes(&short, false, Paint(false), &mut body);
+    if repeats > 0 {
+        body += &format!("= further places with the same change: {repeats}\n");
+    }
     // No line of a value ends the block.
     body.lines().map(|line| line.strip_prefix("      ").unwrap_or(line).replace("```", "'''") + "\n").collect()
 }
@@ -140,20 +195,20 @@ fn body_lines(difference: &Difference) -> Vec<String> {
 /// One collapsible block for a group of equal differences.
 fn details_block(group: &[&Difference], room: usize) -> String {
     const END: &str = "```\n\n</details>\n";
-    const NAMED: usize = 4;
-    let names: BTreeSet<&str> = group.iter().map(|difference| strip_region(difference, &difference.subject)).collect();
-    let mut named: Vec<String> =
-        names.iter().take(NAMED).map(|name| format!("<code>{}</code>", escape_html(name))).collect();
-    named.extend((names.len() > NAMED).then(|| format!("and {} more", names.len() - NAMED)));
-    let (lines, mut place) = (body_lines(group[0]), region_list(group));
+    let named = list_subjects(group, NAMED, |name| format!("<code>{}</code>", escape_html(name)));
+    let lines = body_lines(group[0]);
+    let mut place = region_list(group);
     if group[1..].iter().any(|other| body_lines(other) != lines) {
         place += " (shown for the first)";
     }
-    let start = format!("\n<details><summary>{} in {}</summary>\n\n```text\n", named.join(", "), escape_html(&place));
+    let start = format!("\n<details><summary>{named} in {}</summary>\n\n```text\n", escape_html(&place));
     // The reasons come last, but values are cut before them.
     let values = lines.iter().rposition(|line| !line.starts_with("= ")).map_or(0, |at| at + 1);
     let (values, reasons) = lines.split_at(values);
-    let room = room.saturating_sub(start.len() + fit::total_size(reasons) + END.len());
+    let mut room = room.saturating_sub(start.len() + fit::total_size(reasons) + END.len());
+    if group[0].risk() <= Risk::RollingRestart {
+        room = room.min(fit::total_size(&values[..values.len().min(MAX_ROUTINE_LINES)]));
+    }
     start
         + &fit::take_fitting(values, room, |at| format!("… lines not shown: {}\n", values.len() - at))
         + &reasons.concat()

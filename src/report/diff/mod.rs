@@ -1,5 +1,6 @@
 //! Formats a comparison as text, JSON, Markdown or Prometheus metrics.
 
+mod edits;
 mod gate;
 mod human;
 mod json;
