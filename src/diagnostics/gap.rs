@@ -18,6 +18,8 @@ pub(crate) enum GapReason {
     SyncPatch,
     /// A resource of a Kustomization that is remote, missing or outside the checked paths.
     Base,
+    /// A build that fails as it did before the change.
+    Build,
     /// Terraform source.
     Terraform,
     /// A store or record in a plan that no reader models.
@@ -43,6 +45,7 @@ impl GapReason {
             Self::Patch => "patch",
             Self::SyncPatch => "sync-patch",
             Self::Base => "base",
+            Self::Build => "build",
             Self::Terraform => "terraform",
             Self::Resource => "resource",
             Self::Template => "template",
@@ -62,6 +65,7 @@ impl GapReason {
             Self::Patch => ("Kustomize patch", "Kustomize patches"),
             Self::SyncPatch => ("Flux or Argo CD patch", "Flux or Argo CD patches"),
             Self::Base => ("Kustomize resource", "Kustomize resources"),
+            Self::Build => ("build that failed before", "builds that failed before"),
             Self::Terraform => ("Terraform file", "Terraform files"),
             Self::Resource => ("Terraform resource", "Terraform resources"),
             Self::Template => ("template", "templates"),
@@ -82,6 +86,7 @@ impl GapReason {
             Self::Patch => "add `--build`, or run `kustomize build DIRECTORY | hagen check --files -`",
             Self::SyncPatch => "pipe `flux build kustomization` or `argocd app manifests` into `hagen check --files -`",
             Self::Base => "check a path that holds it, or run `kustomize build DIRECTORY | hagen check --files -`",
+            Self::Build => "build it yourself, and pipe the result into `hagen check --files -`",
             Self::Terraform => "check a plan or the state: `terraform show -json PLAN | hagen check --files -`",
             Self::Resource => "no rule can read it from the plan: review it yourself",
             Self::Template => "fill it in first, and check the result",
@@ -98,7 +103,7 @@ impl GapReason {
         match self {
             Self::Kind | Self::Selector => Some("BP590"),
             Self::Chart | Self::Release => Some("BP591"),
-            Self::Patch | Self::SyncPatch | Self::Base => Some("BP592"),
+            Self::Patch | Self::SyncPatch | Self::Base | Self::Build => Some("BP592"),
             Self::Terraform | Self::Resource => Some("BP593"),
             Self::Template | Self::Unreadable => Some("BP594"),
             Self::Unsupported | Self::Blueprint | Self::Excluded => None,

@@ -24,6 +24,7 @@ pub use fit::LIMIT;
 pub use github::annotation;
 pub use junit::escaped;
 pub(crate) use markdown::render as comment_with_gaps;
+pub(crate) use place::hash_parts;
 pub use place::{one_line, sanitize_message};
 
 use self::coverage::LocatedGap;

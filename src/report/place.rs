@@ -52,7 +52,7 @@ pub(crate) fn fingerprint(section: &Section<'_>, finding: &Diagnostic) -> String
     hash_parts(&parts)
 }
 
-pub(super) fn hash_parts(parts: &[&str]) -> String {
+pub(crate) fn hash_parts(parts: &[&str]) -> String {
     let text = parts.join("\0");
     Sha256::digest(text.as_bytes()).iter().take(16).map(|byte| format!("{byte:02x}")).collect()
 }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::overlay_trace::OverlayTrace;
 use super::program::BuildInput;
-use super::repository::{BuildRepository, BuildResult, directory_of, failed, refused, start_of};
+use super::repository::{BuildRepository, BuildResult, directory_of, failed, is_refusal, refused, start_of};
 use super::secrets;
 use crate::cli::excluded::Excluded;
 use crate::cli::paths;
@@ -207,7 +207,8 @@ impl OverlayCollector<'_> {
                 }));
             })?;
         }
-        outcomes.into_iter().collect()
+        // A refusal may be accepted as an old one, and must not hide a missing file.
+        outcomes.into_iter().filter_map(Result::err).min_by_key(|problem| is_refusal(problem)).map_or(Ok(()), Err)
     }
 
     /// Copies the files behind an entry, and returns the text that names the copy.

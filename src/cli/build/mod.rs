@@ -20,5 +20,5 @@ mod stable;
 mod targets;
 
 pub(crate) use repository::FormerFiles;
-pub(crate) use results::{BuildResults, is_build_failure};
+pub(crate) use results::{BuildResults, is_build_failure, take_known_failures};
 pub(crate) use targets::build_all;

@@ -24,6 +24,10 @@ pub(super) fn refused(at: Span, title: impl Into<String>, fix: &str) -> Box<Diag
     Box::new(problem.fix(format!("{fix}, or skip this build with `exclude` in .hagen.yaml")))
 }
 
+pub(super) fn is_refusal(problem: &Diagnostic) -> bool {
+    problem.id == "BP595"
+}
+
 /// Reports a build that cannot succeed.
 pub(super) fn failed(at: Span, title: impl Into<String>, fix: &str) -> Box<Diagnostic> {
     Box::new(Diagnostic::error("BP596", Place::Span(at), title).fix(fix))

@@ -20,9 +20,17 @@ use crate::scan::objects::all_objects;
 /// The most builds that one finding names.
 const MAX_NAMED_BUILDS: usize = 3;
 
-/// Whether a finding says that a build was refused or failed. Nothing accepts or hides such a finding.
+/// Whether a finding says that a build was refused or failed.  No level or waiver hides such a finding.
 pub(crate) fn is_build_failure(finding: &Diagnostic) -> bool {
     matches!(&*finding.id, "BP595" | "BP596")
+}
+
+/// A build that gave no output.
+pub(super) struct FailedBuild {
+    pub label: String,
+    pub anchor: Span,
+    pub used: BTreeSet<u32>,
+    pub problem: Diagnostic,
 }
 
 /// The builds of a check; none without `--build`.
@@ -31,8 +39,7 @@ pub(crate) struct BuildResults {
     /// The files of the check, then those that only builds read.
     pub(super) sources: Vec<Source>,
     pub(super) outputs: Vec<BuildOutput>,
-    /// The name, the anchor and the error of each build that gave no output.
-    pub(super) failures: Vec<(String, Span, Diagnostic)>,
+    pub(super) failures: Vec<FailedBuild>,
     pub(super) replaced: BTreeSet<u32>,
     /// The sources of the builds that gave no output.
     pub(super) abandoned: BTreeSet<u32>,
@@ -60,16 +67,20 @@ impl BuildResults {
     }
 
     pub(super) fn add_failure(&mut self, label: String, anchor: Span, used: BTreeSet<u32>, problem: Diagnostic) {
-        self.abandoned.extend(used);
-        self.failures.push((label, anchor, problem));
+        self.failures.push(FailedBuild { label, anchor, used, problem });
     }
 
     pub(crate) fn is_empty(&self) -> bool {
         self.replaced.is_empty() && self.failures.is_empty()
     }
 
-    pub(crate) fn has_failed(&self) -> bool {
-        !self.failures.is_empty()
+    pub(crate) fn failure_count(&self) -> usize {
+        self.failures.len()
+    }
+
+    /// Whether a file belongs to a build that gave no output.
+    pub(crate) fn has_abandoned(&self, file: u32) -> bool {
+        self.abandoned.contains(&file)
     }
 
     fn replaces(&self, file: u32) -> bool {
@@ -144,13 +155,14 @@ impl BuildResults {
             findings.retain(is_new);
             merged.add_build(&output.label, findings, &secrets::object_names(&output.files));
         }
-        for (label, anchor, problem) in &self.failures {
+        for FailedBuild { label, anchor, problem, .. } in &self.failures {
             let mut problem = problem.clone();
             if !is_shown(&problem.primary.place) {
                 let cause = std::mem::replace(&mut problem.primary.place, Place::Span(*anchor));
                 problem = problem.also(cause, "the cause");
             }
-            merged.add_build(label, vec![problem], &BTreeSet::new());
+            // A cause that several builds share may be old in one of them and new in another.
+            found.push(name_builds(problem, &[label]));
         }
         found.extend(merged.into_findings());
         let labels = found.iter().flat_map(|finding| finding.related.iter().chain([&finding.primary]));
@@ -226,13 +238,21 @@ impl<'a> MergedFindings<'a> {
     }
 
     fn into_findings(self) -> impl Iterator<Item = Diagnostic> {
-        self.0.into_values().flatten().map(|(finding, builds)| {
-            let (named, rest) = builds.split_at(builds.len().min(MAX_NAMED_BUILDS));
-            let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-            let why = finding.why.as_ref().map(|why| format!("{why}; ")).unwrap_or_default();
-            finding.because(format!("{why}found in the build of {}{more}", named.join(", ")))
-        })
+        self.0.into_values().flatten().map(|(finding, builds)| name_builds(finding, &builds))
     }
+}
+
+fn name_builds(finding: Diagnostic, builds: &[&str]) -> Diagnostic {
+    let (named, rest) = builds.split_at(builds.len().min(MAX_NAMED_BUILDS));
+    let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+    let why = finding.why.as_ref().map(|why| format!("{why}; ")).unwrap_or_default();
+    finding.because(format!("{why}found in the build of {}{more}", named.join(", ")))
+}
+
+/// Takes out the failures that a baseline or the earlier revision has too, and returns them as gaps.
+pub(crate) fn take_known_failures(findings: &mut Vec<Diagnostic>) -> Vec<CoverageGap> {
+    let known = findings.extract_if(.., |finding| is_build_failure(finding) && finding.is_known());
+    known.map(|failure| CoverageGap::new(GapReason::Build, span_of(&failure.primary.place), failure.title)).collect()
 }
 
 /// Excluding a vendored base must not hide the fault that a patch adds to it.

@@ -6,14 +6,16 @@ use std::path::{Path, PathBuf};
 use rayon::prelude::*;
 
 use super::job::{BuildJob, BuildOutput, BuildTrace};
+use super::judge::span_of;
 use super::program::{BuildInput, BuildProgram};
 use super::releases::ChartRelease;
 use super::repository::{BuildRepository, BuildResult, FormerFiles, directory_of, display_name, start_of};
-use super::results::BuildResults;
+use super::results::{BuildResults, FailedBuild};
 use super::{helm, kustomize};
 use crate::cli::args::Check;
 use crate::cli::{Failure, paths};
 use crate::document::{Node, Span};
+use crate::report::hash_parts;
 use crate::scan::{FileSet, map_spans};
 
 /// Builds the Kustomizations and charts among the files. `charts` are those whose templates were met, and `former`
@@ -50,7 +52,24 @@ pub(crate) fn build_all<'a>(
         queue.add_release(&release);
     }
     queue.run_jobs(&[("helm", "template")])?;
+    for failure in &mut queue.results.failures {
+        failure.problem.about = Some(identify_failure(&queue.repository, failure));
+        queue.results.abandoned.extend(&failure.used);
+    }
     Ok(BuildResults { sources: queue.repository.sources, ..queue.results })
+}
+
+/// Names a build and the way in which it fails. It is a hash, because an address or a message may hold a secret.
+fn identify_failure(repository: &BuildRepository, failure: &FailedBuild) -> String {
+    let text = |span: Span| {
+        let source = &repository.sources[span.file as usize];
+        source.text.get(span.start as usize..span.end as usize).unwrap_or_default()
+    };
+    let file = paths::normalize(Path::new(&repository.sources[failure.anchor.file as usize].name));
+    // Line numbers move, and a remote base gets new versions.
+    let entry = text(span_of(&failure.problem.primary.place)).split('?').next().unwrap_or_default();
+    let cause = format!("{} {entry}", failure.problem.title).replace(|c: char| c.is_ascii_digit(), "");
+    format!("{}:{:.12}", paths::relative_to(&repository.top, &file), hash_parts(&[text(failure.anchor), &cause]))
 }
 
 struct BuildQueue<'a> {

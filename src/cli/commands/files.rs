@@ -14,7 +14,7 @@ use super::since::InputHistory;
 use crate::blueprint::load;
 use crate::blueprint::raw::{Policy, PolicyLevel};
 use crate::cli::args::Check;
-use crate::cli::build::{BuildResults, FormerFiles, build_all};
+use crate::cli::build::{BuildResults, FormerFiles, build_all, take_known_failures};
 use crate::cli::output::Console;
 use crate::cli::{Failure, paths};
 use crate::diagnostics::gap::{CoverageGap, GapReason};
@@ -83,7 +83,9 @@ pub(super) fn check_paths(
         load::sort(&document, &mut findings);
     }
     builds.hide_secrets(&mut document, &mut findings);
-    let fails = builds.has_failed() || policy::fails(&Policy::default(), flags, &findings);
+    let known_failures = take_known_failures(&mut findings);
+    let fails = builds.failure_count() > known_failures.len() || policy::fails(&Policy::default(), flags, &findings);
+    gaps.extend(known_failures);
     let notes = [summary].into_iter().chain(note).collect();
     let gaps = LocatedGap::locate_all(&gaps, &document);
     Ok(CheckedInput {
@@ -168,7 +170,7 @@ fn run_rules(
     // others are incomplete.
     let is_fully_checked = |at: usize, source: &Source| {
         is_readable
-            && !builds.has_failed()
+            && !builds.has_abandoned(at as u32)
             && (args.require_coverage || !templates.contains(&(at as u32)))
             && !idle.contains(&(at as u32))
             && !source.text.contains("hagen.dev/")

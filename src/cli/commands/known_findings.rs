@@ -192,7 +192,8 @@ fn baseline_candidates<'a>(
     for part in parts {
         let document = part.document;
         for finding in part.findings.iter_mut() {
-            if !finding.counts() || is_build_failure(finding) || (!in_files && policy::is_fixed(finding)) {
+            let needs_build = args.require_coverage && is_build_failure(finding);
+            if !finding.counts() || needs_build || (!in_files && policy::is_fixed(finding)) {
                 continue;
             }
             let entry = Entry::of(finding, name(finding_file(document, finding)));
@@ -224,6 +225,10 @@ fn finding_file<'a>(document: &'a Document, finding: &Diagnostic) -> &'a str {
 
 /// A finding's title and source lines; if they differ, a change has touched the finding.
 fn finding_fingerprint(document: &Document, finding: &Diagnostic) -> String {
+    // Its subject already says how it fails.
+    if is_build_failure(finding) {
+        return String::new();
+    }
     let mut fingerprint = finding.title.clone();
     for label in std::iter::once(&finding.primary).chain(&finding.related) {
         let span = document.span(&label.place);
@@ -377,6 +382,7 @@ fn rewrite_command(args: &Check) -> String {
     add("--namespace", args.own.namespaces.clone());
     add("--data", paths(&args.own.data));
     add("--baseline", paths(args.baseline.as_slice()));
+    words.extend(args.build.then(|| "--build".to_owned()));
     words.extend(args.require_coverage.then(|| "--require-coverage".to_owned()));
     words.extend(args.config.no_config.then(|| "--no-config".to_owned()));
     words.push("--write-baseline".to_owned());
