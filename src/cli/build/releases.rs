@@ -26,6 +26,10 @@ pub(super) struct ChartRelease {
     pub declared_at: Option<Span>,
     /// The sources that this object is made from.
     pub declared_by: BTreeSet<u32>,
+    /// If a chart made the object: the releases that charts made on the way to this one, and itself.
+    pub lineage: Vec<String>,
+    /// The chart at the top, if it is built with its defaults only because nothing seemed to install it.
+    pub defaults_of: Option<PathBuf>,
 }
 
 impl ChartRelease {

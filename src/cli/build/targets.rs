@@ -1,6 +1,6 @@
 //! Decides what to build, and runs it. Overlays come first, because their output may install charts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
@@ -17,6 +17,11 @@ use crate::cli::{Failure, paths};
 use crate::document::{Node, Span};
 use crate::report::hash_parts;
 use crate::scan::{FileSet, map_spans};
+
+/// The levels of releases that are built below a chart that makes Applications or HelmReleases.
+const MAX_NESTING: usize = 4;
+/// The most releases of one such level.
+const MAX_NESTED_RELEASES: usize = 500;
 
 /// Builds the Kustomizations and charts among the files. `charts` are those whose templates were met, and `former`
 /// turns the checkout into an earlier revision.
@@ -48,10 +53,8 @@ pub(crate) fn build_all<'a>(
         queue.add_job(display_name(directory), directory, start_of(file), input, trace.map(BuildTrace::Overlay));
     }
     queue.run_jobs(&[("kustomize", "build"), ("kubectl", "kustomize")])?;
-    for release in queue.find_releases(files) {
-        queue.add_release(&release);
-    }
-    queue.run_jobs(&[("helm", "template")])?;
+    let releases = queue.find_releases(files);
+    queue.build_releases(releases)?;
     for failure in &mut queue.results.failures {
         failure.problem.about = Some(identify_failure(&queue.repository, failure));
         queue.results.abandoned.extend(&failure.used);
@@ -114,6 +117,58 @@ impl BuildQueue<'_> {
         Ok(())
     }
 
+    /// Builds releases, and then the releases in their output.
+    fn build_releases(&mut self, mut level: Vec<ChartRelease>) -> Result<(), Failure> {
+        let mut built = Vec::new();
+        for depth in 0..=MAX_NESTING {
+            level.iter().for_each(|release| self.add_release(release));
+            self.run_jobs(&[("helm", "template")])?;
+            let next = if depth < MAX_NESTING { self.find_nested(&level) } else { Vec::new() };
+            built.extend(std::mem::replace(&mut level, next));
+        }
+        self.drop_unused_defaults(&built);
+        Ok(())
+    }
+
+    fn find_nested(&mut self, parents: &[ChartRelease]) -> Vec<ChartRelease> {
+        let parents = BTreeMap::from_iter(parents.iter().map(|parent| (&parent.label, parent)));
+        let mut nested = Vec::new();
+        for output in &mut self.results.outputs {
+            let Some(parent) = parents.get(&output.label) else { continue };
+            for object in release_objects(&output.files) {
+                let Some(mut release) = ChartRelease::from_object(&self.repository, object) else { continue };
+                let is_excluded = self.args.excluded.has(&release.directory.join("Chart.yaml"));
+                if is_excluded || nested.len() == MAX_NESTED_RELEASES {
+                    continue;
+                }
+                output.installed.insert(object.span);
+                // An app of apps often manages itself.
+                if !parent.lineage.contains(&release.label) {
+                    release.lineage = parent.lineage.iter().chain([&release.label]).cloned().collect();
+                    release.defaults_of.clone_from(&parent.defaults_of);
+                    nested.push(with_source_spans(release, output, &self.repository));
+                }
+            }
+        }
+        nested
+    }
+
+    /// Nobody deploys the defaults of a chart that another one installs, nor the releases that they would make.
+    fn drop_unused_defaults(&mut self, built: &[ChartRelease]) {
+        let mut installed = BTreeSet::new();
+        for release in built.iter().filter(|release| !release.lineage.is_empty()) {
+            let root = release.defaults_of.as_ref();
+            if root.is_none_or(|root| *root != release.directory && !installed.contains(root)) {
+                installed.insert(&release.directory);
+            }
+        }
+        let unused =
+            built.iter().filter(|release| release.defaults_of.as_ref().is_some_and(|root| installed.contains(root)));
+        let unused = BTreeSet::from_iter(unused.map(|release| &release.label));
+        self.results.outputs.retain(|output| !unused.contains(&output.label));
+        self.results.failures.retain(|failure| !unused.contains(&failure.label));
+    }
+
     /// Every set of values for a checked chart; the defaults for a chart without one.
     fn find_releases(&mut self, files: &FileSet) -> Vec<ChartRelease> {
         let repository = &self.repository;
@@ -141,7 +196,10 @@ impl BuildQueue<'_> {
         }
         let installed: BTreeSet<PathBuf> = releases.iter().map(|release| release.directory.clone()).collect();
         let others = helm::find_top_level(repository).into_iter().filter(|chart| !installed.contains(chart));
-        releases.extend(others.map(|chart| ChartRelease::with_defaults(&chart)));
+        releases.extend(
+            others
+                .map(|chart| ChartRelease { defaults_of: Some(chart.clone()), ..ChartRelease::with_defaults(&chart) }),
+        );
         releases.retain(is_wanted);
         releases
     }
@@ -151,7 +209,7 @@ fn release_objects(files: &FileSet) -> impl Iterator<Item = &Node> {
     files.objects("HelmRelease").chain(files.objects("Application"))
 }
 
-/// Moves the spans of a release from an overlay's output to the files that wrote it.
+/// Moves the spans of a release from a build's output to the files that wrote it.
 fn with_source_spans(mut release: ChartRelease, output: &BuildOutput, repository: &BuildRepository) -> ChartRelease {
     let to_source = |span: &mut Span| *span = output.source_span(&repository.sources, *span);
     release.values.iter_mut().for_each(|values| map_spans(values, &to_source));
