@@ -183,6 +183,12 @@ impl<'a> Kustomize<'a> {
         self.kustomizations.values().flatten().filter(sets).map(|object| self.included_files(*object)).collect()
     }
 
+    /// The files of each Kustomization that puts its objects into one namespace.
+    pub(crate) fn namespaced_files(&self) -> Vec<BTreeSet<u32>> {
+        let lists = self.kustomizations.values().flatten().filter(|object| object.node.get("namespace").is_some());
+        lists.map(|object| self.included_files(*object)).collect()
+    }
+
     fn patch_files(&self, object: Object<'a>) -> Vec<u32> {
         let named = list_at(object.node, &["patches"])
             // Kustomize 1 took the names alone.

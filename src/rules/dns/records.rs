@@ -62,7 +62,7 @@ fn is_region(label: &str) -> bool {
         [ref words @ .., number] => {
             words.len() >= 2
                 && words.iter().all(letters)
-                && !number.is_empty()
+                && matches!(number.len(), 1 | 2)
                 && number.bytes().all(|b| b.is_ascii_digit())
         }
         [] => false,

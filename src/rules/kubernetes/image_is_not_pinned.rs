@@ -2,7 +2,7 @@
 //!
 //! # What it finds
 //! A container or init container of a workload or CronJob uses an image with the tag `latest`, or with neither tag nor
-//! digest. The first use of an image in a file is a warning, and further uses are infos. In a blueprint, validation
+//! digest. The first use of an image is a warning, and further uses are infos. In a blueprint, validation
 //! rejects such an image for a data store and for a release's Job (BP646).
 //!
 //! The rule skips standalone Pods and Jobs, which run only once, and names with placeholders (`${TAG}`, `{{
@@ -73,7 +73,7 @@ fn find_unpinned_images(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
                 lower(&mut found, Level::Info, "a script sets the image during the deployment");
             } else if !files.is_complete() && files.workloads().patches.may_write(object, &["image"]) {
                 files.mark_doubted(&mut found, "a patch may replace the image");
-            } else if !files.is_complete() && !reported.insert((image.span.file, text_at(image, &[]))) {
+            } else if !files.is_complete() && !reported.insert(text_at(image, &[])) {
                 found.level = Level::Info;
             }
             findings.push(found);

@@ -5,12 +5,9 @@
 //! Readiness may check dependencies, but liveness must not. A service without `needs` may use one path for both. So may
 //! one whose liveness says `asks: []`, unless its readiness asks something.
 //!
-//! In files: the name of the liveness path shows that it checks more than the process. Spring Boot's full
-//! `/actuator/health`, which checks the database and the broker, is a warning. The files do not show what other paths
-//! check.
-//!
-//! A readiness path (`/ready`, `/readyz`), a path for a store (`/health/db`) and a probe of another host are warnings
-//! too.
+//! In files, it is a warning if the probe connects to another host. It is one too if a variable gives the container a
+//! store and the path usually checks it: Spring Boot's full `/actuator/health`, a readiness path (`/ready`, `/readyz`)
+//! or a path for a store (`/health/db`). The name of a path alone is no evidence.
 //!
 //! # Why it matters
 //! An outage of the dependency restarts every pod. A restart fixes a hung process, but not a database. All pods return at once,
@@ -32,7 +29,7 @@
 //! # Source
 //! X-K8-11: Kubernetes, Liveness, Readiness and Startup Probes.
 
-use super::probes::{ProbeEntry, probed_dependency};
+use super::probes::{ProbeEntry, probed_dependency, uses_store};
 use super::workloads::{container_label, containers, long_running_pods};
 use crate::blueprint::Service;
 use crate::rules::prelude::*;
@@ -111,6 +108,7 @@ fn find_liveness_dependencies_in_files(files: &View<'_>, findings: &mut Vec<Diag
     for (object, template) in long_running_pods(files) {
         for container in containers(template) {
             let by_path = ProbeEntry::from_container(container, "livenessProbe")
+                .filter(|_| uses_store(container))
                 .and_then(ProbeEntry::http_path)
                 .and_then(|(probed, place)| Some((place, classify_health_path(probed)?)));
             let by_name = probed_dependency(container, "livenessProbe")

@@ -8,6 +8,8 @@ use crate::blueprint::units::Duration;
 use crate::diagnostics::Place;
 use crate::document::Node;
 use crate::document::node::Entry;
+use crate::knowledge::keys::selects_store;
+use crate::kubernetes::tree::ObjectTree;
 
 // The defaults of Kubernetes.
 const PERIOD_SECS: u64 = 10;
@@ -133,6 +135,11 @@ pub(super) fn probe_port<'a>(container: &'a Node, key: &str) -> Option<&'a Node>
     ["httpGet", "tcpSocket", "grpc"].into_iter().find_map(|kind| node_at(container, &[key, kind, "port"]))
 }
 
+/// Whether a variable gives a container a store. Without one, the name of a probe's path is no sign of a dependency.
+pub(super) fn uses_store(container: &Node) -> bool {
+    list_at(container, &["env"]).any(|variable| selects_store(variable.text("name"), variable.text("value")))
+}
+
 /// The part of a probe that names another system: a host, or a health path for a store.
 pub(super) fn probed_dependency<'a>(container: &'a Node, key: &str) -> Option<&'a Node> {
     const STORES: [&str; 7] = ["database", "db", "dependencies", "deps", "kafka", "postgres", "redis"];
@@ -143,8 +150,9 @@ pub(super) fn probed_dependency<'a>(container: &'a Node, key: &str) -> Option<&'
     };
     let host = ["httpGet", "tcpSocket"].into_iter().find_map(|kind| node_at(probe, &[kind, "host"]));
     let path = node_at(probe, &["httpGet", "path"]).filter(|path| {
-        text_at(path, &[])
-            .is_some_and(|path| path.split(['/', '?', '=', ',']).skip(2).any(|part| STORES.contains(&part)))
+        uses_store(container)
+            && text_at(path, &[])
+                .is_some_and(|path| path.split(['/', '?', '=', ',']).skip(2).any(|part| STORES.contains(&part)))
     });
     let command = node_at(probe, &["exec", "command"]).filter(|command| {
         let words: Vec<&str> =

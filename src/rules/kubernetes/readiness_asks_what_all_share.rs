@@ -5,7 +5,8 @@
 //! does not help, because an unready pod gets no requests. hagen cannot see what a path really checks, so it uses only
 //! this declaration. If the probe passes while the dependency is down, leave it out of `asks`.
 //!
-//! In files, it is a warning if the probe connects to another host, or if its path names a store (`/health/db`).
+//! In files, it is a warning if the probe connects to another host, or if its path names a store (`/health/db`) and a
+//! variable gives the container one.
 //!
 //! # Why it matters
 //! When the dependency fails, all pods become unready within seconds. The load balancer has no healthy target: it sends to all of

@@ -12,6 +12,7 @@ use super::services::{Picked, Pods, is_templated};
 use super::workloads::object_label;
 use crate::diagnostics::nearest;
 use crate::rules::prelude::*;
+use crate::scan::kustomize::Kustomize;
 use crate::scan::makers::Makers;
 use crate::scan::names::is_mistyped;
 use crate::scan::stores::model::StorePods;
@@ -34,13 +35,15 @@ struct PodIndex<'v> {
     by_stem: BTreeMap<(&'v str, &'v str), usize>,
     /// The `key: value` lines of manifests that were not read with these, such as templates, and their files.
     unread: BTreeMap<(&'v str, &'v str), BTreeSet<u32>>,
+    /// The files that a Kustomization puts into one namespace, whichever they name.
+    namespaced: Vec<BTreeSet<u32>>,
     /// The pods of operators, by namespace.
     operated: BTreeMap<&'v str, Vec<&'v StorePods<'v>>>,
 }
 
 impl<'v> PodIndex<'v> {
     fn new(view: &'v View<'_>) -> Self {
-        let mut index = Self::default();
+        let mut index = Self { namespaced: Kustomize::from_files(view).namespaced_files(), ..Self::default() };
         for (number, pods) in view.cluster().all_pods().enumerate() {
             index.all.push(pods);
             index.by_label.add(number, &pods.labels);
@@ -59,6 +62,12 @@ impl<'v> PodIndex<'v> {
             }
         }
         index
+    }
+
+    fn are_moved_together(&self, first: Object<'_>, other: Object<'_>) -> bool {
+        self.namespaced
+            .iter()
+            .any(|files| files.contains(&first.node.span.file) && files.contains(&other.node.span.file))
     }
 
     fn is_in_unread_file(&self, selector: Selector<'_>) -> bool {
@@ -130,6 +139,9 @@ impl<'v, 'a> References<'v, 'a> {
             namesake.into_iter().chain(sharing).map(|at| index.all[at]).filter(is_related).collect();
         let is_namesake = |pods: &Pods<'_>| name_stem(pods.object) == name_stem(object);
         let misplaced = candidates.iter().find(|pods| selector.matches(&pods.labels));
+        if misplaced.is_some_and(|pods| index.are_moved_together(object, pods.object)) {
+            return None;
+        }
         let is_empty = view.cluster().pods(namespace).is_empty();
         let is_astray =
             is_empty && misplaced.is_some_and(|pods| is_namesake(pods) && !may_share_namespace(object, pods.object));
