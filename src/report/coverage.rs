@@ -33,6 +33,11 @@ impl LocatedGap {
         located
     }
 
+    /// Every repository has files of other programs, so a short report only counts them.
+    pub(super) fn is_listed(&self, places: Places) -> bool {
+        places != Places::Few || self.reason != GapReason::Unsupported
+    }
+
     pub(super) fn title(&self) -> String {
         self.reason.title(&self.subject)
     }
@@ -63,6 +68,9 @@ impl GapGroup<'_> {
 
     /// The places. A short list begins with one of each subject, so that a frequent kind hides no other.
     pub(super) fn lines(&self, places: Places) -> Vec<String> {
+        if !self.first.is_listed(places) {
+            return vec!["named with `--verbose`".to_owned()];
+        }
         let mut shown: Vec<&LocatedGap> = self.all.iter().collect();
         if places == Places::Few && shown.len() > MAX_LINES {
             let mut seen: BTreeMap<&str, usize> = BTreeMap::new();

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::coverage::{LocatedGap, group_gaps};
-use super::place::{locate_label, one_line};
+use super::place::{locate_label, needs_action, one_line};
 use super::{Places, Section};
 use crate::diagnostics::Level;
 
@@ -11,7 +11,7 @@ use crate::diagnostics::Level;
 pub(crate) fn render(sections: &[Section<'_>]) -> String {
     let mut out = String::new();
     for section in sections {
-        for finding in section.findings.iter().filter(|finding| finding.counts()) {
+        for finding in section.findings.iter().filter(|finding| finding.counts() && needs_action(finding)) {
             let at = locate_label(section, &finding.primary);
             let command = match finding.level {
                 Level::Error => "error",

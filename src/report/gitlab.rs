@@ -4,14 +4,14 @@ use serde_json::{Value, json};
 
 use super::Section;
 use super::coverage::{LocatedGap, distinct_gaps};
-use super::place::{self, fingerprint, locate_label};
+use super::place::{self, fingerprint, locate_label, needs_action};
 use crate::diagnostics::Level;
 
 /// The findings as a Code Quality report; those that are waived or were there before are left out.
 pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
     let mut issues: Vec<Value> = Vec::new();
     for section in sections {
-        for finding in section.findings.iter().filter(|finding| finding.counts()) {
+        for finding in section.findings.iter().filter(|finding| finding.counts() && needs_action(finding)) {
             let at = locate_label(section, &finding.primary);
             let severity = match finding.level {
                 Level::Error => "critical",

@@ -142,6 +142,7 @@ pub(crate) fn with_gaps(
     look: Look,
     places: Places,
 ) -> String {
+    let listed = Vec::from_iter(gaps.iter().filter(|gap| gap.is_listed(places)).cloned());
     match format {
         CheckFormat::Human => {
             let findings = human::render_grouped(sections, look, places);
@@ -149,10 +150,10 @@ pub(crate) fn with_gaps(
         }
         CheckFormat::Concise => concise::render(sections) + &concise::render_gaps(gaps, places),
         CheckFormat::Json => json::render(sections, gaps, None),
-        CheckFormat::Sarif => sarif::render(sections, gaps),
-        CheckFormat::Junit => junit::render(sections, gaps),
-        CheckFormat::Github => github::render(sections) + &github::render_gaps(gaps, places),
-        CheckFormat::Gitlab => gitlab::render(sections, gaps),
+        CheckFormat::Sarif => sarif::render(sections, &listed),
+        CheckFormat::Junit => junit::render(sections, &listed),
+        CheckFormat::Github => github::render(sections) + &github::render_gaps(&listed, places),
+        CheckFormat::Gitlab => gitlab::render(sections, &listed),
         CheckFormat::Markdown => markdown::render(sections, gaps, places, LIMIT),
     }
 }

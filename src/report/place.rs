@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use sha2::{Digest, Sha256};
 
 use super::Section;
-use crate::diagnostics::{Diagnostic, Label, Place as At};
+use crate::diagnostics::{Diagnostic, Label, Level, Place as At};
 use crate::rules::policy;
 
 /// A place as people read it: lines and columns from 1, columns in characters.
@@ -92,6 +92,11 @@ pub(crate) fn sanitize_json(text: &str) -> String {
         }
     }
     out
+}
+
+/// An info that only says what hagen leaves to others is no annotation.
+pub(super) fn needs_action(finding: &Diagnostic) -> bool {
+    finding.level != Level::Info || !matches!(&*finding.id, "BP168" | "BP286")
 }
 
 #[cfg(test)]

@@ -19,7 +19,13 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap]) -> String {
     let rules: Vec<Value> = ids.iter().map(|id| rule_json(&describe_rule(id))).collect();
     let mut results: Vec<Value> = sections
         .iter()
-        .flat_map(|section| section.findings.iter().map(|finding| result_json(section, finding, &ids)))
+        .flat_map(|section| {
+            section
+                .findings
+                .iter()
+                .filter(|finding| place::needs_action(finding))
+                .map(|finding| result_json(section, finding, &ids))
+        })
         .collect();
     // By the standard all results have a list of suppressions, or none has.
     if results.iter().any(|result| result.get("suppressions").is_some()) {
