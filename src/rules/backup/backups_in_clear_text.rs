@@ -7,6 +7,7 @@
 //! `sftp`) without `repoN-cipher-type`. Object stores encrypt by themselves. A repository on another host (`repoN-host`) is
 //! configured on that host.
 //! A bucket without a cipher or a KMS key counts too if it has a passphrase, or another of its type has a cipher.
+//! At AWS, Azure and Google, the latter is an info.
 //! In an operator's object, only an explicit `none` is reported. In Terraform's output: `storage_encrypted = false`.
 //!
 //! # Why it matters
@@ -101,7 +102,11 @@ fn check_repositories(files: &View<'_>, file: &Node, findings: &mut Vec<Diagnost
             .label(label)
             .because("anyone who can read them has all data (R-BK-17)")
             .fix(format!("write `repo{number}-cipher-type=aes-256-cbc`, with the passphrase in the environment"));
-        if !repository.contains_key("cipher-type") {
+        let is_at_aws = literal_option(repository, "s3-endpoint").is_some_and(|host| host.ends_with(".amazonaws.com"));
+        let is_at_provider = is_at_aws || matches!(kind, "gcs" | "azure");
+        if is_at_provider && !repository.keys().any(|name| name.starts_with("cipher-")) {
+            lower(&mut found, Level::Info, "the provider encrypts every object at rest");
+        } else if !repository.contains_key("cipher-type") {
             files.mark_doubted(&mut found, "the storage may be encrypted, or the environment may set the cipher");
         }
         findings.push(found);

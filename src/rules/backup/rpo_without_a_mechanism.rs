@@ -118,7 +118,7 @@ fn find_stores_without_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
     let dumped = LazyCell::new(|| words_of_dump_scripts(view));
     check_stores(view, &["backup", "backups", "plugins", "env"], findings, |store| {
         const WHY: &str = "standbys delete what the primary deletes, so only a backup brings data back (R-BK-25)";
-        if store.is_standby {
+        if store.is_standby || store.is_restore_form {
             return None;
         }
         let name = store.name.escape_debug();

@@ -53,8 +53,8 @@ fn find_single_instances(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn check_members(store: &DataStore<'_>) -> Option<Diagnostic> {
-    let members =
-        store.members.filter(|it| it.value == 1 && store.engine != StoreEngine::Redis && !store.is_standby)?;
+    let takes_writes = store.engine != StoreEngine::Redis && !store.is_standby && !store.is_restore_form;
+    let members = store.members.filter(|members| members.value == 1 && takes_writes)?;
     Some(
         RULE.finding(members.place(), format!("`{}` has one instance and cannot fail over", store.name.escape_debug()))
             .because("the database is down whenever that instance, its node or its zone is")

@@ -6,6 +6,7 @@
 //!
 //! In redis.conf: `appendonly yes` with `maxmemory` and an `allkeys-*` eviction setting. The file shows that the keys should
 //! survive a restart, but not what they hold. They may be a cache, so the finding is a warning.
+//! With `stop-writes-on-bgsave-error no` it is an info.
 //!
 //! # Why it matters
 //! When memory is full, `allkeys-*` evicts live sessions and unfinished work as well as stale copies. Users are logged out and
@@ -93,7 +94,11 @@ fn find_unsafe_eviction_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
                 "write `maxmemory-policy noeviction` and size `maxmemory` for the peak; for a pure cache, \
                      `appendonly no`",
             );
-        files.mark_doubted(&mut finding, "a cache may be persisted only to be warm after a restart");
+        if first_argument(file, "stop-writes-on-bgsave-error").is_some_and(|(_, value)| value == "no") {
+            lower(&mut finding, Level::Info, "it also takes writes that it cannot save, as a cache does");
+        } else {
+            files.mark_doubted(&mut finding, "a cache may be persisted only to be warm after a restart");
+        }
         findings.push(finding);
     }
 }

@@ -93,7 +93,7 @@ fn find_missing_fork_headroom_in_files(view: &View<'_>, findings: &mut Vec<Diagn
         };
         let limits: Vec<_> = match store {
             Some(store) => store.memory.iter().map(|limit| (limit.value, limit.span)).collect(),
-            None => mounting_containers(view, file).iter().filter_map(|it| memory_limit(it.container)).collect(),
+            None => server_limits(view, file),
         };
         findings.extend(limits.into_iter().find_map(|limit| check_headroom(entry.value.span, most, limit)));
     }
@@ -103,6 +103,15 @@ fn find_missing_fork_headroom_in_files(view: &View<'_>, findings: &mut Vec<Diagn
             findings.extend(memory_limit(container).and_then(|limit| check_headroom(node.span, most, limit)));
         }
     }
+}
+
+/// Sentinels and exporters may mount the file too, but hold no data.
+fn server_limits<'v>(view: &'v View<'_>, file: &Node) -> Vec<(&'v str, Span)> {
+    let mut readers = mounting_containers(view, file);
+    if readers.iter().any(|reader| view.server_in(reader.container).is_some()) {
+        readers.retain(|reader| view.server_in(reader.container).is_some());
+    }
+    readers.iter().filter_map(|reader| memory_limit(reader.container)).collect()
 }
 
 fn memory_limit(container: &Node) -> Option<(&str, Span)> {

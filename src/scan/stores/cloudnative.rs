@@ -53,6 +53,8 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
     store.is_partial = field(node, "spec.storage").is_none() || field(node, "spec.instances").is_none();
     store.members = stated_count(node, "spec.instances");
     store.replication = read_replication(node);
+    let restore_time = text(node, "spec.bootstrap.recovery.recoveryTarget.targetTime");
+    store.is_restore_form = restore_time.is_some_and(|time| time.starts_with(char::is_alphabetic));
     let own_name = text(node, "spec.replica.self").unwrap_or(store.name);
     store.is_standby = flag(node, "spec.replica.enabled", true).is_some()
         || text(node, "spec.replica.primary").is_some_and(|primary| primary != own_name);

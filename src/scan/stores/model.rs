@@ -91,6 +91,8 @@ pub(crate) struct DataStore<'a> {
     pub is_standby: bool,
     /// The store that it follows or has followed, at the field that decides between the two.
     pub source: Option<Stated<StoreSource<'a>>>,
+    /// Whether it is the form for a restore by hand, whose time is still to be filled in.
+    pub is_restore_form: bool,
     /// The seconds that a failover waits after the primary has failed.
     pub failover_delay: Option<Stated<u32>>,
     /// Whether the primary keeps a replication slot for a member that is down.
@@ -129,6 +131,7 @@ impl<'a> DataStore<'a> {
             runner,
             object: None,
             resource: None,
+            is_restore_form: false,
             is_partial: false,
             members: None,
             shards: None,
