@@ -13,6 +13,7 @@ pub mod policy;
 mod rego_ids;
 pub mod rendered;
 mod rule;
+mod spelling;
 mod stores;
 mod view;
 pub mod waiver;

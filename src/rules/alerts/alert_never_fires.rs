@@ -1,10 +1,10 @@
-//! The expression of an alert can never have a result.
+//! An alert can never fire.
 //!
 //! # What it finds
 //! A comparison that no value meets, such as an error ratio above 1, `up < 0` or `count(…) == 0`. A pattern after `=`
 //! instead of `=~`. A quantile over buckets whose label `le` is aggregated away. A rate over a window that is no longer
 //! than every scrape interval in prometheus.yml. A metric of cloudwatch_exporter without an `offset`, while the
-//! exporter dates its samples back.
+//! exporter dates its samples back. An alert with `for` whose label holds a `$value` that varies.
 //!
 //! # Why it matters
 //! Prometheus loads the rule and shows it as healthy, but not even a total outage fires it.
@@ -28,6 +28,7 @@ use crate::document::Node;
 use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
 use crate::scan::objects::text_at;
+use crate::scan::prometheus::Alert;
 use crate::scan::promql::bounds::{ValueBounds, value_bounds};
 use crate::scan::promql::{Expression, Kept, Series};
 use crate::scan::scraping::Scraping;
@@ -72,10 +73,32 @@ fn find_alerts_without_results(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         );
     }
     for alert in view.alerts() {
+        findings.extend(check_labels(alert));
         let offset = text_at(alert.group, &["query_offset"]).and_then(prometheus_duration).unwrap_or_default();
         let empty = analysis.check_rule(alert.at, &alert.expression, offset);
         findings.extend(empty.map(|empty| empty.into_finding(view, alert.at, format!("`{}` never fires", alert.name))));
     }
+}
+
+fn check_labels(alert: &Alert<'_>) -> Option<Diagnostic> {
+    text_at(alert.node, &["for"]).and_then(prometheus_duration).filter(|wait| !wait.is_zero())?;
+    let is_constant = matches!(alert.expression, Expression::Binary("==", ..) | Expression::Call("absent", _));
+    let labels = alert.node.get("labels")?.map().filter(|_| !is_constant)?;
+    let label = labels.iter().find(|label| text_at(&label.value, &[]).is_some_and(prints_value))?;
+    Some(
+        RULE.finding(Place::Span(label.value.span), format!("`{}` never fires while its value changes", alert.name))
+            .because("labels identify an alert, so each new value is a new alert whose `for` starts again")
+            .fix("move the value to `annotations`"),
+    )
+}
+
+/// A condition on the value gives only a few different labels.
+fn prints_value(template: &str) -> bool {
+    let mut actions = template.split("{{").skip(1).filter_map(|rest| rest.split("}}").next());
+    actions.any(|action| {
+        let words = Vec::from_iter(action.split([' ', '|', '(', ')']));
+        (words.contains(&"$value") || words.contains(&".Value")) && !words.contains(&"if")
+    })
 }
 
 impl EmptyResult {

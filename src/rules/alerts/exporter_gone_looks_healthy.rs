@@ -5,7 +5,7 @@
 //! does so with `absent()`, `absent_over_time()` or `vector()` over one of its metrics, or with `up` of all jobs, of
 //! the alert's job or of a job that is named after the exporter. The chart kube-prometheus-stack has such a rule. The
 //! finding points to the first alert of each exporter. The rule knows the exporters of PostgreSQL, Patroni, PgBouncer,
-//! Redis, etcd, nodes, kube-state-metrics, HAProxy, blackbox and pgBackRest.
+//! Redis, etcd, nodes, kube-state-metrics, HAProxy, blackbox, pgBackRest, CloudNativePG, MySQL and MongoDB.
 //!
 //! # Why it matters
 //! An expression over missing series returns nothing, so the alert does not fire. An exporter is the first thing to fail when its
@@ -55,7 +55,10 @@ const fn known_exporter(
     KnownExporter { name, prefix, presence_metric: always, job_words: words }
 }
 
-const EXPORTERS: [KnownExporter; 10] = [
+const EXPORTERS: [KnownExporter; 13] = [
+    known_exporter("CloudNativePG's exporter", "cnpg_", "cnpg_collector_up", &["cnpg", "postgres", "pg"]),
+    known_exporter("mysqld_exporter", "mysql_", "mysql_up", &["mysql", "maria"]),
+    known_exporter("mongodb_exporter", "mongodb_", "mongodb_up", &["mongo"]),
     known_exporter("postgres_exporter", "pg_", "pg_up", &["postgres", "pg"]),
     known_exporter("Patroni", "patroni_", "patroni_postgres_running", &["patroni"]),
     known_exporter("pgbouncer_exporter", "pgbouncer_", "pgbouncer_up", &["bouncer"]),

@@ -7,6 +7,8 @@
 //!
 //! The same holds for two clusters of Patroni with one stanza of pgBackRest in one bucket or on one repository host.
 //!
+//! It is a warning if a cluster of CloudNativePG is restored from the archive that it also writes to.
+//!
 //! # Why it matters
 //! Their WAL segments have the same names. The second cluster cannot archive, or overwrites the first. The shorter
 //! retention deletes the backups of both.
@@ -26,11 +28,13 @@
 use std::collections::BTreeMap;
 
 use crate::rules::prelude::*;
+use crate::rules::stores::{check_stores, doubted};
 use crate::scan::chain::address::literal;
 use crate::scan::chain::pgbackrest::remote_location;
 use crate::scan::chain::settings::key_place;
 use crate::scan::objects::may_share_namespace;
 use crate::scan::placeholders::has_template_marker;
+use crate::scan::stores::model::{DataStore, StoreDuty};
 use crate::scan::stores::read_stores;
 
 pub(crate) static RULE: Rule = Rule {
@@ -45,6 +49,7 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     find_shared_stanzas(view, findings);
+    check_stores(view, &["bootstrap", "externalClusters", "plugins", "backup"], findings, check_recovery);
     let stores = read_stores(view.across_clusters());
     let mut writers = BTreeMap::new();
     for (store, site) in stores.iter().flat_map(|store| store.archives.iter().map(move |site| (store, site))) {
@@ -70,6 +75,19 @@ fn find_shared_archives(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         }
         findings.push(finding);
     }
+}
+
+fn check_recovery(store: &DataStore<'_>) -> Option<Diagnostic> {
+    // PG131 reports a check that is switched off.
+    let source = store.restored_from.as_ref().filter(|_| store.switch(StoreDuty::EmptyArchiveCheck).is_none())?;
+    let archive = store.archives.iter().find(|site| site.address.as_ref() == Some(&source.value))?;
+    let title = format!("`{}` is restored from the archive that it also writes to", store.name.escape_debug());
+    let finding = RULE
+        .finding(source.place(), title)
+        .also(Place::Span(archive.span), "it archives here")
+        .because("a new cluster needs an empty archive, so the restore never starts")
+        .fix("give the archive of the new cluster another `serverName`");
+    Some(doubted(finding, "a cluster that already runs ignores `bootstrap`"))
 }
 
 fn find_shared_stanzas(view: &View<'_>, findings: &mut Vec<Diagnostic>) {

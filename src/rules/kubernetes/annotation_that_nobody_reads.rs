@@ -1,9 +1,12 @@
-//! An ingress-nginx annotation is unknown.
+//! No controller reads an annotation.
 //!
 //! # What it finds
 //! An Ingress annotation with the prefix `nginx.ingress.kubernetes.io/` that no ingress-nginx release since 1.0 reads.
 //! `annotations.txt` lists the known names, including those that a later release dropped (OpenTracing, InfluxDB, the global rate
 //! limit). The finding is an info if nothing is lost: WebSockets need no annotation, or the right one stands beside the wrong one.
+//!
+//! On any object or pod template, the rule also reports a near miss of an annotation that protects pods or data, such
+//! as `karpenter.sh/do-not-disrupt`, `helm.sh/resource-policy` or `backup.velero.io/backup-volumes`.
 //!
 //! # Why it matters
 //! The controller silently ignores the annotation. The usual case is a health check: ingress-nginx has none, and sends requests
@@ -22,10 +25,13 @@
 //! # Source
 //! R-K8-30, F-LB-06: ingress-nginx, annotations.md and annotations-risk.md.
 
+use std::collections::BTreeMap;
+
 use super::ingress_nginx::nginx_annotations;
-use super::objects::{Object, objects_of_kind};
+use super::objects::{Object, all_objects, node_at, objects_of_kind};
 use crate::diagnostics::nearest;
 use crate::rules::prelude::*;
+use crate::rules::spelling::{KEYS, intended_key};
 
 pub(crate) static RULE: Rule = Rule {
     id: "K8030",
@@ -41,6 +47,7 @@ pub(crate) static RULE: Rule = Rule {
 const KNOWN: &str = include_str!("annotations.txt");
 
 fn find_unknown_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    find_misspelt_annotations(files, findings);
     for ingress in objects_of_kind(files, "Ingress") {
         for (name, entry) in nginx_annotations(ingress) {
             if KNOWN.lines().any(|known| known == name) || super::services::is_templated(name) {
@@ -75,4 +82,21 @@ fn is_harmless(name: &str, ingress: Object<'_>) -> bool {
     name.contains("websocket")
         || name.starts_with("rate-limit") && (has("limit-rps") || has("limit-rpm"))
         || name.ends_with("body-size") && has("proxy-body-size")
+}
+
+fn find_misspelt_annotations(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
+    let templates = all_objects(files).filter(|object| object.kind() != "Pod").filter_map(Object::template);
+    let holders = all_objects(files).map(|object| object.node).chain(templates);
+    let mut judged = BTreeMap::new();
+    for entry in holders.filter_map(|holder| node_at(holder, &["metadata", "annotations"])?.map()).flatten() {
+        let intended = judged.entry(&entry.key).or_insert_with(|| intended_key(&entry.key, &KEYS.annotations));
+        let Some(intended) = intended else { continue };
+        let title = format!("the annotation `{}` is misspelt", entry.key.escape_debug());
+        findings.push(
+            RULE.finding(Place::Span(entry.key_span), title)
+                .label("has no effect")
+                .because("the controller silently ignores unknown annotations (R-K8-30)")
+                .fix(format!("write `{intended}`")),
+        );
+    }
 }

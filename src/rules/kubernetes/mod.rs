@@ -72,6 +72,7 @@ mod two_autoscalers_one_workload;
 mod version_in_the_selector;
 mod volume_for_one_node;
 mod volume_made_before_its_pod;
+mod webhook_blocks_its_own_pods;
 mod zone_loss_leaves_too_few_pods;
 mod zones_left_out;
 
@@ -145,6 +146,7 @@ pub(crate) static RULES: &[&Rule] = &[
     &service_selects_foreign_pods::RULE,
     &image_has_no_digest::RULE,
     &pods_cannot_all_start::RULE,
+    &webhook_blocks_its_own_pods::RULE,
 ];
 
 /// The form of a rule that takes a ready plan. Its [`Check`] would derive one of its own.

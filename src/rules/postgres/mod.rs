@@ -16,6 +16,7 @@ mod durability_turned_off;
 mod endpoint_of_one_machine;
 mod etcd_cluster_does_not_form;
 mod etcd_is_asked_in_the_old_api;
+mod etcd_is_never_compacted;
 mod failover_waits_for_minutes;
 mod failsafe_is_not_decided;
 mod key_where_patroni_does_not_look;
@@ -25,6 +26,7 @@ mod logical_slots_die_with_the_primary;
 mod member_advertises_a_wildcard;
 mod member_missing_from_the_router;
 mod members_of_one_cluster_disagree;
+mod misspelt_setting_is_ignored;
 mod no_loss_ends_with_the_last_standby;
 mod no_loss_promised_across_regions;
 mod no_loss_promised_and_asynchronous;
@@ -148,4 +150,6 @@ pub(crate) static RULES: &[&Rule] = &[
     &failover_waits_for_minutes::RULE,
     &router_cuts_quiet_sessions::RULE,
     &router_names_a_missing_backend::RULE,
+    &etcd_is_never_compacted::RULE,
+    &misspelt_setting_is_ignored::RULE,
 ];

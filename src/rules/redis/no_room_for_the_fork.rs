@@ -6,7 +6,8 @@
 //! reported. The rule also skips hosts, because a blueprint does not declare their memory.
 //!
 //! In files: `maxmemory` is above 80 % of the container's memory limit, in its arguments, in a redis.conf that it
-//! mounts or in an operator's object. The rule also reports `maxmemory-policy` without `maxmemory`.
+//! mounts or in an operator's object. The rule also reports `maxmemory-policy` without `maxmemory`. So it does with a
+//! Redis that has a memory limit and an append-only file or a data volume, but no `maxmemory`.
 //!
 //! # Why it matters
 //! Redis forks for a snapshot, a rewrite of the append-only file and the first sync of a replica. Until the child process ends,
@@ -33,10 +34,12 @@ use crate::blueprint::Redis;
 use crate::blueprint::raw::AppendFsync;
 use crate::blueprint::units::Bytes;
 use crate::document::{Node, Span};
+use crate::knowledge::engines::EngineFamily;
 use crate::knowledge::quantities::redis_size;
 use crate::rules::kubernetes::objects::{Object, all_objects, command_option, list_at, node_at};
 use crate::rules::prelude::*;
 use crate::rules::stores::doubted;
+use crate::scan::containers::ServerSettings;
 use crate::scan::mounts::mounting_containers;
 
 pub(crate) static RULE: Rule = Rule {
@@ -99,6 +102,7 @@ fn find_missing_fork_headroom_in_files(view: &View<'_>, findings: &mut Vec<Diagn
     }
     for template in all_objects(view).filter_map(Object::template) {
         for container in list_at(template, &["spec", "containers"]) {
+            findings.extend(check_missing_maxmemory(view, container));
             let Some((node, most)) = command_option(container, "--maxmemory") else { continue };
             findings.extend(memory_limit(container).and_then(|limit| check_headroom(node.span, most, limit)));
         }
@@ -142,4 +146,18 @@ fn check_unlimited(view: &View<'_>, file: &Node) -> Option<Diagnostic> {
         .because("the policy applies only at `maxmemory`, so Redis grows until it is killed")
         .fix("write `maxmemory` with 60% of the memory");
     (!is_set_at_start(view, file, "maxmemory")).then(|| doubted(finding, "the start command may set the limit"))
+}
+
+fn check_missing_maxmemory(view: &View<'_>, container: &Node) -> Option<Diagnostic> {
+    let (_, limit) = memory_limit(container)?;
+    let server = view.server_in(container).filter(|server| server.engine.family == EngineFamily::Redis)?;
+    let settings = ServerSettings::new(server.views());
+    let is_limited = settings.find(&["maxmemory"]).is_some_and(|found| found.word(0) != "0");
+    let is_persistent = server.appends_to_log().unwrap_or_else(|| server.main.volume_at("/data").is_some());
+    let is_known = server.is_transparent() && settings.find(&["include"]).is_none();
+    (is_persistent && is_known && !is_limited).then(|| {
+        RULE.finding(Place::Span(limit), "Redis has a memory limit but no `maxmemory`")
+            .because("it grows until it is killed, loads the same data from its disk, and is killed again (R-RD-15)")
+            .fix("write `maxmemory` with 60% of this limit, and choose a `maxmemory-policy`")
+    })
 }

@@ -29,6 +29,7 @@ pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
         let mut store = read_cluster(cluster);
         read_archives(&mut store, cluster, &buckets);
         store.source = read_source(cluster, &buckets);
+        store.restored_from = read_recovery(cluster, &buckets);
         for schedule in schedules.referrers(cluster) {
             store
                 .backups
@@ -278,14 +279,26 @@ fn read_source<'a>(cluster: Object<'a>, buckets: &ResourceIndex<'a>) -> Option<S
     let node = cluster.node;
     let name = stated_text(node, "spec.replica.source")?;
     let external = items(node, "spec.externalClusters").find(|other| text(other, "name") == Some(name.value))?;
-    let archive = match field(external, "barmanObjectStore") {
-        Some(bucket) => Some(barman_site(bucket, text(bucket, "serverName").unwrap_or(name.value))),
-        None => field(external, "plugin").and_then(|plugin| plugin_site(cluster, plugin, name.value, buckets)),
-    };
     let role = stated_text(node, "spec.replica.enabled").or_else(|| stated_text(node, "spec.replica.primary"));
     Some(role.unwrap_or(name).with(StoreSource {
         name: Some(name.value),
         host: text(external, "connectionParameters.host"),
-        archive: archive.and_then(|site| site.address),
+        archive: external_archive(cluster, external, buckets),
     }))
+}
+
+fn read_recovery<'a>(cluster: Object<'a>, buckets: &ResourceIndex<'a>) -> Option<Stated<String>> {
+    let name = stated_text(cluster.node, "spec.bootstrap.recovery.source")?;
+    let external =
+        items(cluster.node, "spec.externalClusters").find(|other| text(other, "name") == Some(name.value))?;
+    Some(name.with(external_archive(cluster, external, buckets)?))
+}
+
+/// The address of the archive of an entry in `externalClusters`.
+fn external_archive<'a>(cluster: Object<'a>, external: &'a Node, buckets: &ResourceIndex<'a>) -> Option<String> {
+    let name = text(external, "name")?;
+    match field(external, "barmanObjectStore") {
+        Some(bucket) => barman_site(bucket, text(bucket, "serverName").unwrap_or(name)).address,
+        None => plugin_site(cluster, field(external, "plugin")?, name, buckets)?.address,
+    }
 }

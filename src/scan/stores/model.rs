@@ -91,6 +91,8 @@ pub(crate) struct DataStore<'a> {
     pub is_standby: bool,
     /// The store that it follows or has followed, at the field that decides between the two.
     pub source: Option<Stated<StoreSource<'a>>>,
+    /// The `BackupSite::address` from which a new cluster takes its data.
+    pub restored_from: Option<Stated<String>>,
     /// Whether it is the form for a restore by hand, whose time is still to be filled in.
     pub is_restore_form: bool,
     /// The seconds that a failover waits after the primary has failed.
@@ -131,6 +133,7 @@ impl<'a> DataStore<'a> {
             runner,
             object: None,
             resource: None,
+            restored_from: None,
             is_restore_form: false,
             is_partial: false,
             members: None,
