@@ -32,6 +32,18 @@ inputs:
   since:
     description: Fail only on findings that the change introduced.
     default: "false"
+  fail-on:
+    description: The lowest level of a finding that stops a pull request, such as `warning`.
+    default: ""
+  max-risk:
+    description: The highest risk with which a pull request may merge, such as `rolling-restart`.
+    default: ""
+  fail-on-regression:
+    description: Stop a pull request that breaks, loosens or removes a target.
+    default: "false"
+  accept-label:
+    description: The label with which a reviewer lets one pull request pass these three gates.
+    default: hagen-accept-risk
   comment:
     description: Keep one comment on the pull request.
     default: "true"
@@ -93,6 +105,10 @@ runs:
         HAGEN_CI_OUTPUTS: ${{ inputs.outputs }}
         HAGEN_CI_CHECK_ARGS: ${{ inputs.check-args }}
         HAGEN_CI_SINCE: ${{ inputs.since }}
+        HAGEN_CI_FAIL_ON: ${{ inputs.fail-on }}
+        HAGEN_CI_MAX_RISK: ${{ inputs.max-risk }}
+        HAGEN_CI_FAIL_ON_REGRESSION: ${{ inputs.fail-on-regression }}
+        HAGEN_CI_ACCEPT_LABEL: ${{ inputs.accept-label }}
       run: bash "$GITHUB_ACTION_PATH/scripts/judge"
     - name: Comment
       if: ${{ !cancelled() && steps.fetch.outcome == 'success' }}

@@ -3,6 +3,8 @@
 name: hagen
 on:
   pull_request:
+    # The label `hagen-accept-risk` lets an intended risk pass.
+    types: [opened, synchronize, reopened, labeled, unlabeled]
   merge_group:
   # Code scanning holds a pull request against what it knows of main.
   push:
@@ -27,6 +29,10 @@ jobs:
           persist-credentials: false
       - uses: OWNER/hagen/examples/ci@v0.4.0
         with:
+          since: true
+          fail-on: warning
+          max-risk: rolling-restart
+          fail-on-regression: true
           # The action renders again on the branches of these bots. Leave both inputs out if it must never push.
           bots: |
             renovate[bot]

@@ -6,4 +6,8 @@ include:
     file: examples/ci/templates/hagen.yml
     inputs:
       releases: https://github.com/OWNER/hagen/releases/download
+      since: true
+      fail-on: warning
+      max-risk: rolling-restart
+      fail-on-regression: true
       bots: renovate-bot

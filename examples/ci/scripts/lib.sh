@@ -20,6 +20,7 @@ if [ "$HAGEN_CI_FORGE" = github ]; then
     REQUEST=$(event .pull_request.number) TIP=$(event .pull_request.head.sha) BRANCH=$GITHUB_HEAD_REF
     BASE=$(event '.pull_request.base.sha // .merge_group.base_sha // .before')
     AUTHOR=$(event .pull_request.user.login) PUSHER=$GITHUB_ACTOR
+    LABELS=$(event '([.pull_request.labels[]?.name] | join("\n"))')
     SOURCE=$(event .pull_request.head.repo.full_name) TARGET=$GITHUB_REPOSITORY
     REMOTE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git
     # The checkout is a trial merge. Its first parent may be newer than the base that the event names.
@@ -29,6 +30,7 @@ else
     # Only a pipeline of merged results has the first of these.
     BASE=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-$CI_COMMIT_BEFORE_SHA}}
     AUTHOR=$GITLAB_USER_LOGIN PUSHER=$GITLAB_USER_LOGIN
+    LABELS=$(tr , '\n' <<< "$CI_MERGE_REQUEST_LABELS")
     SOURCE=$CI_MERGE_REQUEST_SOURCE_PROJECT_ID TARGET=$CI_MERGE_REQUEST_PROJECT_ID
     REMOTE=$CI_PROJECT_URL.git
     # A merge train holds the changes of others, too: it gets no comment and no push.

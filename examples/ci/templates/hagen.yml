@@ -28,6 +28,19 @@ spec:
       description: Fail only on findings that the change brought.
       type: boolean
       default: false
+    fail-on:
+      description: The lowest level of a finding that stops a merge request, such as `warning`.
+      default: ""
+    max-risk:
+      description: The highest risk with which a merge request may merge, such as `rolling-restart`.
+      default: ""
+    fail-on-regression:
+      description: Stop a merge request that breaks, loosens or removes a target.
+      type: boolean
+      default: false
+    accept-label:
+      description: The label with which a reviewer lets one merge request pass these three gates.
+      default: hagen-accept-risk
     comment:
       description: Keep one comment on the merge request.
       type: boolean
@@ -66,11 +79,15 @@ spec:
     HAGEN_CI_FILES: {value: "$[[ inputs.files ]]", expand: false}
     HAGEN_CI_OUTPUTS: {value: "$[[ inputs.outputs ]]", expand: false}
     HAGEN_CI_CHECK_ARGS: {value: "$[[ inputs.check-args ]]", expand: false}
+    HAGEN_CI_FAIL_ON: {value: "$[[ inputs.fail-on ]]", expand: false}
+    HAGEN_CI_MAX_RISK: {value: "$[[ inputs.max-risk ]]", expand: false}
+    HAGEN_CI_ACCEPT_LABEL: {value: "$[[ inputs.accept-label ]]", expand: false}
     HAGEN_CI_BOTS: {value: "$[[ inputs.bots ]]", expand: false}
     HAGEN_CI_NAME: {value: "$[[ inputs.name ]]", expand: false}
   script:
-    # A variable of GitLab cannot be a boolean. These two inputs can only be true or false.
+    # A variable of GitLab cannot be a boolean. These inputs can only be true or false.
     - export HAGEN_CI_SINCE=$[[ inputs.since ]] HAGEN_CI_COMMENT=$[[ inputs.comment ]]
+    - export HAGEN_CI_FAIL_ON_REGRESSION=$[[ inputs.fail-on-regression ]]
     - for tool in bash curl git jq; do command -v "$tool" > /dev/null || apk add --quiet --no-cache "$tool"; done
     - work=$(mktemp -d)
     # A component brings no files with it. This is a copy of ../scripts/fetch, and the release has the other scripts.

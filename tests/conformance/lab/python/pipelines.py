@@ -17,6 +17,7 @@ from urllib.parse import unquote
 import yaml
 
 import forge
+import pull_requests
 from runners import CI, ROOT, Job, component, load
 
 WORK = Path(sys.argv[2])
@@ -82,6 +83,7 @@ class Repository:
         self.forge = forge.Forge(self.root, VERSION, LIGHT)
         self.comments, self.origin, self.clone = self.forge.comments, self.root / "shop/infra.git", self.root / "clone"
         self.folder = self.clone / folder
+        self.labels = []
         git(self.root, "init", "--bare", "-b", "main", self.origin)
         git(self.root, "init", "-b", "main", self.clone)
         files = files or {".hagen.yaml": CONFIG, "blueprint.yaml": BLUEPRINT}
@@ -133,6 +135,7 @@ class Repository:
         head = {"sha": tip, "repo": {"full_name": "alice/infra" if fork else "shop/infra"}}
         payload = {"pull_request": {event: {"number": 7, "user": {"login": user}, "head": head, "base": {"sha": self.first}}},
                    "merge_group": {event: {"base_sha": self.tip("main")}}, "push": {"before": self.first}}[event]
+        payload.get("pull_request", {})["labels"] = [{"name": name} for name in self.labels]
         (job.temp / "event").write_text(json.dumps(payload))
         # actions/checkout leaves this behind unless it is told not to.
         git(job.cwd, "config", f"http.{url}/.extraheader", f"Authorization: Basic {forge.basic(forge.WORKFLOW)}")
@@ -155,7 +158,7 @@ class Repository:
             job.env.update(CI_PIPELINE_SOURCE="push", CI_COMMIT_BRANCH="main", CI_COMMIT_BEFORE_SHA=self.first)
         else:
             request = dict(IID="7", PROJECT_ID="1", SOURCE_PROJECT_ID="2" if fork else "1", SOURCE_BRANCH_NAME=BRANCH,
-                           DIFF_BASE_SHA=self.first, EVENT_TYPE="detached")
+                           DIFF_BASE_SHA=self.first, EVENT_TYPE="detached", LABELS=",".join(self.labels))
             if event == "merge_group":
                 request.update(EVENT_TYPE="merge_train", SOURCE_BRANCH_SHA=tip, TARGET_BRANCH_SHA=self.tip("main"))
             job.env.update({f"CI_MERGE_REQUEST_{name}": it for name, it in request.items()}, CI_PIPELINE_SOURCE="merge_request_event")
@@ -333,6 +336,12 @@ def hooks():
     fails(hook({"blueprint.yaml": INVALID}, "hagen-check"), "prot")
 
 
+def gate(kind):
+    """the gate stops each harmful pull request and no other; a label accepts a risk, and old pipelines have no gate"""
+    files = {".hagen.yaml": CONFIG, "blueprint.yaml": pull_requests.BLUEPRINT}
+    pull_requests.play_all(Repository(kind, files), passes)
+
+
 def attempt(case, *kind):
     """Prints one line for a case, as lib.sh does."""
     what = ": ".join([*kind, case.__doc__])
@@ -348,7 +357,7 @@ def attempt(case, *kind):
 def main():
     if not attempt(release):
         return 1
-    cases = [(case, kind) for case in (bots, one_comment, by_inputs, by_hand) for kind in ("github", "gitlab")]
+    cases = [(case, kind) for case in (gate, bots, one_comment, by_inputs, by_hand) for kind in ("github", "gitlab")]
     with ThreadPoolExecutor(3) as pool:
         return int(not all(list(pool.map(lambda case: attempt(*case), [*cases, (definitions,), (downloads,), (hooks,)]))))
 
