@@ -145,7 +145,7 @@ fn a_program_of_the_repository_counts_as_missing() {
 }
 
 #[test]
-fn a_failed_build_never_passes() {
+fn no_level_lets_a_failed_build_pass() {
     for (script, seconds, reason) in [
         ("exec sleep 60", 1, "longer than 1s"),
         ("exec head -c 34000000 /dev/zero", 60, "more than 32 MiB"),
@@ -155,8 +155,50 @@ fn a_failed_build_never_passes() {
     ] {
         let shell = repository(script);
         shell.write("repo/eu/kustomization.yaml", "secretGenerator: [{name: a, literals: [motto=carpe-noctem]}]\n");
-        let lenient = "--fail-on off --level BP596=off --baseline known.txt --write-baseline";
+        let lenient = "--fail-on off --level BP596=off";
         let run = check(&shell, &format!("--build --build-timeout {seconds} {lenient} --files eu"));
         run.exits(1).prints(reason).prints("1 failed and not judged").lacks("carpe-noctem");
     }
+}
+
+#[test]
+fn only_a_build_that_failed_in_the_same_way_is_a_gap() {
+    let shell = Shell::new();
+    let remote = "resources: ['https://git.example.com/addon?ref=v1']\n";
+    shell.write("addon/kustomization.yaml", remote);
+    shell.write("eu/kustomization.yaml", "resources: [../addon]\n");
+    shell.run("check --files . --build --baseline known.txt --write-baseline").exits(0);
+    for line in ["init -q", "add -A", "commit -q -m start"] {
+        shell.git(line).exits(0);
+    }
+    for flag in ["--since HEAD", "--baseline known.txt"] {
+        let check = format!("check --files . --build {flag}");
+        shell.write("addon/kustomization.yaml", &remote.replace("]", ", lost.yaml]"));
+        shell.run(&check).exits(1).prints("does not exist");
+        shell.write("addon/kustomization.yaml", &remote.replace("v1", "v2"));
+        shell.run(&check).exits(0).prints("not judged: 1 build that failed before");
+        shell.run(&format!("{check} --require-coverage")).exits(1);
+        shell.write("us/kustomization.yaml", "resources: [../addon]\n");
+        shell.run(&check).exits(1).prints("in the build of us");
+        std::fs::remove_dir_all(shell.path().join("us")).unwrap();
+    }
+}
+
+#[test]
+fn the_applications_of_a_chart_replace_the_defaults_of_theirs() {
+    // A chart without Applications needs values.
+    let shell =
+        repository("cat chart/templates/* && { grep -q Application chart/templates/* || [ -f values-*.yaml ]; }");
+    let application = |chart: &str| {
+        let spec = format!("spec: {{source: {{path: charts/{chart}, helm: {{values: 'a: 1'}}}}}}");
+        format!("---\napiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {{name: {chart}}}\n{spec}\n")
+    };
+    for (chart, text) in
+        [("root", application("root") + &application("team")), ("team", application("web")), ("web", SCALER.to_owned())]
+    {
+        shell.write(&format!("repo/charts/{chart}/Chart.yaml"), &format!("name: {chart}\n"));
+        shell.write(&format!("repo/charts/{chart}/templates/all.yaml"), &text);
+    }
+    let run = check(&shell, "--build --files charts").exits(1).prints("K8112");
+    run.prints("for Application web of charts/team for Application team of").lacks("BP596").lacks("not judged");
 }

@@ -4,6 +4,7 @@ mod command;
 mod content;
 mod credentials;
 mod fields;
+mod gate;
 mod kubernetes;
 mod live;
 mod loaded_rules;

@@ -10,6 +10,7 @@ spec:
         - name: api
           image: registry.example.com/shop/api:1.8.2
           ports: [{name: http, containerPort: 8080}]
+          env: [{name: DB_HOST, value: db.example.com}]
           livenessProbe:
             httpGet:
               path: /readyz  # expect: K8018
@@ -26,6 +27,7 @@ spec:
       containers:
         - name: shop
           image: registry.example.com/shop/shop:1.8.2
+          env: [{name: DB_HOST, value: db.example.com}]
           livenessProbe:
             httpGet:
               path: /actuator/health  # expect: K8018

@@ -27,6 +27,7 @@ spec:
             - {name: metrics, containerPort: 9090}
           env:
             - {name: API_URL, value: "http://api.parcel.svc:80"}
+            - {name: DB_NAME, value: parcel}
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 512Mi}

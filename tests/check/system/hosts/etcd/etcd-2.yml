@@ -8,3 +8,4 @@ initial-cluster: etcd-1=https://10.20.1.21:2380,etcd-2=https://10.20.2.21:2380,e
 initial-cluster-token: parcel
 client-transport-security: {cert-file: /etc/etcd/tls.crt, key-file: /etc/etcd/tls.key}
 peer-transport-security: {cert-file: /etc/etcd/tls.crt, key-file: /etc/etcd/tls.key}
+auto-compaction-retention: 1h
