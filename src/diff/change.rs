@@ -168,7 +168,9 @@ impl Difference {
     }
 
     pub(super) fn is_alert_rules(&self) -> bool {
-        self.subject.starts_with("PrometheusRule ") || self.subject.ends_with(".rules.yaml")
+        self.subject.starts_with("PrometheusRule ")
+            || self.subject.ends_with(".rules.yaml")
+            || self.subject.contains("google_monitoring_alert_policy.")
     }
 
     pub(crate) fn is_monitoring(&self) -> bool {

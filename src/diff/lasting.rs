@@ -16,13 +16,21 @@ use crate::render::{ArtifactKind, ArtifactSet};
 /// A larger first number of a tag is a year or counts builds.
 const MAX_MAJOR_VERSION: u32 = 99;
 
-pub(super) fn rate_lasting_effects(blueprint: &Blueprint, set: &ArtifactSet, differences: &mut [Difference]) {
+/// `are_rendered` says that the differences show only what hagen renders or has rendered, unlike those of a plan.
+pub(super) fn rate_lasting_effects(
+    blueprint: &Blueprint,
+    set: &ArtifactSet,
+    are_rendered: bool,
+    differences: &mut [Difference],
+) {
     let variables = StoreVariables::new(blueprint);
     let has_alerts = set.values().any(|artifact| {
-        artifact.kind == ArtifactKind::PrometheusRules || artifact.text.contains("\nkind: PrometheusRule\n")
+        artifact.kind == ArtifactKind::PrometheusRules
+            || artifact.text.contains("\nkind: PrometheusRule\n")
+            || artifact.kind == ArtifactKind::Terraform && artifact.text.contains("\"google_monitoring_alert_policy\"")
     });
     for difference in differences {
-        if !has_alerts && difference.what == ChangeKind::Left && difference.is_alert_rules() {
+        if !has_alerts && are_rendered && difference.what == ChangeKind::Left && difference.is_alert_rules() {
             let rating = RiskRating::new(Risk::Outage, "no alert is left, so nobody is told of a failure")
                 .by("keep `monitoring`, or put other alerts in place first");
             difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());

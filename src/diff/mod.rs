@@ -232,7 +232,7 @@ pub(crate) fn compare_all(
         changes.for_each(|change| kubernetes::pruned_by(manager, change));
     }
     all.differences.iter_mut().for_each(|difference| standby_limits::add_order(blueprint, difference));
-    lasting::rate_lasting_effects(blueprint, set, &mut all.differences);
+    lasting::rate_lasting_effects(blueprint, set, terraform.is_empty(), &mut all.differences);
     all.differences = renames::merge_renames(all.differences);
     all.differences.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
     all.differences.iter_mut().for_each(|difference| masks.hide(difference));

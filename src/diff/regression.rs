@@ -32,7 +32,7 @@ pub(crate) struct Regression {
     pub before: Option<f64>,
     /// The target now. Null if there is none.
     pub after: Option<f64>,
-    /// The ids of `hagen assess`. Empty for availability.
+    /// The ids of `hagen assess`. Empty for a service level.
     pub scenarios: BTreeSet<String>,
     /// The services and stores that regress in one or more of these scenarios.
     pub items: BTreeSet<String>,
@@ -51,7 +51,7 @@ pub(crate) fn find_regressions(
     let unreadable = || format!("{} has no readable {}", tree.source, record::PATH);
     if let Some((_, text)) = tree.files.get(record::PATH) {
         let before = TargetRecord::parse(text).ok_or_else(unreadable)?;
-        return Ok(compare_records(&before, &TargetRecord::new(assessed.assessment())));
+        return Ok(compare_records(&before, &TargetRecord::with_unjudged(blueprint, assessed.assessment())));
     }
     let times = tree.files.get(times::PATH).and_then(|(_, text)| parse_times(text)).ok_or_else(unreadable)?;
     let before = TargetRecord::from_times(&times);
@@ -71,7 +71,7 @@ impl RegressionGroups {
         let empty = Regression { what, objective, before, after, scenarios: BTreeSet::new(), items: BTreeSet::new() };
         let key = (what, objective, targets.map(|target| target.map(f64::to_bits)));
         let group = self.0.entry(key).or_insert(empty);
-        group.scenarios.extend((objective != RecordedObjective::Availability).then(|| figure.scenario.clone()));
+        group.scenarios.extend((!figure.scenario.is_empty()).then(|| figure.scenario.clone()));
         group.items.insert(item.to_owned());
     }
 }
@@ -110,10 +110,13 @@ fn compare_target(old: &RecordedTarget, new: &RecordedTarget) -> Option<Regressi
         return Some(RegressionKind::Removed);
     }
     let is_looser = match old.objective {
-        RecordedObjective::Rto | RecordedObjective::Rpo => new.target > old.target,
-        RecordedObjective::Availability => new.target < old.target,
+        RecordedObjective::Rto | RecordedObjective::Rpo | RecordedObjective::Latency => new.target > old.target,
+        RecordedObjective::Availability | RecordedObjective::LatencyShare => new.target < old.target,
     };
-    new_miss(new, &old.misses).or(is_looser.then_some(RegressionKind::Loosened))
+    let gains_condition = new.conditional.difference(&old.conditional).any(|case| !old.misses.contains_key(case));
+    new_miss(new, &old.misses)
+        .or(gains_condition.then_some(RegressionKind::Unknown))
+        .or(is_looser.then_some(RegressionKind::Loosened))
 }
 
 fn new_miss(new: &RecordedTarget, known: &BTreeMap<String, Verdict>) -> Option<RegressionKind> {
@@ -127,5 +130,5 @@ fn judge_lost_figure(old: &RecordedTarget, figures: &[RecordedTarget], after: &T
         return old.misses.is_empty().then_some(RegressionKind::Unknown);
     }
     let is_affected = figures.iter().any(|new| new.scenario == old.scenario);
-    (is_affected || old.objective == RecordedObjective::Availability).then_some(RegressionKind::Removed)
+    (is_affected || old.scenario.is_empty()).then_some(RegressionKind::Removed)
 }

@@ -29,7 +29,7 @@ etcd: [
 patroni: [
   authentication, bootstrap, callbacks, check_timeline, clonefrom, connect_address, create_replica_method,
   create_replica_methods, data_dir, failover_priority, failsafe_mode, ignore_slots, loop_wait, master_start_timeout,
-  master_stop_timeout, max_timelines_history, maximum_lag_on_failover, maximum_lag_on_syncnode, member_slots_ttl,
+  master_stop_timeout, max_timelines_history, maximum_lag_on_failover, maximum_lag_on_syncnode, member_slots_ttl, mode,
   namespace, nofailover, noloadbalance, nostream, nosync, on_role_change, parameters, pg_hba, postgresql, pre_promote,
   primary_slot_name, primary_start_timeout, primary_stop_timeout, recovery_conf,
   remove_data_directory_on_diverged_timelines, remove_data_directory_on_rewind_failure, replicatefrom, replication,

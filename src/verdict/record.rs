@@ -7,8 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::availability::assess_availability;
 use super::model::{Assessment, Verdict};
 use super::times::RecoveryTimes;
+use super::unjudged::{find_unjudged, items_with_targets};
+use crate::assess::levels::percent_value;
+use crate::blueprint::{Blueprint, ItemRef};
 
 /// The path of the file in a tree.
 pub(crate) const PATH: &str = "recovery-targets.json";
@@ -21,21 +25,30 @@ pub(crate) enum RecordedObjective {
     Rto,
     Rpo,
     Availability,
+    /// `latency.within`.
+    Latency,
+    /// `latency.share`.
+    LatencyShare,
 }
 
 /// One target of one service or store.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct RecordedTarget {
-    /// Empty for availability.
+    /// Empty for a service level.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scenario: String,
     pub objective: RecordedObjective,
     /// Seconds, or a percentage. `None` for a figure without a target, which the file omits.
     pub target: Option<f64>,
-    /// The field that sets it.
+    /// The field that sets an RTO or RPO.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub source: String,
     /// The cases in which it does not hold, even under conditions. The only case of a scenario has no name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub misses: BTreeMap<String, Verdict>,
+    /// The cases in which it holds only under conditions.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub conditional: BTreeSet<String>,
 }
 
 /// The targets of each service and store.
@@ -65,16 +78,27 @@ fn misses(case: Option<&str>, verdict: Verdict) -> BTreeMap<String, Verdict> {
 }
 
 impl RecordedTarget {
+    fn new(objective: RecordedObjective, target: Option<f64>) -> Self {
+        Self {
+            scenario: String::new(),
+            objective,
+            target,
+            source: String::new(),
+            misses: BTreeMap::new(),
+            conditional: BTreeSet::new(),
+        }
+    }
+
     pub(crate) fn key(&self) -> (&str, RecordedObjective) {
         (&self.scenario, self.objective)
     }
 }
 
 impl TargetRecord {
-    pub(crate) fn new(assessment: &Assessment) -> Self {
+    pub(crate) fn new(blueprint: &Blueprint, assessment: &Assessment) -> Self {
         let mut record = Self {
             items: assessment.items.iter().map(|item| (item.clone(), Vec::new())).collect(),
-            unjudged: assessment.unjudged.iter().map(|target| target.source.clone()).collect(),
+            unjudged: BTreeSet::new(),
         };
         for scenario in &assessment.scenarios {
             for row in &scenario.rows {
@@ -82,29 +106,51 @@ impl TargetRecord {
                     [(RecordedObjective::Rto, Some(&row.outage)), (RecordedObjective::Rpo, row.loss.as_ref())]
                 {
                     let Some(figure) = figure else { continue };
-                    let verdict = if figure.conditions.is_empty() { figure.verdict } else { Verdict::Holds };
+                    let is_conditional = !figure.conditions.is_empty();
+                    let verdict = if is_conditional { Verdict::Holds } else { figure.verdict };
                     let target = RecordedTarget {
                         scenario: scenario.id.to_owned(),
                         objective,
                         target: figure.target.as_ref().map(|target| target.seconds.0 as f64 / 1000.0),
                         source: figure.target.as_ref().map(|target| target.source.clone()).unwrap_or_default(),
                         misses: misses(row.of.as_deref(), verdict),
+                        conditional: BTreeSet::from_iter(is_conditional.then(|| row.of.clone().unwrap_or_default())),
                     };
                     row.items.iter().for_each(|item| record.add(item, &target));
                 }
             }
         }
-        for group in &assessment.availability {
-            let target = RecordedTarget {
-                scenario: String::new(),
-                objective: RecordedObjective::Availability,
-                target: Some(group.target),
-                source: String::new(),
-                misses: misses(None, group.expected.as_ref().map_or(Verdict::NoTarget, |expected| expected.verdict)),
-            };
-            group.items.iter().for_each(|item| record.add(item, &target));
-        }
+        record.add_service_levels(blueprint, assessment);
         record
+    }
+
+    /// The same with `unjudged`, which only the later side of a comparison needs.
+    pub(crate) fn with_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> Self {
+        let unjudged = find_unjudged(blueprint, assessment).into_iter().map(|target| target.source).collect();
+        Self { unjudged, ..Self::new(blueprint, assessment) }
+    }
+
+    fn add_service_levels(&mut self, blueprint: &Blueprint, assessment: &Assessment) {
+        for (item, _, objectives, tier) in items_with_targets(blueprint) {
+            let target = blueprint.targets(objectives, tier, None).availability.map(percent_value);
+            self.add(&item, &RecordedTarget::new(RecordedObjective::Availability, target));
+        }
+        for service in &blueprint.services {
+            let Some(latency) = &service.spec.latency else { continue };
+            let item = ItemRef::Service(&service.name).to_string();
+            let seconds = latency.within.millis() as f64 / 1000.0;
+            self.add(&item, &RecordedTarget::new(RecordedObjective::Latency, Some(seconds)));
+            self.add(&item, &RecordedTarget::new(RecordedObjective::LatencyShare, Some(percent_value(latency.share))));
+        }
+        // Only the frequency of failures gives availability a verdict.
+        if blueprint.spec.assessment.as_ref().is_none_or(|written| written.frequency.is_empty()) {
+            return;
+        }
+        for group in assess_availability(blueprint, assessment) {
+            let mut target = RecordedTarget::new(RecordedObjective::Availability, Some(group.target));
+            target.misses = misses(None, group.expected.map_or(Verdict::NoTarget, |expected| expected.verdict));
+            group.items.iter().for_each(|item| self.add(item, &target));
+        }
     }
 
     /// What a tree of 0.3.0 tells: only the worst verdict of each tier, and no conditions.
@@ -117,10 +163,8 @@ impl TargetRecord {
                 let Some(worst) = worst else { continue };
                 let target = RecordedTarget {
                     scenario: entry.scenario.clone(),
-                    objective,
-                    target: worst.target.map(|seconds| seconds as f64),
-                    source: String::new(),
                     misses: misses(entry.of.as_deref(), worst.verdict),
+                    ..RecordedTarget::new(objective, worst.target.map(|seconds| seconds as f64))
                 };
                 record.add(&entry.hits, &target);
             }
@@ -133,7 +177,10 @@ impl TargetRecord {
         match targets.iter_mut().find(|known| known.key() == new.key()) {
             None => targets.push(new.clone()),
             Some(known) if known.target.is_none() => known.clone_from(new),
-            Some(known) => known.misses.extend(new.misses.clone()),
+            Some(known) => {
+                known.misses.extend(new.misses.clone());
+                known.conditional.extend(new.conditional.clone());
+            }
         }
     }
 

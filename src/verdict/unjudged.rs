@@ -25,7 +25,7 @@ struct TargetBlock<'a> {
 }
 
 /// Each service and store with its own targets and its tier.
-fn items_with_targets(blueprint: &Blueprint) -> Vec<(String, Path, &Tier, Option<&Name>)> {
+pub(super) fn items_with_targets(blueprint: &Blueprint) -> Vec<(String, Path, &Tier, Option<&Name>)> {
     let mut all = Vec::new();
     let mut add = |section: &str, name: &str, own, tier| {
         all.push((format!("{section}.{name}"), path![section, name, "objectives"], own, tier));

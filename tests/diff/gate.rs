@@ -46,6 +46,8 @@ fn an_old_miss_hides_no_new_one_and_a_condition_counts_as_holding() {
     diff(&shell, "min: 6", "min: 2", GATE).exits(1).prints("now fails for `services.api`");
     let shell = rendered("");
     diff(&shell, "restore: 10m", "restore: 2h", GATE).exits(1).prints("`data-corruption`").prints("UNKNOWN → FAILS");
+    let shell = rendered("assessment: {constants: {notice: {worst: 5m, basis: guess, date: 2026-01-01}}}");
+    shell.run(&format!("diff b.yaml --against out {GATE}")).exits(1).prints("can no longer be judged");
 }
 
 #[test]
@@ -76,6 +78,16 @@ fn lasting_effects_do_not_pass_as_a_release() {
         let comment = diff(&shell, old, new, GATE).exits(i32::from(answer != "may merge")).out;
         assert!(comment.lines().next().unwrap().contains(answer), "{new}: {comment}");
     }
+}
+
+#[test]
+fn latency_objectives_and_alerts_at_google_are_guarded_too() {
+    let shell = Shell::with_overlay(include_str!("../../blueprints/websocket-relay.yaml"), "monitoring: null");
+    shell.run("render b.yaml -o out").exits(0);
+    shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("no alert is left");
+    let shell = rendered("services: {api: {latency: {within: 500ms, share: 99%}, metrics: {duration: http_seconds}}}");
+    shell.edit("o.yaml", "500ms", "5s");
+    shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("loosened from 0.5 s to 5 s");
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
+use super::conditions::is_unset;
 use super::resource::TerraformResource;
 
 #[derive(Deserialize)]
@@ -36,6 +37,9 @@ pub(super) fn changes_nothing_else(resource: &TerraformResource, created: &BTree
     let provider = kind.split('_').next().unwrap_or(kind);
     if !WORDS.clouds.contains(provider) || kind.split('_').any(|word| WORDS.global.contains(word)) {
         return WORDS.local.contains(provider);
+    }
+    if !is_unset(resource.attributes.get("overwrite")) {
+        return false;
     }
     let mut endings = kind.match_indices('_').map(|(at, _)| &kind[at + 1..]).chain([kind]);
     endings.any(|ending| WORDS.standalone.contains(ending)) || governs_only_new(resource, created)

@@ -20,7 +20,7 @@ pub(crate) fn render_times(assessed: &Assessed<'_>, renderer: Renderer<'_>) -> V
     if !times.times.is_empty() {
         jobs.push(record_file(PATH, "docs/recovery-times.json.tera"), &times);
     }
-    let targets = TargetRecord::new(assessed.assessment()).into_file();
+    let targets = TargetRecord::new(assessed.plan.blueprint, assessed.assessment()).into_file();
     if !targets.groups.is_empty() {
         jobs.push(record_file(record::PATH, "docs/recovery-targets.json.tera"), &targets);
     }

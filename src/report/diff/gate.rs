@@ -79,7 +79,8 @@ fn first_names(names: &BTreeSet<String>, count: usize) -> String {
 fn format_target(objective: RecordedObjective, target: Option<f64>) -> String {
     let target = target.unwrap_or_default();
     match objective {
-        RecordedObjective::Availability => format!("{target}%"),
+        RecordedObjective::Latency => format!("{target} s"),
+        RecordedObjective::Availability | RecordedObjective::LatencyShare => format!("{target}%"),
         RecordedObjective::Rto | RecordedObjective::Rpo => Millis((target * 1000.0).round() as u64).to_string(),
     }
 }
@@ -90,6 +91,7 @@ fn describe_regression(regression: &Regression, names: usize) -> String {
         RecordedObjective::Rto => "RTO",
         RecordedObjective::Rpo => "RPO",
         RecordedObjective::Availability => "availability objective",
+        RecordedObjective::Latency | RecordedObjective::LatencyShare => "latency objective",
     };
     let target = format_target(objective, after.or(before));
     let change = match what {

@@ -21,6 +21,7 @@ standalone: [
   node_pool, notification_channel, openid_connect_provider, option_group, origin_access_control,
   origin_access_identity, parameter_group, placement_group, prefix_list, profile, public_ip, queue, registry,
   repository, role, route_table, router, scale_set, security_group, service_plan, snapshot, ssm_document,
+  ssm_parameter,
   state_machine, subnet, subnet_group, subnetwork, task_definition, template, topic, transit_gateway, user, user_pool,
   user_pool_client, virtual_machine, vpn_gateway, web_acl, web_app, workgroup, workspace
 ]
