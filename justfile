@@ -10,6 +10,10 @@ test:
     cargo test
     ./tests/run
 
+# The release archive and the wheel, in dist/.
+dist *target:
+    .github/release/build {{target}}
+
 # The benchmark table of docs/benchmarks.md.
 bench:
     ./benches/run

@@ -1,4 +1,4 @@
-# A tag vX.Y.Z publishes the binaries with their checksums and provenance. A run by hand builds and tries them, and publishes nothing.
+# A tag vX.Y.Z publishes the archives and wheels with their checksums and provenance. A run by hand builds and tries them, and publishes nothing.
 name: release
 on:
   push:
@@ -57,25 +57,11 @@ jobs:
         id: build
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update --target "$TARGET"
-          case $TARGET in
-            *-musl)
-              # ring has parts in C.
-              sudo apt-get update
-              sudo apt-get install --yes --no-install-recommends musl-tools
-              export TARGET_CC=musl-gcc ;;
-            *-msvc)
-              # Windows gives the main thread 1 MiB of stack; the tests run with the 8 MiB of Linux.
-              export RUSTFLAGS='-C target-feature=+crt-static -C link-arg=-STACK:8388608' ;;
-          esac
-          cargo build --locked --profile dist --target "$TARGET"
+          case $TARGET in *-musl) sudo apt-get update; sudo apt-get install --yes --no-install-recommends musl-tools ;; esac
+          .github/release/build "$TARGET"
           case $TARGET in *-musl) file "$BINARY" | grep -E 'static(ally|-pie) linked' ;; esac
-      - name: The binary renders the examples byte for byte
-        run: |
-          for expected in examples/*/expected; do
-            "$BINARY" render "${expected%/*}/blueprint.yaml" --quiet --output "target/$expected"
-            diff -r -x .gitattributes -x hagen.lock.json "$expected" "target/$expected"
-          done
-      - run: .github/release/pack "$BINARY" "$TARGET" dist
+      - name: The archive and the wheel render the examples byte for byte
+        run: .github/release/try
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
@@ -102,7 +88,7 @@ jobs:
           merge-multiple: true
       - name: Write the checksums and the notes
         run: |
-          (cd dist && sha256sum hagen-*.tar.gz > SHA256SUMS)
+          (cd dist && sha256sum hagen-*.tar.gz hagen-*.whl > SHA256SUMS)
           .github/release/notes "$GITHUB_REF_NAME" > notes.md
           printf '\nSHA-256 of SHA256SUMS: %.64s\n' "$(sha256sum < dist/SHA256SUMS)" >> notes.md
       - name: Attest the provenance

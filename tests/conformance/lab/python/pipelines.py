@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import traceback
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import unquote
@@ -184,6 +185,12 @@ def release():
         path.parent.mkdir(parents=True)
     run(WORK, "strip", "-o", HAGEN, sys.argv[1])
     os.link(HAGEN, built)
+    run(source, ".github/release/pack", built, TARGET, "dist")
+    with zipfile.ZipFile(source / f"dist/hagen-{VERSION}-py3-none-any.whl", "w") as wheel:
+        wheel.write(built, f"hagen-{VERSION}.data/scripts/hagen")
+        metadata = {"METADATA": f"Metadata-Version: 2.1\nName: hagen\nVersion: {VERSION}\n", "WHEEL": "Wheel-Version: 1.0\n", "RECORD": ""}
+        for name, text in metadata.items():
+            wheel.writestr(f"hagen-{VERSION}.dist-info/{name}", text)
 
     def play(name, tag=f"v{VERSION}"):
         context = {"github.event_name": "push", "matrix.target": TARGET}
@@ -196,6 +203,7 @@ def release():
     for name in jobs:
         passes(play(name))
     ASSETS.update((path.name, path.read_bytes()) for path in (source / "dist").iterdir())
+    assert b".whl" in ASSETS["SHA256SUMS"]
     notes = (source / "notes.md").read_text()
     assert "newer" in notes and "older" not in notes and hashlib.sha256(ASSETS["SHA256SUMS"]).hexdigest() in notes, notes
     (source / "hagen").write_text(f'#!/bin/sh\nexec "{HAGEN}" "$@"\n')
