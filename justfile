@@ -20,4 +20,6 @@ bench:
 
 # Writes the generated files anew: the schemas, the pages of facts and of rules, the expected trees of the examples.
 bless:
+    # hagen embeds the schema, so it comes first.
+    HAGEN_BLESS=1 cargo test --quiet --test hagen -- the_schema_that_editors_read
     HAGEN_BLESS=1 cargo test --quiet --test hagen -- validate::language render::examples check::rules cli::config cli::graph project::

@@ -8,7 +8,15 @@ use serde_json::{Value, json};
 use super::extensions;
 
 /// The schema of a base blueprint, JSON Schema 2020-12.
-pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| build_schema(false));
+pub static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+    // Deriving it would take half of the time of a short command.
+    include_str!("../../docs/hagen.schema.json").parse().expect("a test compares it with the types")
+});
+
+/// The same from the types themselves. `just bless` stores it.
+pub(crate) fn derived() -> Value {
+    build_schema(false)
+}
 
 /// The schema of an overlay: nothing is required, and everything may be `null` to delete it.
 pub fn overlay() -> Value {

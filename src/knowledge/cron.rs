@@ -68,7 +68,17 @@ impl Schedule {
         let (mut last, mut longest) = (None::<u64>, None::<u64>);
         // A schedule that ignores the date repeats every week, so two weeks hold all of its gaps.
         let weekly = self.boxes.iter().all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
-        for (number, [day, month, weekday]) in calendar_days().take(if weekly { 14 } else { usize::MAX }).enumerate() {
+        let daily = weekly && self.boxes.iter().all(|times| times[WEEKDAY] == full(WEEKDAY));
+        for (number, [day, month, weekday]) in calendar_days()
+            .take(if daily {
+                2
+            } else if weekly {
+                14
+            } else {
+                usize::MAX
+            })
+            .enumerate()
+        {
             let holds = |times: &TimeBox| {
                 times[DAY].contains(&day) && times[MONTH].contains(&month) && times[WEEKDAY].contains(&weekday)
             };

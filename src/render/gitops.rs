@@ -122,7 +122,7 @@ impl<'a> SyncRules<'a> {
             "PriorityClass" => true,
             // An adopted Job may be meant to run once, unless releases wait for it.
             "Job" => {
-                object.value()["metadata"]["annotations"][names::ADOPTED].is_null()
+                object.metadata()["annotations"][names::ADOPTED].is_null()
                     || self.order.as_ref().is_some_and(|order| order.phase(item) == ReleasePhase::Jobs)
             }
             _ => false,
@@ -142,7 +142,7 @@ impl<'a> SyncRules<'a> {
             // These are rendered with the backup jobs, but the members mount the certificate too.
             (ManifestOwner::Store(_), "Issuer" | "Certificate") => true,
             (ManifestOwner::Store(_), _) if !is_auxiliary(object) && !is_load_balancer(object) => {
-                let component = object.value()["metadata"]["labels"][names::COMPONENT].as_str();
+                let component = object.metadata()["labels"][names::COMPONENT].as_str();
                 matches!(component, Some("database" | "consensus" | "cache"))
             }
             _ => false,

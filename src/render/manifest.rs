@@ -15,6 +15,7 @@ pub(super) struct Manifest<'a> {
     original: &'a str,
     /// Most decisions need only the kind, and parsing every object would double the time of a render.
     parsed: OnceCell<Value>,
+    metadata: OnceCell<Value>,
     text: Cow<'a, str>,
 }
 
@@ -30,7 +31,7 @@ pub(super) fn split_documents(text: &str) -> impl Iterator<Item = Manifest<'_>> 
 
 impl<'a> Manifest<'a> {
     pub(super) fn new(text: &'a str) -> Self {
-        Self { original: text, parsed: OnceCell::new(), text: Cow::Borrowed(text) }
+        Self { original: text, parsed: OnceCell::new(), metadata: OnceCell::new(), text: Cow::Borrowed(text) }
     }
 
     pub(super) fn text(&self) -> &str {
@@ -48,8 +49,17 @@ impl<'a> Manifest<'a> {
         self.parsed.get_or_init(|| serde_yaml::from_str(self.original).unwrap_or_default())
     }
 
+    /// The metadata as it was rendered. It is parsed alone, because the rest may hold long scripts.
+    pub(super) fn metadata(&self) -> &Value {
+        self.metadata.get_or_init(|| {
+            let block = Self::new(self.original).metadata_range().map(|range| &self.original[range]);
+            let parsed: Option<Value> = block.and_then(|text| serde_yaml::from_str(text).ok());
+            parsed.as_ref().unwrap_or_else(|| self.value())["metadata"].clone()
+        })
+    }
+
     pub(super) fn name(&self) -> &str {
-        self.value()["metadata"]["name"].as_str().unwrap_or_default()
+        self.metadata()["name"].as_str().unwrap_or_default()
     }
 
     pub(super) fn is_namespaced(&self) -> bool {

@@ -106,7 +106,7 @@ pub fn markdown(text: &str, out: &mut dyn Write) -> Result<()> {
             '>' => out.write_all(b"&gt;")?,
             '&' => out.write_all(b"&amp;")?,
             '\\' | '`' | '*' | '_' | '[' | ']' | '|' | '#' | '!' | '~' => write!(out, "\\{c}")?,
-            c => write!(out, "{c}")?,
+            c => out.write_all(&text.as_bytes()[at..at + c.len_utf8()])?,
         }
     }
     Ok(())

@@ -55,7 +55,7 @@ fn is_literal(text: &str) -> bool {
     if !body.contains('\n') || body.ends_with('\n') || body.starts_with([' ', '\t', '\n']) {
         return false;
     }
-    let blank_ends = |line: &str| line.ends_with([' ', '\t']);
+    let blank_ends = |line: &str| matches!(line.as_bytes(), [.., b' ' | b'\t']);
     if body.split('\n').any(blank_ends) {
         return false;
     }

@@ -8,6 +8,7 @@ use regex_lite::Regex;
 
 use super::FileSet;
 use super::objects::{int_at, list_at, list_items, node_at, text_at};
+use super::search::has_text;
 use crate::document::{Node, Source, yaml};
 
 const KEYS: [&str; 4] = ["job_name", "rule_files", "staticConfig", "aws_metric_name"];
@@ -36,12 +37,18 @@ pub(crate) struct PrometheusServer {
     pub has_alertmanager: bool,
 }
 
+fn mentions_key(text: &str) -> bool {
+    KEYS.iter().any(|key| has_text(text, key))
+}
+
 impl Scraping {
     pub(crate) fn of(files: &FileSet) -> &Self {
         files.shared.scraping.get_or_init(|| {
             let mut scraping = Self::default();
-            let sources = files.search("scraping", |source| KEYS.iter().any(|key| source.text.contains(key)));
-            sources.into_iter().for_each(|(source, _)| scraping.add_text(&source.text, true));
+            for (source, _) in files.search("scraping", |source| mentions_key(&source.text)) {
+                // One scrape job may stand beside hundreds of alerts.
+                source.text.split("\n---\n").for_each(|document| scraping.add_text(document, true));
+            }
             scraping
         })
     }
@@ -55,7 +62,7 @@ impl Scraping {
     fn add_text(&mut self, text: &str, may_embed: bool) {
         static TAG: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"(\{\{.*?\}\})|\{[%#].*?[%#]\}").ok());
         let has_key = |key: &&str| text.split(key).skip(1).any(|rest| rest.trim_start_matches('s').starts_with(':'));
-        let Some(tag) = TAG.as_ref().filter(|_| KEYS.iter().any(has_key)) else { return };
+        let Some(tag) = TAG.as_ref().filter(|_| mentions_key(text) && KEYS.iter().any(has_key)) else { return };
         // No tag spans lines, and the regular expression is slow on a large file of rules.
         let mut plain = String::with_capacity(text.len());
         for line in text.split_inclusive('\n') {

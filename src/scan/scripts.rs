@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::search::has_text;
 use crate::diagnostics::Place;
 use crate::document::{Node, Span};
 use crate::knowledge::image::ImageName;
@@ -129,7 +130,7 @@ fn read_scripts(files: &FileSet, is_wanted: fn(&str) -> bool) -> Vec<Script<'_>>
 }
 
 fn has_backup_word(text: &str) -> bool {
-    BACKUP_WORDS.iter().any(|word| text.contains(word))
+    BACKUP_WORDS.iter().any(|word| has_text(text, word))
 }
 
 /// Includes init containers.

@@ -73,13 +73,18 @@ impl FileSet {
 
     /// The sources that contain a word, each with its index.
     pub(crate) fn sources_containing(&self, word: &str) -> Vec<(&Source, u32)> {
-        self.search(&format!("word {word}"), |source| source.text.contains(word))
+        self.search(&format!("word {word}"), |source| has_text(&source.text, word))
     }
 
     /// Whether any source contains one of these words.
     pub(crate) fn mentions(&self, words: &[&str]) -> bool {
         words.iter().any(|word| !self.sources_containing(word).is_empty())
     }
+}
+
+/// `str::contains` for long texts, which that searches slowly in an unoptimised build.
+pub(crate) fn has_text(text: &str, part: &str) -> bool {
+    memchr::memmem::find(text.as_bytes(), part.as_bytes()).is_some()
 }
 
 fn is_prose(source: &Source) -> bool {

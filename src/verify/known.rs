@@ -207,7 +207,10 @@ pub(crate) const SYSTEMD_SERVICE: &str = "Type ExitType RemainAfterExit GuessMai
 
 /// Whether a list of words has a word.
 pub(crate) fn contains_word(list: &str, word: &str) -> bool {
-    !word.is_empty() && list.split_ascii_whitespace().any(|known| known == word)
+    let bytes = list.as_bytes();
+    let is_whole =
+        |at: usize| (at == 0 || bytes[at - 1] == b' ') && matches!(bytes.get(at + word.len()), None | Some(b' '));
+    !word.is_empty() && !word.contains(' ') && memchr::memmem::find_iter(bytes, word).any(is_whole)
 }
 
 /// The word of a list that is nearest to one that is not in it, as the end of a sentence.

@@ -111,7 +111,11 @@ fn parse_strict(text: &str) -> Result<Vec<Node<'_>>, StrictYamlError> {
     let mut lines = Vec::new();
     let mut documents = Vec::new();
     for (number, raw) in text.split('\n').enumerate() {
-        let content = &raw[raw.bytes().take_while(|byte| *byte == b' ').count()..];
+        let mut rest = raw.as_bytes();
+        while let [b' ', behind @ ..] = rest {
+            rest = behind;
+        }
+        let content = &raw[raw.len() - rest.len()..];
         let line = YamlLine {
             number: number as u32 + 1,
             indent: raw.len() - content.len(),
@@ -121,7 +125,7 @@ fn parse_strict(text: &str) -> Result<Vec<Node<'_>>, StrictYamlError> {
         if raw == "---" {
             documents.extend(parse_document(&mut lines)?);
             lines.clear();
-        } else if raw.starts_with("---") || raw.starts_with("...") || raw.starts_with('%') {
+        } else if line.indent == 0 && (raw.starts_with("---") || raw.starts_with("...") || raw.starts_with('%')) {
             return Err(StrictYamlError::Unsupported);
         } else {
             lines.push(line);
@@ -316,12 +320,12 @@ fn find_key_colon(text: &str) -> Option<usize> {
         b'#' => *at > 0 && bytes[*at - 1] == b' ',
         _ => false,
     };
-    (0..bytes.len()).find(ends).filter(|at| bytes[*at] == b':')
+    memchr::memchr2_iter(b':', b'#', bytes).find(ends).filter(|at| bytes[*at] == b':')
 }
 
 /// Splits a line into its key and the text after the colon; `None` if it has no key.
 fn split_key(text: &str, line: u32) -> Result<Option<(Cow<'_, str>, &str)>, StrictYamlError> {
-    let (key, rest) = if text.starts_with(['"', '\'']) {
+    let (key, rest) = if matches!(text.as_bytes(), [b'"' | b'\'', ..]) {
         let (value, rest) = scalar::parse_value(text, line, false, 0)?;
         let Value::Text(key) = value else {
             return Err(StrictYamlError::Unsupported);
@@ -331,7 +335,7 @@ fn split_key(text: &str, line: u32) -> Result<Option<(Cow<'_, str>, &str)>, Stri
             _ => return Ok(None),
         }
     } else {
-        if text.starts_with(['[', '{', '|', '>']) {
+        if matches!(text.as_bytes(), [b'[' | b'{' | b'|' | b'>', ..]) {
             return Ok(None);
         }
         let Some(at) = find_key_colon(text) else { return Ok(None) };

@@ -65,7 +65,7 @@ fn an_independent_validator_accepts_the_shipped_and_refuses_the_broken() {
 #[test]
 fn the_schema_that_editors_read_is_that_of_the_types() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/hagen.schema.json");
-    let current = format!("{}\n", serde_json::to_string_pretty(&*schema::SCHEMA).unwrap());
+    let current = crate::support::Shell::new().run("schema").exits(0).out;
     if crate::support::is_blessing() {
         std::fs::write(&path, &current).unwrap();
     }

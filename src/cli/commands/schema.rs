@@ -19,7 +19,7 @@ pub(crate) fn run(args: &Schema, output: &mut Console) -> Result<ExitStatus, Fai
     } else if args.overlay {
         serde_json::to_string_pretty(&schema::overlay())
     } else {
-        serde_json::to_string_pretty(&*schema::SCHEMA)
+        serde_json::to_string_pretty(&schema::derived())
     };
     let text = text.map_err(|error| Failure::new(format!("the schema: {error}")))?;
     output.print_result(&text);

@@ -62,14 +62,8 @@ fn split_words(name: &str) -> Vec<String> {
 /// Whether a name denotes a credential. Only its last words count: `TOKEN_URL`, `PASSWORD_MIN` and `MAX_TOKENS` do not.
 pub fn is_credential_name(name: &str) -> bool {
     // Fast path: most names need no splitting.
-    let end = name.trim_end_matches(|c: char| !c.is_ascii_alphanumeric());
-    let ends = |word: &str| {
-        end.len()
-            .checked_sub(word.len())
-            .and_then(|at| end.get(at..))
-            .is_some_and(|tail| tail.eq_ignore_ascii_case(word))
-    };
-    if !CREDENTIAL_SUFFIXES.iter().chain(&["key", "pass", "pwd"]).any(|word| ends(word)) {
+    let end = name.trim_end_matches(|c: char| !c.is_ascii_alphanumeric()).to_ascii_lowercase();
+    if !CREDENTIAL_SUFFIXES.iter().chain(&["key", "pass", "pwd"]).any(|word| end.ends_with(word)) {
         return false;
     }
     let words = split_words(name);

@@ -117,7 +117,8 @@ fn check_value(name: &str, text: &str, span: Span) -> Option<Diagnostic> {
 fn check_name(entry: &Entry, known: &BTreeSet<&str>) -> Option<Diagnostic> {
     let name = Some(entry.key.to_ascii_lowercase()).filter(|name| !known.contains(name.as_str()) && name.len() > 5)?;
     let dashed = name.replace('_', "-");
-    let meant = known.iter().find(|own| strsim::osa_distance(own, &dashed) <= 1)?;
+    let mut near = known.iter().filter(|directive| directive.len().abs_diff(dashed.len()) <= 1);
+    let meant = near.find(|directive| strsim::osa_distance(directive, &dashed) <= 1)?;
     let finding = RULE
         .finding(Place::Span(entry.key_span), format!("Redis has no directive `{}`", name.escape_debug()))
         .because("it does not start with an unknown directive")

@@ -6,6 +6,7 @@ use super::address::literal;
 use super::settings::PgFileSetting;
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
+use crate::scan::search::has_text;
 use crate::scan::shell::expansion::basename;
 use crate::scan::{FileSet, Kind};
 
@@ -141,7 +142,8 @@ impl<'a> BackrestCall<'a> {
         let mut previous = ' ';
         let lines = text.split(|c| std::mem::replace(&mut previous, c) != '\\' && c == '\n');
         let code = lines.filter(|line| !line.trim_start().starts_with('#')).filter_map(|line| line.split(" #").next());
-        let commands = code.flat_map(|line| line.split([';', '&', '|']));
+        let calls = code.filter(|line| has_text(&line.to_ascii_lowercase(), "pgbackrest"));
+        let commands = calls.flat_map(|line| line.split([';', '&', '|']));
         commands.filter_map(|command| Self::from_words(command.split_whitespace())).collect()
     }
 

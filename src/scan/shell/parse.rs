@@ -52,20 +52,18 @@ impl<'a> Parser<'a> {
     pub(crate) fn skip_blanks(&mut self) {
         loop {
             let rest = self.rest();
-            if rest.starts_with("\\\n") {
-                self.position += 2;
-            } else if rest.starts_with("\\\r\n") {
-                self.position += 3;
-            } else if rest.starts_with([' ', '\t', '\r']) {
-                self.position += 1;
-            } else if rest.starts_with('#') {
-                let start = self.position;
-                self.position += rest.find('\n').unwrap_or(rest.len());
-                if let Some(log) = &mut self.log {
-                    log.comments.push(start..self.position);
+            match rest.as_bytes() {
+                [b'\\', b'\n', ..] => self.position += 2,
+                [b'\\', b'\r', b'\n', ..] => self.position += 3,
+                [b' ' | b'\t' | b'\r', ..] => self.position += 1,
+                [b'#', ..] => {
+                    let start = self.position;
+                    self.position += rest.find('\n').unwrap_or(rest.len());
+                    if let Some(log) = &mut self.log {
+                        log.comments.push(start..self.position);
+                    }
                 }
-            } else {
-                return;
+                _ => return,
             }
         }
     }

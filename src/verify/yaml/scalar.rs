@@ -55,7 +55,7 @@ pub(crate) fn parse_plain(text: &str, line: u32) -> Result<Value<'_>, StrictYaml
     let first = text.as_bytes().first().copied().unwrap_or(b' ');
     let special = !first.is_ascii_alphanumeric() && b"&*!|>%@`\"'#,[]{}".contains(&first);
     let dash = matches!(first, b'-' | b'?' | b':') && text.as_bytes().get(1).is_none_or(|next| *next == b' ');
-    let suspect = text.bytes().any(|byte| matches!(byte, b':' | b'\t'));
+    let suspect = memchr::memchr2(b':', b'\t', text.as_bytes()).is_some();
     if special || dash || suspect && (text.contains(": ") || text.ends_with(':') || text.contains('\t')) {
         return Err(StrictYamlError::Unsupported);
     }
