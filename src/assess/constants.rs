@@ -117,7 +117,7 @@ constants! {
     PAGE_DELIVERY = "page-delivery", Time::new(0, 5_000, 30_000), Guess, Machine,
         "the page reaches a phone", "X-PR-1", "";
     NOTICE = "notice", Time::open_ended(Bound::Unknown), Guess, People,
-        "no alert covers the fault, so people must notice it", "X-HU-1", "";
+        "people notice the fault, which no alert covers", "X-HU-1", "";
     ROLLBACK = "rollback", Time::new(30_000, 120_000, 300_000), Guess, People,
         "people find the cause and start a rollback", "X-HU-2", "";
     INTERVENTION = "intervention", Time::new(30_000, 120_000, 300_000), Guess, People,

@@ -2,6 +2,7 @@
 
 pub(crate) mod assess;
 mod check;
+mod examples;
 pub(crate) mod graph;
 pub(crate) mod import;
 pub(crate) mod recover;
@@ -10,7 +11,7 @@ pub(crate) mod running;
 use std::path::PathBuf;
 
 use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser};
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 
 use super::starters::SHIPPED;
 use crate::blueprint::units::{Duration, UnitError};
@@ -35,6 +36,11 @@ pub struct Cli {
     /// Options of every command.
     #[command(flatten)]
     pub global: Global,
+}
+
+/// The whole command line, with the examples of its help.
+pub(crate) fn described_command() -> clap::Command {
+    examples::add_examples(Cli::command(), "hagen")
 }
 
 /// Options of every command.

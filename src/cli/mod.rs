@@ -21,7 +21,7 @@ mod whole_file;
 use std::ffi::OsString;
 use std::path::Path;
 
-use clap::Parser;
+use clap::FromArgMatches;
 
 pub use args::Cli;
 pub use exit::ExitStatus;
@@ -88,7 +88,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> ExitStatus {
     if args.get(1).is_some_and(|arg| arg == "help") {
         args.retain(|arg| arg != "--help" && arg != "-h");
     }
-    let mut cli = match Cli::try_parse_from(args) {
+    let matches = args::described_command().try_get_matches_from(args);
+    let mut cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
             // Help and version are not failures; clap prints them to stdout, usage errors to stderr.

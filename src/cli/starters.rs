@@ -13,3 +13,6 @@ pub(crate) const SHIPPED: [(&str, &str); 10] = [
     ("vercel-supabase", include_str!("../../blueprints/vercel-supabase.yaml")),
     ("websocket-relay", include_str!("../../blueprints/websocket-relay.yaml")),
 ];
+
+/// The file that `init` writes.
+pub(crate) const BLUEPRINT_FILE: &str = "blueprint.yaml";

@@ -291,3 +291,30 @@ fn the_manual_page_leads_to_those_of_the_commands() {
     );
     shell.run("man help").exits(2);
 }
+
+#[test]
+fn every_command_has_examples_that_parse() {
+    use clap::{CommandFactory, Parser};
+
+    let shell = Shell::new();
+    let root = hagen::cli::Cli::command();
+    for command in root.get_subcommands() {
+        for nested in command.get_subcommands().map(clap::Command::get_name).chain([""]) {
+            let help = shell.run(format!("help {} {nested}", command.get_name()).trim()).exits(0).out;
+            let (_, examples) = help.split_once("Examples:\n  ").expect(&help);
+            assert!(examples.starts_with("hagen "), "{help}");
+            for example in examples.lines() {
+                hagen::cli::Cli::try_parse_from(example.split_whitespace()).expect(example);
+            }
+        }
+    }
+}
+
+#[test]
+fn the_blueprint_of_init_needs_no_name_to_be_checked() {
+    let shell = Shell::new();
+    shell.run("check").exits(2).prints("was named");
+    shell.run("init").exits(0);
+    shell.run("check").exits(0).prints("nothing found");
+    shell.run("render -o out").exits(2).prints("was named");
+}

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::blueprint::schema;
 use crate::cli::args::Init;
 use crate::cli::output::Console;
-use crate::cli::starters::SHIPPED;
+use crate::cli::starters::{BLUEPRINT_FILE, SHIPPED};
 use crate::cli::{ExitStatus, Failure};
 
 /// The schema that an editor finds beside the blueprint.
@@ -16,7 +16,7 @@ const SCHEMA: &str = "hagen.schema.json";
 pub(crate) fn run(args: &Init, output: &mut Console) -> Result<ExitStatus, Failure> {
     // The names were checked with the arguments.
     let text = SHIPPED.iter().find(|(name, _)| *name == args.from).map_or("", |(_, text)| text);
-    let path = args.directory.join("blueprint.yaml");
+    let path = args.directory.join(BLUEPRINT_FILE);
     let made = std::fs::create_dir_all(&args.directory);
     made.map_err(|error| Failure::from_io("create", &args.directory, &error))?;
     create_new(&path, &with_schema(text)).map_err(|error| Failure::from_io("write", &path, &error))?;

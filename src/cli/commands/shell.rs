@@ -1,20 +1,18 @@
 //! `hagen completions` and `hagen man`: what a shell and `man` read of the command line itself.
 
-use clap::CommandFactory;
-
-use crate::cli::args::{Cli, Completions, Man};
+use crate::cli::args::{Completions, Man, described_command};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 
 pub(crate) fn print_completions(args: &Completions, output: &mut Console) -> ExitStatus {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut Cli::command(), "hagen", &mut script);
+    clap_complete::generate(args.shell, &mut described_command(), "hagen", &mut script);
     output.print_result(&String::from_utf8_lossy(&script));
     ExitStatus::Ok
 }
 
 pub(crate) fn print_man_page(args: &Man, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let mut hagen = Cli::command().disable_help_subcommand(true);
+    let mut hagen = described_command().disable_help_subcommand(true);
     let after = hagen.get_after_help().map(ToString::to_string).unwrap_or_default();
     hagen = hagen.after_long_help(format!("{after}\n\n`hagen man COMMAND` prints the page of one command."));
     // The options of every command reach the commands only when the whole is built.

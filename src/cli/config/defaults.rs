@@ -8,6 +8,7 @@ use crate::cli::args::{Check, Cli, Command, FindingsFormat, parse_check_format};
 use crate::cli::excluded::Excluded;
 use crate::cli::output::Console;
 use crate::cli::path_levels::{PathLevels, PathOverride};
+use crate::cli::starters::BLUEPRINT_FILE;
 use crate::cli::{Failure, paths};
 use crate::path;
 use crate::report::CheckFormat;
@@ -38,11 +39,25 @@ pub(crate) fn apply_defaults(cli: &mut Cli, output: &mut Console) -> Result<(), 
     if let Some(file) = file {
         let format = if annotates { FindingsFormat::Github } else { FindingsFormat::Human };
         CliConfig::read(&file, format, output)?.fill_command(&mut cli.command);
+    } else if let Some(files) = unnamed_blueprint(&mut cli.command) {
+        files.extend(Some(PathBuf::from(BLUEPRINT_FILE)).filter(|path| path.is_file()));
     }
     missing_argument(&cli.command).map_or(Ok(()), |(what, flag, field)| {
         Err(Failure::new(format!("no {what} was named"))
             .hint(format!("give {flag}, or write {field} into .hagen.yaml")))
     })
+}
+
+/// The empty list of blueprint files of a command that only reports. The others could act without the user's overlays.
+fn unnamed_blueprint(command: &mut Command) -> Option<&mut Vec<PathBuf>> {
+    let files = match command {
+        Command::Validate(args) => &mut args.blueprint.files,
+        Command::Assess(args) => &mut args.blueprint.files,
+        Command::Graph(args) => &mut args.blueprint.files,
+        Command::Check(args) if args.files.is_none() && !args.changed => &mut args.blueprint,
+        _ => return None,
+    };
+    files.is_empty().then_some(files)
 }
 
 /// A missing required argument, with the flag and the field that could supply it.
