@@ -120,7 +120,8 @@ fn compare_target(old: &RecordedTarget, new: &RecordedTarget) -> Option<Regressi
 }
 
 fn new_miss(new: &RecordedTarget, known: &BTreeMap<String, Verdict>) -> Option<RegressionKind> {
-    let worst = new.misses.iter().filter(|(case, _)| !known.contains_key(*case)).map(|(_, verdict)| *verdict).max()?;
+    let worse = new.misses.iter().filter(|(case, verdict)| known.get(*case).is_none_or(|old| old < *verdict));
+    let worst = worse.map(|(_, verdict)| *verdict).max()?;
     Some(if worst == Verdict::Fails { RegressionKind::Fails } else { RegressionKind::Unknown })
 }
 

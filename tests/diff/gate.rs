@@ -40,13 +40,14 @@ fn a_target_may_not_break_loosen_or_go() {
 }
 
 #[test]
-fn an_old_miss_hides_no_new_one_and_a_condition_counts_as_holding() {
+fn an_old_miss_or_unknown_hides_no_new_miss() {
     let shell = rendered("services: {web: {image: 'web:1', port: 80, load: {base: 900/s, perPod: 1/s}}}");
     diff(&shell, "min: 6", "min: 9", GATE).exits(0);
     diff(&shell, "min: 6", "min: 2", GATE).exits(1).prints("now fails for `services.api`");
     let shell = rendered("");
     diff(&shell, "restore: 10m", "restore: 2h", GATE).exits(1).prints("`data-corruption`").prints("UNKNOWN → FAILS");
-    let shell = rendered("assessment: {constants: {notice: {worst: 5m, basis: guess, date: 2026-01-01}}}");
+    let contact = "{pagerduty: {secret: pager, key: key}, respondWithin: 5m}";
+    let shell = rendered(&format!("operations: {{contacts: {{first: {contact}}}, escalation: [first]}}"));
     shell.run(&format!("diff b.yaml --against out {GATE}")).exits(1).prints("can no longer be judged");
 }
 
@@ -85,7 +86,7 @@ fn latency_objectives_and_alerts_at_google_are_guarded_too() {
     let shell = Shell::with_overlay(include_str!("../../blueprints/websocket-relay.yaml"), "monitoring: null");
     shell.run("render b.yaml -o out").exits(0);
     shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("no alert is left");
-    let shell = rendered("services: {api: {latency: {within: 500ms, share: 99%}, metrics: {duration: http_seconds}}}");
+    let shell = rendered("services: {api: {latency: {within: 500ms, share: 99%}, metrics: {durations: http_seconds}}}");
     shell.edit("o.yaml", "500ms", "5s");
     shell.run(&format!("diff b.yaml o.yaml --against out {GATE}")).exits(1).prints("loosened from 0.5 s to 5 s");
 }
