@@ -178,7 +178,7 @@ def release():
     source, jobs = WORK / "source", load(ROOT / ".github/workflows/release.yml")["jobs"]
     for name in ".github", "examples":
         shutil.copytree(ROOT / name, source / name)
-    for name in "README.md", "LICENSE-MIT", "LICENSE-APACHE", "Cargo.toml":
+    for name in "README.md", "CHANGELOG.md", "LICENSE-MIT", "LICENSE-APACHE", "Cargo.toml":
         shutil.copy(ROOT / name, source)
     built = source / f"target/{TARGET}/dist/hagen"
     for path in HAGEN, built:
