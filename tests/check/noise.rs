@@ -19,7 +19,7 @@ fn names_and_files_alone_give_no_warning() {
     shell.write("web/kustomization.yaml", "namespace: shop\nresources: [pods.yaml, svc.yaml]\n");
     shell.write("renovate.json", "{\"automerge\": true}");
     let run = shell.run("check --files . --format concise").lacks("K8018").lacks("K8037").lacks("renovate.json");
-    assert_eq!(run.prints("1 unknown configuration file").out.matches("warning[K8002]").count(), 1);
+    assert_eq!(run.prints("2 unknown configuration files").out.matches("warning[K8002]").count(), 1);
     shell.run("check --files . --verbose").prints("- ./renovate.json");
 }
 

@@ -45,6 +45,8 @@ fn import_and_diff_print_no_credential() {
     shell.run("validate imported.yaml").exits(0).lacks("BP027");
     shell.write("bare.json", &build_deployment(&[]).to_string());
     shell.run("import bare.json -o b.yaml").exits(0);
+    // A comment shortens a routine change. With another selector, it shows every variable.
+    shell.write("all.json", &shell.read("all.json").replace(r#""app":"web""#, r#""app":"old""#));
     for flags in ["--unified", "--format json", "--format markdown"] {
         let line = format!("diff b.yaml --against all.json {flags}");
         assert_shows_only(shell.run(&line).exits(1), &["reference"]);

@@ -14,7 +14,7 @@ spec:
         - name: catalog
           image: registry.example.com/shop/catalog:latest # expect: K8002
           ports: [{name: http, containerPort: 8080}]
-          env: [{name: LOG, value: info}]
+          env: [{name: DATABASE_URL, value: "postgres://db.example.com/catalog"}]
           livenessProbe:
             httpGet:
               path: /readyz # expect: K8018
