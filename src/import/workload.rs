@@ -343,8 +343,8 @@ impl ImportedWorkload {
                 self.objects.push(("HorizontalPodAutoscaler", scaler_name.to_owned()));
             } else {
                 self.notes.push(format!(
-                    "The autoscaler {scaler_name} sets its replicas. hagen does not manage it, because a blueprint cannot \
-                     express all of its settings."
+                    "The autoscaler {scaler_name} sets its replicas. hagen does not manage it, because a blueprint \
+                     cannot express all of its settings."
                 ));
             }
             insert_nonempty(

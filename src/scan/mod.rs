@@ -45,6 +45,7 @@ pub(crate) mod selector;
 pub(crate) mod services;
 pub(crate) mod shell;
 pub(crate) mod stores;
+mod substring;
 mod syntax;
 mod terminal;
 pub(crate) mod terraform;

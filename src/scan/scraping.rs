@@ -8,7 +8,7 @@ use regex_lite::Regex;
 
 use super::FileSet;
 use super::objects::{int_at, list_at, list_items, node_at, text_at};
-use super::search::has_text;
+use super::substring::has_text;
 use crate::document::{Node, Source, yaml};
 
 const KEYS: [&str; 4] = ["job_name", "rule_files", "staticConfig", "aws_metric_name"];

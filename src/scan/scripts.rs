@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::search::has_text;
+use super::substring::has_text;
 use crate::diagnostics::Place;
 use crate::document::{Node, Span};
 use crate::knowledge::image::ImageName;

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use super::FileSet;
 use super::scraping::Scraping;
 use super::shell::CommandList;
+use super::substring::has_text;
 use super::terraform::TerraformOutputs;
 use crate::document::{Source, Span};
 
@@ -80,11 +81,6 @@ impl FileSet {
     pub(crate) fn mentions(&self, words: &[&str]) -> bool {
         words.iter().any(|word| !self.sources_containing(word).is_empty())
     }
-}
-
-/// `str::contains` for long texts, which that searches slowly in an unoptimised build.
-pub(crate) fn has_text(text: &str, part: &str) -> bool {
-    memchr::memmem::find(text.as_bytes(), part.as_bytes()).is_some()
 }
 
 fn is_prose(source: &Source) -> bool {

@@ -6,8 +6,8 @@ use super::address::literal;
 use super::settings::PgFileSetting;
 use crate::document::node::Entry;
 use crate::document::{Node, Span};
-use crate::scan::search::has_text;
 use crate::scan::shell::expansion::basename;
+use crate::scan::substring::has_text;
 use crate::scan::{FileSet, Kind};
 
 /// The options of a repository or a server, keyed by name without the prefix `repoN-` or `pgN-`.
