@@ -265,7 +265,7 @@ def by_inputs(kind):
     more = "".join(web.replace("web", f"web{i}") for i in range(12))
     repo.commit({"blueprint.yaml": BLUEPRINT.replace(web, more + web)}, render=True)
     passes(repo.play(inputs))
-    assert "web11" in repo.comments[0][1].partition("## Environment `staging`")[2], repo.comments
+    assert "`Deployment shop-staging/web`, and 42 more" in repo.comments[0][1].partition("## Environment `staging`")[2], repo.comments
     repo.commit({"blueprint.yaml": INVALID})
     repo.annotated(fails(repo.play(inputs)), "the shop/blueprint.yaml")
     assert len(repo.comments) == 1 and "prot" in repo.comments[0][1], repo.comments
