@@ -25,8 +25,8 @@ fn what_regions_share_occurs_once() {
     let page = shell.run("diff b.yaml --against out --format markdown").exits(1).lacks("has no room").out;
     is_whole(&page, 65_536);
     assert_eq!(page.matches("l01-data-layer:1.4.3").count(), 1, "{page}");
-    assert_eq!(page.matches("+  - search.yaml").count(), 1, "{page}");
-    assert!(page.contains("| + | `Deployment agentic-platform/search` | none | eu-west-1, us-east-1 |"), "{page}");
+    assert_eq!(page.matches("`Deployment agentic-platform/search`").count(), 1, "{page}");
+    assert!(page.contains("/search`, and 3 more | none | eu-west-1, us-east-1 | `services.search`"), "{page}");
 }
 
 #[test]
