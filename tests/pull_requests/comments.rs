@@ -31,19 +31,21 @@ fn what_regions_share_occurs_once() {
 
 #[test]
 fn the_table_accounts_for_every_difference_at_every_limit() {
-    let shell = large_change();
-    shell.edit("b.yaml", "namespace: agentic-platform", "namespace: elsewhere");
+    // In one region, each name in a row is one difference.
+    let shell = Shell::with_overlay(include_str!("../../examples/shop/blueprint.yaml"), "platform: {namespace: other}");
+    shell.run("render b.yaml -o out").exits(0);
     let report: serde_json::Value =
-        serde_json::from_str(&shell.run("diff b.yaml --against out --format json").out).unwrap();
-    for (flag, limit) in [("", 65_536), ("--limit 9000", 9000), ("--limit 1000", 1000)] {
-        let page = shell.run(&format!("diff b.yaml --against out --format markdown {flag}")).exits(1).out;
+        serde_json::from_str(&shell.run("diff b.yaml o.yaml --against out --format json").out).unwrap();
+    for (flag, limit) in [("", 65_536), ("--limit 3000", 3000), ("--limit 1000", 1000)] {
+        let page = shell.run(&format!("diff b.yaml o.yaml --against out --format markdown {flag}")).exits(1).out;
         is_whole(&page, limit);
         let table =
             page.lines().skip_while(|line| !line.starts_with("|---")).skip(1).take_while(|line| !line.is_empty());
         let rows: Vec<Vec<&str>> = table.map(|row| row.split(" | ").collect()).collect();
         assert_eq!(rows[0][2], "data-loss");
         let count = |row: &Vec<&str>| {
-            row[1].strip_suffix(" more").map_or_else(|| row[3].split(", ").count(), |n| n.parse().unwrap())
+            let more = row[1].strip_suffix(" more").and_then(|text| text.rsplit(' ').next());
+            row[1].matches('`').count() / 2 + more.map_or(0, |number| number.parse::<usize>().unwrap())
         };
         assert_eq!(rows.iter().map(count).sum::<usize>(), report["differences"].as_array().unwrap().len());
     }
