@@ -13,7 +13,7 @@ use crate::verdict::model::Verdict;
 use crate::verdict::record::{self, RecordedObjective, RecordedTarget, TargetRecord};
 use crate::verdict::times::{self, RecoveryTimes};
 
-/// What happens to a target.
+/// The way in which a target regresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum RegressionKind {

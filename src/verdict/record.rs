@@ -153,7 +153,7 @@ impl TargetRecord {
         }
     }
 
-    /// What a tree of 0.3.0 tells: only the worst verdict of each tier, and no conditions.
+    /// A tree of 0.3.0 records only the worst verdict of each tier, and no conditions.
     pub(crate) fn from_times(times: &RecoveryTimes) -> Self {
         let mut record = Self::default();
         for entry in &times.times {

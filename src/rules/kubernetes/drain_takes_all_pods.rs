@@ -59,7 +59,7 @@ pub(crate) static RULE: Rule = Rule {
 
 const PREMISES: &[Premise] = &[Premise::WholeObject];
 
-/// What a budget lets node drains take.
+/// The evictions that a disruption budget allows.
 #[derive(PartialEq)]
 enum DrainLoss {
     Quorum,
