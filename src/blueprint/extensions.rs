@@ -70,10 +70,6 @@ pub(crate) struct ServiceExtensions {
     pub(crate) security: super::block::SecurityExtensions,
     pub(crate) metrics: super::monitoring::MetricsExtensions,
     pub(crate) route: super::edge::RouteExtensions,
-    /// A field that only the unit tests have.
-    #[cfg(test)]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    sample_delay: Option<super::units::Duration>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -277,7 +273,7 @@ regions: {{home: {{role: primary, zones: [a, b, c]}}}}
 services:
   api: {{image: 'example.com/api:1@sha256:{digest}', port: 8080, {field}}}
 environments:
-  staging: {{platform: {{namespace: staging}}, services: {{api: {{sampleDelay: 7s}}}}}}
+  staging: {{platform: {{namespace: staging}}, services: {{api: {{metrics: {{enabled: true}}}}}}}}
 "
         );
         load::parse(vec![Input { name: "shop.yaml".into(), text, directory: None }]).load(0, environment)
@@ -285,20 +281,20 @@ environments:
 
     #[test]
     fn an_added_field_is_loaded_patched_and_printed() {
-        for (environment, expected, line) in [(None, "5s", 6), (Some("staging"), "7s", 8)] {
-            let loaded = load_with("sampleDelay: 5s", environment);
+        for (environment, expected, line) in [(None, false, 6), (Some("staging"), true, 8)] {
+            let loaded = load_with("metrics: {enabled: false}", environment);
             let blueprint = loaded.blueprint.unwrap_or_else(|| panic!("{:?}", loaded.problems));
             let printed = resolved::json(&blueprint, &loaded.document);
-            assert_eq!(printed["blueprint"]["services"]["api"]["sampleDelay"], expected);
-            assert_eq!(printed["origins"]["services.api.sampleDelay"]["line"], line);
+            assert_eq!(printed["blueprint"]["services"]["api"]["metrics"]["enabled"], expected);
+            assert_eq!(printed["origins"]["services.api.metrics.enabled"]["line"], line);
         }
     }
 
     #[test]
     fn an_added_field_is_validated_like_any_other() {
-        let misspelled = load_with("sampleDelai: 5s", None).problems;
-        assert_eq!(misspelled[0].fix.as_deref(), Some("did you mean `sampleDelay`?"));
-        let malformed = load_with("sampleDelay: soon", None);
+        let misspelled = load_with("metrics: {enabeld: false}", None).problems;
+        assert_eq!(misspelled[0].fix.as_deref(), Some("did you mean `enabled`?"));
+        let malformed = load_with("metrics: {enabled: soon}", None);
         assert!(malformed.is_invalid() && malformed.problems.iter().all(|problem| problem.id != "BP099"));
     }
 }
