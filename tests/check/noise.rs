@@ -24,6 +24,26 @@ fn names_and_files_alone_give_no_warning() {
 }
 
 #[test]
+fn a_store_from_env_from_makes_the_path_count() {
+    let shell = Shell::new();
+    for (source, data, is_reported) in [
+        ("configMapRef: {name: web}", "DATABASE_HOST: db", true),
+        ("configMapRef: {name: web}", "LOG_LEVEL: info", false),
+        ("secretRef: {name: web-postgres}", "LOG_LEVEL: info", true),
+        ("secretRef: {name: tokens}", "DATABASE_HOST: db", false),
+    ] {
+        let pods = deployment("name: web").replace("nginx", &format!("nginx, envFrom: [{{{source}}}]"));
+        let settings = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: web}}\ndata: {{{data}}}\n");
+        shell.write("web.yaml", &format!("{pods}---\n{settings}"));
+        assert_eq!(
+            shell.run("check --files web.yaml --format concise").out.contains("K8018"),
+            is_reported,
+            "{source}, {data}"
+        );
+    }
+}
+
+#[test]
 fn an_info_without_an_action_is_no_annotation() {
     let shell = Shell::with_blueprint(include_str!("../../examples/shop/blueprint.yaml"));
     let formats = ["json", "github", "gitlab", "sarif"];

@@ -108,10 +108,10 @@ fn find_liveness_dependencies_in_files(files: &View<'_>, findings: &mut Vec<Diag
     for (object, template) in long_running_pods(files) {
         for container in containers(template) {
             let by_path = ProbeEntry::from_container(container, "livenessProbe")
-                .filter(|_| uses_store(container))
                 .and_then(ProbeEntry::http_path)
-                .and_then(|(probed, place)| Some((place, classify_health_path(probed)?)));
-            let by_name = probed_dependency(container, "livenessProbe")
+                .and_then(|(probed, place)| Some((place, classify_health_path(probed)?)))
+                .filter(|_| uses_store(files, object, container));
+            let by_name = probed_dependency(files, object, container, "livenessProbe")
                 .map(|node| (Place::Span(node.span), ("names another system", None)));
             let Some((place, (what, path))) = by_name.or(by_path) else { continue };
             let container_name = container_label(object, container);

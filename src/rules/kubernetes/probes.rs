@@ -8,8 +8,10 @@ use crate::blueprint::units::Duration;
 use crate::diagnostics::Place;
 use crate::document::Node;
 use crate::document::node::Entry;
-use crate::knowledge::keys::selects_store;
-use crate::kubernetes::tree::ObjectTree;
+use crate::knowledge::keys::{mentions_store, selects_store};
+use crate::rules::View;
+use crate::scan::containers::{ContainerView, WorkloadPod};
+use crate::scan::objects::Object;
 
 // The defaults of Kubernetes.
 const PERIOD_SECS: u64 = 10;
@@ -136,12 +138,23 @@ pub(super) fn probe_port<'a>(container: &'a Node, key: &str) -> Option<&'a Node>
 }
 
 /// Whether a variable gives a container a store. Without one, the name of a probe's path is no sign of a dependency.
-pub(super) fn uses_store(container: &Node) -> bool {
-    list_at(container, &["env"]).any(|variable| selects_store(variable.text("name"), variable.text("value")))
+pub(super) fn uses_store(files: &View<'_>, workload: Object<'_>, container: &Node) -> bool {
+    let Some(template) = workload.template() else { return false };
+    let find = |kind: &str, name: &str| files.referenced_by(workload, kind, name);
+    let views = ContainerView::read_all(&WorkloadPod::new(workload, template), &find, "containers");
+    let Some(view) = views.iter().find(|view| std::ptr::eq(view.container, container)) else { return false };
+    // Secrets are rarely among the files, so the name of one stands for its variables.
+    view.missing.iter().any(|source| source.mount_path.is_empty() && mentions_store(source.name))
+        || view.variables.iter().any(|(name, value)| selects_store(name, value.as_deref().unwrap_or_default()))
 }
 
 /// The part of a probe that names another system: a host, or a health path for a store.
-pub(super) fn probed_dependency<'a>(container: &'a Node, key: &str) -> Option<&'a Node> {
+pub(super) fn probed_dependency<'a>(
+    files: &View<'_>,
+    workload: Object<'_>,
+    container: &'a Node,
+    key: &str,
+) -> Option<&'a Node> {
     const STORES: [&str; 7] = ["database", "db", "dependencies", "deps", "kafka", "postgres", "redis"];
     let probe = container.get(key)?;
     let is_remote = |host: &str| {
@@ -150,9 +163,9 @@ pub(super) fn probed_dependency<'a>(container: &'a Node, key: &str) -> Option<&'
     };
     let host = ["httpGet", "tcpSocket"].into_iter().find_map(|kind| node_at(probe, &[kind, "host"]));
     let path = node_at(probe, &["httpGet", "path"]).filter(|path| {
-        uses_store(container)
-            && text_at(path, &[])
-                .is_some_and(|path| path.split(['/', '?', '=', ',']).skip(2).any(|part| STORES.contains(&part)))
+        text_at(path, &[])
+            .is_some_and(|path| path.split(['/', '?', '=', ',']).skip(2).any(|part| STORES.contains(&part)))
+            && uses_store(files, workload, container)
     });
     let command = node_at(probe, &["exec", "command"]).filter(|command| {
         let words: Vec<&str> =

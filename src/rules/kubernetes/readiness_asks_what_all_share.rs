@@ -68,7 +68,9 @@ fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<
 
 fn find_shared_readiness_dependencies_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for (object, template) in long_running_pods(files) {
-        for node in containers(template).filter_map(|container| probed_dependency(container, "readinessProbe")) {
+        for node in
+            containers(template).filter_map(|container| probed_dependency(files, object, container, "readinessProbe"))
+        {
             let mut found = RULE
                 .finding(
                     Place::Span(node.span),
