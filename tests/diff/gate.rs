@@ -115,6 +115,7 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
         let change = json!({"actions": ["create"], "before": null, "after": after, "after_unknown": unknown});
         json!({"address": format!("{kind}.a"), "mode": "managed", "type": kind, "name": "a", "change": change})
     };
+    let networks = json!({"networks": [{"network_url": "global/networks/main"}]});
     let role = create("aws_iam_role", json!({"name": "new"}), json!({}));
     for (kind, after, unknown, status) in [
         ("aws_instance", json!({"subnet_id": "subnet-1"}), json!({}), 0),
@@ -126,6 +127,13 @@ fn a_new_resource_passes_unless_it_governs_one_that_exists() {
         ("aws_ecr_lifecycle_policy", json!({"repository": "new"}), json!({}), 1),
         ("aws_s3_bucket_public_access_block", json!({"bucket": "old"}), json!({}), 1),
         ("aws_default_security_group", json!({}), json!({}), 1),
+        ("aws_db_snapshot", json!({"shared_accounts": []}), json!({}), 0),
+        ("aws_db_snapshot", json!({"shared_accounts": ["all"]}), json!({}), 1),
+        ("aws_route53_zone", json!({"name": "example.com", "vpc": []}), json!({}), 0),
+        ("aws_route53_zone", json!({"name": "example.com", "vpc": [{}]}), json!({"vpc": [{"vpc_id": true}]}), 0),
+        ("aws_route53_zone", json!({"name": "example.com", "vpc": [{"vpc_id": "vpc-1"}]}), json!({}), 1),
+        ("aws_route53_zone", json!({"vpc": [{"vpc_id": "vpc-1"}, {"vpc_id": "vpc-2"}]}), json!({}), 1),
+        ("google_dns_managed_zone", json!({"private_visibility_config": [networks]}), json!({}), 1),
         ("null_resource", json!({}), json!({}), 1),
     ] {
         let changes = json!([role, create(kind, after, unknown)]);

@@ -1,11 +1,10 @@
-//! Decides whether a new resource of a type that no table rates leaves everything else as it is.
+//! Decides whether a new resource leaves everything else as it is.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-use super::conditions::is_unset;
 use super::resource::TerraformResource;
 
 #[derive(Deserialize)]
@@ -15,6 +14,7 @@ struct TypeWords {
     clouds: BTreeSet<String>,
     standalone: BTreeSet<String>,
     global: BTreeSet<String>,
+    intrusive: BTreeSet<String>,
     targets: BTreeSet<String>,
 }
 
@@ -31,15 +31,18 @@ pub(super) fn reference_to(resource: &TerraformResource) -> Option<String> {
     Some(format!("{}/{name}", last_word(&resource.kind)))
 }
 
+/// An attribute with which a resource of any type replaces or exposes data that exists.
+pub(super) fn find_intrusion(resource: &TerraformResource) -> Option<&str> {
+    let is_set = |name: &&str| resource.attributes.get(*name).is_some_and(|value| value.content() != false);
+    WORDS.intrusive.iter().map(String::as_str).find(is_set)
+}
+
 /// `created` has the references to the other resources of the same apply.
 pub(super) fn changes_nothing_else(resource: &TerraformResource, created: &BTreeSet<String>) -> bool {
     let kind = resource.kind.as_str();
     let provider = kind.split('_').next().unwrap_or(kind);
     if !WORDS.clouds.contains(provider) || kind.split('_').any(|word| WORDS.global.contains(word)) {
         return WORDS.local.contains(provider);
-    }
-    if !is_unset(resource.attributes.get("overwrite")) {
-        return false;
     }
     let mut endings = kind.match_indices('_').map(|(at, _)| &kind[at + 1..]).chain([kind]);
     endings.any(|ending| WORDS.standalone.contains(ending)) || governs_only_new(resource, created)

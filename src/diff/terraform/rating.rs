@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::conditions::{AttributeEdit, is_additive, is_unset};
-use super::creation::changes_nothing_else;
+use super::creation::{changes_nothing_else, find_intrusion};
 use super::expiry::{BucketHistory, change_kind, compare_expiry};
 use super::paths::{path_prefixes, without_keys};
 use super::resource::{TerraformResource, TerraformValue};
@@ -31,7 +31,7 @@ fn rate_action(name: Option<&String>, action: &str, resource: &TerraformResource
 }
 
 pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistory) -> RiskRating {
-    if let Some(path) = find_alteration(resource, history) {
+    if let Some(path) = find_alteration(resource, history).or_else(|| find_intrusion(resource)) {
         return RiskRating::unrated(format!(
             "the resource is new, but its `{path}` changes a resource that may be in use"
         ));
@@ -54,7 +54,10 @@ pub(crate) fn rate_creation(resource: &TerraformResource, history: &BucketHistor
 /// yet is created by the same apply.
 fn find_alteration<'a>(resource: &'a TerraformResource, history: &BucketHistory) -> Option<&'a str> {
     resource.attributes.iter().find_map(|(path, value)| {
-        let target = resource.text(resource.rules.alters.get(&without_keys(path))?)?;
+        let attribute = without_keys(path);
+        let target_attribute = resource.rules.alters.get(&attribute)?;
+        // Each of several blocks may name a target of its own.
+        let target = resource.text(if *target_attribute == attribute { path } else { target_attribute })?;
         (!history.is_new(target) && !is_additive(value)).then_some(path.as_str())
     })
 }

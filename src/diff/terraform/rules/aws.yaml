@@ -278,6 +278,10 @@
 - types: aws_s3_bucket_versioning aws_s3_bucket_replication_configuration aws_s3_bucket_policy
   alters: {versioning_configuration.status: bucket, rule.status: bucket, policy: bucket}
 
+# A private zone hides the public names of its domain from the networks that it serves.
+- types: aws_route53_zone
+  alters: {vpc.vpc_id: vpc.vpc_id}
+
 - types: aws_efs_backup_policy
   alters: {backup_policy.status: file_system_id}
 

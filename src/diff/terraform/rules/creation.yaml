@@ -1,4 +1,4 @@
-# The words by which a new resource is rated if no other table has its type.
+# The words by which a new resource is rated if no other table has its type. `intrusive` applies to all types.
 
 # Providers whose resources exist only in the state.
 local: [
@@ -21,14 +21,18 @@ standalone: [
   node_pool, notification_channel, openid_connect_provider, option_group, origin_access_control,
   origin_access_identity, parameter_group, placement_group, prefix_list, profile, public_ip, queue, registry,
   repository, role, route_table, router, scale_set, security_group, service_plan, snapshot, ssm_document,
-  ssm_parameter,
-  state_machine, subnet, subnet_group, subnetwork, task_definition, template, topic, transit_gateway, user, user_pool,
-  user_pool_client, virtual_machine, vpn_gateway, web_acl, web_app, workgroup, workspace
+  ssm_parameter, state_machine, subnet, subnet_group, subnetwork, task_definition, template, topic, transit_gateway,
+  user, user_pool, user_pool_client, virtual_machine, vpn_gateway, web_acl, web_app, workgroup, workspace
 ]
 
 # A type with one of these words takes over a resource that exists, acts on a whole account, or runs code.
 global: [
   default, invocation, main, organization, organizations
+]
+
+# With one of these attributes, any type replaces or exposes data that exists.
+intrusive: [
+  overwrite, shared_accounts
 ]
 
 # The attributes that name what any other type governs. Such a resource is harmless if all of that is new.

@@ -188,5 +188,9 @@
     labels sensitive_labels period timeout http_check monitored_resource dashboard_json: {any: monitoring}
     documentation: {any: label}
 
+# A private zone hides the public names of its domain from the networks that it serves.
+- types: google_dns_managed_zone
+  alters: {private_visibility_config.networks.network_url: private_visibility_config.networks.network_url}
+
 - types: google_secret_manager_secret_version
   alters: {secret_data: secret}
