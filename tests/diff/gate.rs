@@ -49,6 +49,11 @@ fn an_old_miss_or_unknown_hides_no_new_miss() {
     let contact = "{pagerduty: {secret: pager, key: key}, respondWithin: 5m}";
     let shell = rendered(&format!("operations: {{contacts: {{first: {contact}}}, escalation: [first]}}"));
     shell.run(&format!("diff b.yaml --against out {GATE}")).exits(1).prints("can no longer be judged");
+    let shell =
+        rendered(&format!("operations: {{contacts: {{first: {contact}}}, escalation: [first], decision: null}}"));
+    assert!(shell.read("out/recovery-targets.json").contains(r#""conditional":["postgres.main"]"#));
+    diff(&shell, "min: 6", "min: 9", GATE).exits(0);
+    diff(&shell, "100MiB/s", "1MiB/s", GATE).exits(1).prints("now fails");
 }
 
 #[test]
