@@ -69,16 +69,12 @@ impl Schedule {
         // A schedule that ignores the date repeats every week, so two weeks hold all of its gaps.
         let weekly = self.boxes.iter().all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
         let daily = weekly && self.boxes.iter().all(|times| times[WEEKDAY] == full(WEEKDAY));
-        for (number, [day, month, weekday]) in calendar_days()
-            .take(if daily {
-                2
-            } else if weekly {
-                14
-            } else {
-                usize::MAX
-            })
-            .enumerate()
-        {
+        let day_count = match (weekly, daily) {
+            (_, true) => 2,
+            (true, _) => 14,
+            _ => usize::MAX,
+        };
+        for (number, [day, month, weekday]) in calendar_days().take(day_count).enumerate() {
             let holds = |times: &TimeBox| {
                 times[DAY].contains(&day) && times[MONTH].contains(&month) && times[WEEKDAY].contains(&weekday)
             };

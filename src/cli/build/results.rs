@@ -20,7 +20,7 @@ use crate::scan::objects::all_objects;
 /// The most builds that one finding names.
 const MAX_NAMED_BUILDS: usize = 3;
 
-/// Whether a finding says that a build was refused or failed.  No level or waiver hides such a finding.
+/// Whether a finding says that a build was refused or failed. No level or waiver hides such a finding.
 pub(crate) fn is_build_failure(finding: &Diagnostic) -> bool {
     matches!(&*finding.id, "BP595" | "BP596")
 }
