@@ -20,6 +20,8 @@ pub(crate) enum GapReason {
     Base,
     /// A build that fails as it did before the change.
     Build,
+    /// The `path` of an Argo CD Application that this repository lacks.
+    Source,
     /// Terraform source.
     Terraform,
     /// A store or record in a plan that no reader models.
@@ -46,6 +48,7 @@ impl GapReason {
             Self::SyncPatch => "sync-patch",
             Self::Base => "base",
             Self::Build => "build",
+            Self::Source => "source",
             Self::Terraform => "terraform",
             Self::Resource => "resource",
             Self::Template => "template",
@@ -66,6 +69,7 @@ impl GapReason {
             Self::SyncPatch => ("Flux or Argo CD patch", "Flux or Argo CD patches"),
             Self::Base => ("Kustomize resource", "Kustomize resources"),
             Self::Build => ("build that failed before", "builds that failed before"),
+            Self::Source => ("Application with a missing path", "Applications with a missing path"),
             Self::Terraform => ("Terraform file", "Terraform files"),
             Self::Resource => ("Terraform resource", "Terraform resources"),
             Self::Template => ("template", "templates"),
@@ -87,6 +91,7 @@ impl GapReason {
             Self::SyncPatch => "pipe `flux build kustomization` or `argocd app manifests` into `hagen check --files -`",
             Self::Base => "check a path that holds it, or run `kustomize build DIRECTORY | hagen check --files -`",
             Self::Build => "build it yourself, and pipe the result into `hagen check --files -`",
+            Self::Source => "correct the `path`, or run hagen in the repository that has it",
             Self::Terraform => "check a plan or the state: `terraform show -json PLAN | hagen check --files -`",
             Self::Resource => "no rule can read it from the plan: review it yourself",
             Self::Template => "fill it in first, and check the result",
@@ -103,7 +108,7 @@ impl GapReason {
         match self {
             Self::Kind | Self::Selector => Some("BP590"),
             Self::Chart | Self::Release => Some("BP591"),
-            Self::Patch | Self::SyncPatch | Self::Base | Self::Build => Some("BP592"),
+            Self::Patch | Self::SyncPatch | Self::Base | Self::Build | Self::Source => Some("BP592"),
             Self::Terraform | Self::Resource => Some("BP593"),
             Self::Template | Self::Unreadable => Some("BP594"),
             Self::Unsupported | Self::Blueprint | Self::Excluded => None,

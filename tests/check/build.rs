@@ -202,3 +202,19 @@ fn the_applications_of_a_chart_replace_the_defaults_of_theirs() {
     let run = check(&shell, "--build --files charts").exits(1).prints("K8112");
     run.prints("for Application web of charts/team for Application team of").lacks("BP596").lacks("not judged");
 }
+
+#[test]
+fn an_application_whose_path_is_missing_is_not_judged() {
+    let application = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: web}\n\
+                       spec: {source: {path: services/web}}\n";
+    for file in ["repo/apps/web.yaml", "repo/apps/root/templates/web.yaml"] {
+        let shell = repository("cat chart/templates/*");
+        shell.write("repo/apps/root/Chart.yaml", "name: root\n");
+        shell.write("repo/apps/root/templates/a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n---\n");
+        shell.write(file, application);
+        check(&shell, "--build --files apps").exits(0).prints("1 Application with a missing path");
+        check(&shell, "--build --files apps --require-coverage").exits(1).prints("BP592");
+        shell.write("repo/services/web/scaler.yaml", SCALER);
+        check(&shell, "--build --files apps --require-coverage").exits(0).lacks("not judged");
+    }
+}

@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use super::repository::{BuildRepository, display_name};
 use crate::cli::chart_settings::ChartSettings;
 use crate::cli::paths;
+use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::{Node, Span};
+use crate::kubernetes::tree::ObjectTree;
+use crate::scan::FileSet;
 use crate::scan::objects::{list_at, node_at, text_at};
 
 /// A chart with one set of values.
@@ -132,6 +135,21 @@ impl ChartRelease {
             self.files.retain(|(from, file)| file.contains("://") || repository.is_file(&from.join(file)));
         }
     }
+}
+
+/// A gap for each path of an Application that is mistyped or in another repository. One with `helm` already has a gap.
+pub(super) fn find_missing_paths(repository: &BuildRepository, files: &FileSet) -> Vec<CoverageGap> {
+    let mut gaps = Vec::new();
+    for object in files.objects("Application").filter(|object| object.text("apiVersion").starts_with("argoproj.io/")) {
+        let sources = list_at(object, &["spec", "sources"]).chain(node_at(object, &["spec", "source"]));
+        for source in sources.filter(|source| source.get("helm").is_none()) {
+            let Some(path) = source.get("path") else { continue };
+            if repository.resolve(&repository.top, path.text(""), path.span).is_err() {
+                gaps.push(CoverageGap::new(GapReason::Source, path.span, object.text("metadata.name")));
+            }
+        }
+    }
+    gaps
 }
 
 fn texts_at<'a>(node: &'a Node, key: &str) -> impl Iterator<Item = &'a str> + use<'a> {

@@ -47,6 +47,7 @@ pub(crate) struct BuildResults {
     pub(super) shown: BTreeSet<u32>,
     /// The raw objects whose chart was built.
     pub(super) installed: BTreeSet<Span>,
+    pub(super) missing_paths: BTreeSet<CoverageGap>,
     pub(super) secrets: BTreeSet<String>,
     /// The outputs behind the findings at each place.
     pub(super) causes: BTreeMap<Span, BTreeSet<usize>>,
@@ -177,7 +178,7 @@ impl BuildResults {
         let needs_build =
             |gap: &CoverageGap| matches!(gap.reason, GapReason::Chart | GapReason::Patch | GapReason::Base);
         gaps.retain(|gap| !(needs_build(gap) && self.abandoned.contains(&gap.span.file)));
-        let mut added = BTreeSet::new();
+        let mut added = self.missing_paths.clone();
         for output in self.outputs.iter().filter(|output| !output.files.files.is_empty()) {
             let open = find_gaps(&output.files).into_iter().filter(|gap| !is_installed(gap, &output.installed));
             added.extend(open.map(|gap| CoverageGap { span: output.source_span(&self.sources, gap.span), ..gap }));

@@ -8,7 +8,7 @@ use rayon::prelude::*;
 use super::job::{BuildJob, BuildOutput, BuildTrace};
 use super::judge::span_of;
 use super::program::{BuildInput, BuildProgram};
-use super::releases::ChartRelease;
+use super::releases::{ChartRelease, find_missing_paths};
 use super::repository::{BuildRepository, BuildResult, FormerFiles, directory_of, display_name, start_of};
 use super::results::{BuildResults, FailedBuild};
 use super::{helm, kustomize};
@@ -55,6 +55,7 @@ pub(crate) fn build_all<'a>(
     queue.run_jobs(&[("kustomize", "build"), ("kubectl", "kustomize")])?;
     let releases = queue.find_releases(files);
     queue.build_releases(releases)?;
+    queue.add_missing_paths(files);
     for failure in &mut queue.results.failures {
         failure.problem.about = Some(identify_failure(&queue.repository, failure));
         queue.results.abandoned.extend(&failure.used);
@@ -167,6 +168,18 @@ impl BuildQueue<'_> {
         let unused = BTreeSet::from_iter(unused.map(|release| &release.label));
         self.results.outputs.retain(|output| !unused.contains(&output.label));
         self.results.failures.retain(|failure| !unused.contains(&failure.label));
+    }
+
+    fn add_missing_paths(&mut self, files: &FileSet) {
+        let mut gaps = find_missing_paths(&self.repository, files);
+        gaps.retain(|gap| !self.results.replaced.contains(&gap.span.file));
+        for output in &self.results.outputs {
+            for mut gap in find_missing_paths(&self.repository, &output.files) {
+                gap.span = output.source_span(&self.repository.sources, gap.span);
+                gaps.push(gap);
+            }
+        }
+        self.results.missing_paths.extend(gaps);
     }
 
     /// Every set of values for a checked chart; the defaults for a chart without one.
