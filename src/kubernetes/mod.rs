@@ -7,3 +7,4 @@ pub(crate) mod node_selection;
 pub(crate) mod requests;
 pub(crate) mod selector;
 pub(crate) mod tree;
+pub(crate) mod versions;

@@ -28,8 +28,8 @@
 use std::cell::LazyCell;
 
 use super::objects::{all_objects, text_at};
-use super::versions::RemovedApi;
 use super::workloads::object_label;
+use crate::kubernetes::versions::RemovedApi;
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {

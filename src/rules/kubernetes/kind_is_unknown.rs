@@ -22,9 +22,9 @@
 
 use super::objects::{Object, all_objects, text_at};
 use super::services::is_templated;
-use super::versions::{RemovedApi, SERVED, current_version};
 use super::workloads::object_label;
 use crate::diagnostics::nearest;
+use crate::kubernetes::versions::{RemovedApi, SERVED, current_version};
 use crate::rules::prelude::*;
 
 pub(crate) static RULE: Rule = Rule {

@@ -8,7 +8,6 @@ mod probes;
 mod references;
 mod times;
 mod traffic;
-mod versions;
 mod volumes;
 mod workloads;
 

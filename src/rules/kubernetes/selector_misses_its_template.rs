@@ -32,9 +32,9 @@ use std::collections::BTreeMap;
 use super::objects::{Object, list_at, node_at, string_map, text_at};
 use super::selector::Selector;
 use super::services::is_templated;
-use super::versions::RemovedApi;
 use super::workloads::{long_running_pods, object_label};
 use crate::document::Node;
+use crate::kubernetes::versions::RemovedApi;
 use crate::rules::prelude::*;
 use crate::scan::kustomize::Kustomize;
 

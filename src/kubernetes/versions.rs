@@ -1,7 +1,7 @@
 //! The built-in API versions of Kubernetes: their kinds, and which versions were removed.
 
 /// A version of an API that a release of Kubernetes removed.
-pub(super) struct RemovedApi {
+pub(crate) struct RemovedApi {
     /// As `apiVersion` names it.
     version: &'static str,
     /// The kinds that it was removed for.
@@ -79,7 +79,7 @@ impl RemovedApi {
 }
 
 /// The kinds that people write, by the version that has them.
-pub(super) static SERVED: [(&str, &[&str]); 14] = [
+pub(crate) static SERVED: [(&str, &[&str]); 14] = [
     (
         "v1",
         &[
@@ -128,6 +128,6 @@ pub(super) static SERVED: [(&str, &[&str]); 14] = [
 ];
 
 /// The newest version that has a kind.
-pub(super) fn current_version(kind: &str) -> Option<&'static str> {
+pub(crate) fn current_version(kind: &str) -> Option<&'static str> {
     SERVED.iter().rev().find(|(_, kinds)| kinds.contains(&kind)).map(|(version, _)| *version)
 }
