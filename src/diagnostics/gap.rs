@@ -28,6 +28,8 @@ pub(crate) enum GapReason {
     Resource,
     Template,
     Unreadable,
+    /// A document among manifests that lacks `apiVersion` or `kind`.
+    Untyped,
     /// A Service in a namespace whose workloads are not among the files.
     Selector,
     /// The configuration of a program that hagen does not know.
@@ -53,6 +55,7 @@ impl GapReason {
             Self::Resource => "resource",
             Self::Template => "template",
             Self::Unreadable => "unreadable",
+            Self::Untyped => "untyped",
             Self::Selector => "selector",
             Self::Unsupported => "unsupported",
             Self::Blueprint => "blueprint",
@@ -74,6 +77,7 @@ impl GapReason {
             Self::Resource => ("Terraform resource", "Terraform resources"),
             Self::Template => ("template", "templates"),
             Self::Unreadable => ("unreadable file", "unreadable files"),
+            Self::Untyped => ("document without a type", "documents without a type"),
             Self::Selector => ("Service selector", "Service selectors"),
             Self::Unsupported => ("unknown configuration file", "unknown configuration files"),
             Self::Blueprint => ("blueprint", "blueprints"),
@@ -96,6 +100,7 @@ impl GapReason {
             Self::Resource => "no rule can read it from the plan: review it yourself",
             Self::Template => "fill it in first, and check the result",
             Self::Unreadable => "repair the file, or exclude it",
+            Self::Untyped => "kubectl rejects it: write its `apiVersion` and `kind`, or remove a stray `---`",
             Self::Selector => "also check the files with the workloads of this namespace",
             Self::Unsupported => "`hagen check --help` lists the supported kinds; `exclude` hides the others",
             Self::Blueprint => "run `hagen check BLUEPRINT [OVERLAY]…`, without `--files`",
@@ -110,7 +115,7 @@ impl GapReason {
             Self::Chart | Self::Release => Some("BP591"),
             Self::Patch | Self::SyncPatch | Self::Base | Self::Build | Self::Source => Some("BP592"),
             Self::Terraform | Self::Resource => Some("BP593"),
-            Self::Template | Self::Unreadable => Some("BP594"),
+            Self::Template | Self::Unreadable | Self::Untyped => Some("BP594"),
             Self::Unsupported | Self::Blueprint | Self::Excluded => None,
         }
     }

@@ -5,7 +5,8 @@ use serde_json::Value;
 use crate::knowledge::catalog::catalog;
 use crate::kubernetes::kinds::WORKLOADS;
 use crate::kubernetes::tree::array_or_empty;
-use crate::scan::coverage::kinds::is_covered;
+use crate::kubernetes::versions::is_built_in;
+use crate::scan::coverage::kinds::{BUILT_IN, is_covered};
 use crate::scan::stores;
 
 /// The other kinds that describe a system, apart from its stores.
@@ -55,13 +56,17 @@ pub(super) fn is_listed_store(object: &Value) -> bool {
     kind.0.contains('.') && catalog().store_kinds().any(|listed| listed == kind)
 }
 
-/// Whether it is a custom resource that may run pods or hold data, and that no reader knows.
+/// Whether it may run pods or hold data, and no reader knows its kind.
 pub(super) fn is_unknown(object: &Value) -> bool {
     let (group, kind) = group_and_kind(object);
     // `check` has rules for these, but their pods come from an operator.
     let runs_pods = matches!(kind, "Prometheus" | "ThanosRuler" | "Template");
     let is_custom = group.contains('.') && !group.ends_with(".k8s.io") && group != "velero.io";
-    runs_pods || is_custom && !is_covered(group, kind) && !listed_kinds().any(|known| known == (group, kind))
+    let may_be_misspelt = BUILT_IN.contains(&group) && !is_built_in(kind);
+    runs_pods
+        || (is_custom || may_be_misspelt)
+            && !is_covered(group, kind)
+            && !listed_kinds().any(|known| known == (group, kind))
 }
 
 /// Whether it only shares the name of a known kind, as Knative's Service does.

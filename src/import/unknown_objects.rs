@@ -53,7 +53,7 @@ fn requests_storage(value: &Value) -> bool {
 /// Whether hagen reads the other kinds of its operator, so that it is a user, a topic or a setting.
 fn is_accessory(object: &Value) -> bool {
     let (group, _) = group_and_kind(object);
-    listed_kinds().any(|(known, _)| known == group)
+    group.contains('.') && listed_kinds().any(|(known, _)| known == group)
 }
 
 /// Whether it comes from the makers of an operator that hagen reads, as Kibana does.

@@ -131,3 +131,8 @@ pub(crate) static SERVED: [(&str, &[&str]); 14] = [
 pub(crate) fn current_version(kind: &str) -> Option<&'static str> {
     SERVED.iter().rev().find(|(_, kinds)| kinds.contains(&kind)).map(|(version, _)| *version)
 }
+
+/// Whether Kubernetes has or had a kind of this name.
+pub(crate) fn is_built_in(kind: &str) -> bool {
+    current_version(kind).is_some() || REMOVED_APIS.iter().any(|removed| removed.kinds.contains(&kind))
+}

@@ -59,7 +59,7 @@ use rayon::prelude::*;
 
 use crate::diagnostics::{Diagnostic, Place, SideTable};
 use crate::document::yaml::{ParsedYaml, SyntaxKind};
-use crate::document::{Node, Source, yaml};
+use crate::document::{Node, Source, Span, yaml};
 use crate::kubernetes::lists::{unpack_list, unpack_template};
 
 pub(crate) use embedded::{decode_base64, map_spans, parse_inline_yaml};
@@ -89,6 +89,8 @@ pub struct FileSet {
     pub problems: Vec<Diagnostic>,
     /// The source indices of unrecognized files.
     pub unknown: Vec<u32>,
+    /// The documents that were meant for Kubernetes, but lack `apiVersion` or `kind`.
+    pub(crate) untyped: Vec<Span>,
     /// The line ends and quotes that a program reads otherwise than meant. Such a file is still checked in full.
     pub(crate) misread: Vec<Diagnostic>,
     syntax_kinds: SideTable<SyntaxKind>,
@@ -120,6 +122,7 @@ impl FileSet {
         let read: Vec<ParsedSource> = picked.into_par_iter().map(|at| parse_source(&sources[at], at as u32)).collect();
         let (mut files, mut problems, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
         let (mut syntax_kinds, mut misread) = (SideTable::default(), Vec::new());
+        let mut untyped = Vec::new();
         for of_source in read {
             if of_source.files.is_empty() {
                 unknown.push(of_source.index);
@@ -127,6 +130,7 @@ impl FileSet {
             files.extend(of_source.files.into_iter().map(Arc::new));
             problems.extend(of_source.problems);
             misread.extend(of_source.misread);
+            untyped.extend(of_source.untyped);
             syntax_kinds.merge(of_source.kinds);
         }
         problems.extend_from_slice(&outputs.problems);
@@ -134,7 +138,7 @@ impl FileSet {
         let place = |problem: &Diagnostic| if let Place::Span(at) = problem.primary.place { Some(at) } else { None };
         let places: BTreeSet<_> = problems.iter().filter_map(place).collect();
         shared.problems.get_or_init(|| places.into_iter().collect());
-        Self { problems, unknown, misread, syntax_kinds, shared, ..Self::from_parsed(sources, files) }
+        Self { problems, unknown, untyped, misread, syntax_kinds, shared, ..Self::from_parsed(sources, files) }
     }
 
     /// Returns the set without some sources and with others appended. The remaining ones keep their indices.
@@ -202,7 +206,7 @@ impl FileSet {
     }
 
     /// The source text of a span.
-    pub(crate) fn span_text(&self, span: crate::document::Span) -> &str {
+    pub(crate) fn span_text(&self, span: Span) -> &str {
         let source = self.sources.get(span.file as usize);
         source.and_then(|source| source.text.get(span.start as usize..span.end as usize)).unwrap_or_default()
     }
@@ -210,6 +214,10 @@ impl FileSet {
     /// Whether a file is a Kustomization with a duplicate key.
     pub(crate) fn is_ambiguous_list(&self, file: u32) -> bool {
         self.shared.ambiguous_lists.get().is_some_and(|lists| lists.contains(&file))
+    }
+
+    pub(crate) fn has_syntax_error_in(&self, file: u32) -> bool {
+        self.shared.malformed.get().is_some_and(|files| files.contains(&file))
     }
 
     /// The texts that a syntax error kept from being read to their end.
@@ -239,6 +247,7 @@ struct ParsedSource {
     index: u32,
     files: Vec<File>,
     problems: Vec<Diagnostic>,
+    untyped: Vec<Span>,
     misread: Vec<Diagnostic>,
     kinds: SideTable<SyntaxKind>,
 }
@@ -253,13 +262,17 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                     |tree| ParsedYaml { documents: vec![tree], ..ParsedYaml::default() },
                 );
             let (mut inside, mut misread) = (Vec::new(), Vec::new());
+            let mut skipped = Vec::new();
             for document in documents
                 .into_iter()
                 .map(|document| recognise::with_implied_kind(source, document))
                 .flat_map(unpack_list)
                 .flat_map(unpack_template)
             {
-                let Some(kind) = recognise::kind_from_tree(&document) else { continue };
+                let Some(kind) = recognise::kind_from_tree(&document) else {
+                    skipped.push(document);
+                    continue;
+                };
                 for embedded in embedded::embedded_files(source, index, &document) {
                     inside.push(embedded.file);
                     misread.extend(embedded.misread);
@@ -269,6 +282,7 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                     None => files.push(File { index, kind, documents: vec![document] }),
                 }
             }
+            let untyped = recognise::untyped_documents(&skipped, &files);
             files.extend(inside);
             if files.is_empty() && !recognise::must_parse(source) {
                 problems.clear();
@@ -278,7 +292,8 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
             {
                 problems = vec![cause];
             }
-            ParsedSource { index, files, problems: diagnose_missing_separator(source, problems), misread, kinds }
+            let problems = diagnose_missing_separator(source, problems);
+            ParsedSource { index, files, problems, untyped, misread, kinds }
         }
         recognise::FileSyntax::Lines(kind) => {
             let (tree, misread) = directives::parse(source, index, kind);

@@ -1,12 +1,14 @@
 //! Tells the kind of a file from its content and name.
 
+use super::File;
 use super::kind::Kind;
 use super::prometheus::has_rules;
 use super::route53::api::health_check_nodes;
 use super::shell;
 use crate::document::stream::split_stream;
-use crate::document::{Node, NodeKind, Source};
+use crate::document::{Node, NodeKind, Source, Span};
 use crate::kubernetes::lists::with_defaults;
+use crate::kubernetes::tree::ObjectTree;
 
 pub(super) enum FileSyntax {
     /// YAML or JSON; the documents determine the kind.
@@ -375,6 +377,16 @@ pub(super) fn with_implied_kind(source: &Source, document: Node) -> Node {
         return document;
     }
     with_defaults(document, &[("apiVersion", "kustomize.config.k8s.io/v1beta1"), ("kind", "Kustomization")])
+}
+
+/// Of the documents of a source that no reader took, those that stand beside manifests or have the shape of one.
+pub(super) fn untyped_documents(skipped: &[Node], read: &[File]) -> Vec<Span> {
+    let has_manifests = read.iter().any(|file| file.kind == Kind::Kubernetes);
+    let has_shape = |document: &Node| {
+        document.at("metadata.name").is_set() && (document.at("apiVersion").is_set() || document.at("kind").is_set())
+    };
+    let maps = skipped.iter().filter(|document| document.entries().next().is_some());
+    maps.filter(|document| has_manifests || has_shape(document)).map(|document| document.span).collect()
 }
 
 pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {

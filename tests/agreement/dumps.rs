@@ -56,6 +56,21 @@ fn every_command_names_what_it_cannot_read() {
 }
 
 #[test]
+fn an_object_with_a_broken_type_is_never_passed_over() {
+    let shell = imported(&plain());
+    for (head, checked, assessed) in [
+        ("apiVersion: apps/v1", "without a type", "has no `kind`"),
+        ("apiVersion: apps/v1\nkind:", "without a type", "has no `kind`"),
+        ("kind: StatefulSet", "without a type", "has no `apiVersion`"),
+        ("apiVersion: apps/v1\nkind: Stateful", "Stateful.apps", "Stateful"),
+    ] {
+        shell.write("dump.yaml", &format!("{}---\n{head}\nmetadata: {{name: queue}}\n", plain()));
+        shell.run("check --files dump.yaml").prints(checked);
+        shell.run("assess --from dump.yaml").prints(assessed);
+    }
+}
+
+#[test]
 fn a_count_is_never_silently_another() {
     for (written, count, note) in
         [("'2'", 2, "reads it as 2"), ("2.0", 2, "null"), ("$COUNT", 1, "its default"), ("3\n  replicas: 2", 2, "last")]

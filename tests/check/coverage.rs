@@ -30,6 +30,10 @@ fn each_gap_has_its_reason_its_line_and_its_error() {
     for (name, text, reason, line, id) in [
         ("a.yaml", &*kafka(), "kind", 2, "BP590"),
         ("a.yaml", &object("serving.knative.dev/v1", "Service", ""), "kind", 2, "BP590"),
+        ("a.yaml", &object("v1", "Servcie", ""), "kind", 2, "BP590"),
+        ("a.yaml", &object("apps/v1", "", ""), "untyped", 2, "BP594"),
+        ("a.yaml", "kind: Deployment\nmetadata: {name: a}\n", "untyped", 1, "BP594"),
+        ("a.yaml", &object("v1", "ConfigMap", "---\ndata: {a: b}\n---\n{}\n---"), "untyped", 5, "BP594"),
         ("Chart.yaml", "apiVersion: v2\nname: a\n", "chart", 1, "BP591"),
         ("a.yaml", &object("helm.toolkit.fluxcd.io/v2", "HelmRelease", ""), "release", 2, "BP591"),
         ("a.yaml", &application, "release", 4, "BP591"),

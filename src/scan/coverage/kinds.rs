@@ -1,5 +1,7 @@
 //! The kinds of Kubernetes objects that leave no gap in a check.
 
+use crate::kubernetes::versions::is_built_in;
+
 /// The kinds that rules judge without a reader of their own, by API group.
 const JUDGED: [(&str, &str); 4] = [
     ("cert-manager.io", "Certificate"),
@@ -9,12 +11,13 @@ const JUDGED: [(&str, &str); 4] = [
 ];
 
 /// The groups of Kubernetes itself that hold workloads, traffic and storage.
-const BUILT_IN: [&str; 8] =
+pub(crate) const BUILT_IN: [&str; 8] =
     ["", "apps", "autoscaling", "batch", "extensions", "networking.k8s.io", "policy", "storage.k8s.io"];
 
 /// Access, admission, secrets, dashboards and the sources of deployments: they run no pods, hold no data and route no
 /// requests. `*` is every kind of the group.
-const OUT_OF_SCOPE: [(&str, &str); 26] = [
+const OUT_OF_SCOPE: [(&str, &str); 27] = [
+    ("", "Binding ComponentStatus Config"),
     ("admissionregistration.k8s.io", "*"),
     ("apiextensions.k8s.io", "*"),
     ("apiregistration.k8s.io", "*"),
@@ -48,6 +51,6 @@ pub(crate) fn is_covered(group: &str, kind: &str) -> bool {
     let tables: &[&[(&str, &str)]] =
         &[&JUDGED, &OUT_OF_SCOPE, crate::scan::workloads::KINDS, crate::scan::stores::KINDS];
     let mut rows = tables.iter().copied().flatten();
-    BUILT_IN.contains(&group) && kind != "ReplicationController"
+    BUILT_IN.contains(&group) && is_built_in(kind) && kind != "ReplicationController"
         || rows.any(|(own, kinds)| *own == group && kinds.split(' ').any(|own| own == "*" || own == kind))
 }

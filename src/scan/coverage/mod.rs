@@ -14,6 +14,7 @@ use super::stores::read_stores;
 use crate::diagnostics::Place;
 use crate::diagnostics::gap::{CoverageGap, GapReason};
 use crate::document::{Node, NodeKind, Source};
+use crate::kubernetes::tree::ObjectTree;
 
 /// The names under which Kustomize finds the Kustomization of a directory.
 pub(crate) const KUSTOMIZATION_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
@@ -30,12 +31,16 @@ pub(crate) fn find_gaps(files: &FileSet) -> Vec<CoverageGap> {
     let kustomize = Kustomize::from_files(files);
     let mut gaps: Vec<CoverageGap> = all_objects(files).flat_map(|object| object_gaps(object, &kustomize)).collect();
     gaps.extend(selector_gaps(files));
+    // A syntax error may have cut the document short, and has its own gap.
+    let untyped = files.untyped.iter().filter(|span| !files.has_syntax_error_in(span.file));
+    gaps.extend(untyped.map(|span| CoverageGap::new(GapReason::Untyped, *span, "")));
     // The gap of a Kustomization or chart stands for its patch files and values.
     let patches: BTreeSet<u32> = gaps.iter().filter_map(|gap| gap.patch_file).collect();
     gaps.retain(|gap| !patches.contains(&gap.span.file));
     let paths = files.sources.iter().map(|source| Path::new(&source.name));
     let charts: BTreeSet<&Path> = paths.filter(|path| path.ends_with("Chart.yaml")).filter_map(Path::parent).collect();
-    for index in files.unknown.iter().filter(|index| !patches.contains(index)) {
+    let listed: BTreeSet<u32> = gaps.iter().map(|gap| gap.span.file).chain(patches).collect();
+    for index in files.unknown.iter().filter(|index| !listed.contains(index)) {
         let source = &files.sources[*index as usize];
         let is_in_chart = || Path::new(&source.name).ancestors().any(|above| charts.contains(above));
         gaps.extend(file_gap(source, *index).filter(|gap| gap.reason != GapReason::Unsupported || !is_in_chart()));
@@ -54,6 +59,7 @@ fn object_gaps<'a>(object: Object<'a>, kustomize: &Kustomize<'a>) -> Vec<Coverag
     let group = text_at(node, &["apiVersion"]).and_then(|api| api.split_once('/')).map_or("", |(group, _)| group);
     let gap = |reason, subject: &str| vec![CoverageGap::new(reason, node.get("kind").unwrap_or(node).span, subject)];
     match (group, kind) {
+        _ if kind.is_empty() || node.text("apiVersion").is_empty() => gap(GapReason::Untyped, ""),
         ("hagen.dev", _) => gap(GapReason::Blueprint, ""),
         ("kustomize.config.k8s.io", _) | ("", "Kustomization") => kustomization_gaps(object, kustomize),
         ("kustomize.toolkit.fluxcd.io", _) => {
