@@ -17,6 +17,34 @@ use super::{raw, schema_form};
 use crate::document::de::TypeError;
 use crate::document::node::{Node, NodeKind};
 
+/// The paths of the new fields; `*` is every entry of a map or a list. A test compares them with the types, because
+/// deriving the schema would slow every command.
+const ADDED_FIELDS: &[&[&str]] = &[
+    &["regions", "*", "registries"],
+    &["regions", "*", "zoneLabels"],
+    &["assessment", "unread"],
+    &["backup", "*", "otherAccount"],
+    &["backup", "*", "lock"],
+    &["claims"],
+    &["cluster"],
+    &["edge", "ingressClass"],
+    &["edge", "gateway", "namespace"],
+    &["edge", "gateway", "listener"],
+    &["external", "*", "region"],
+    &["monitoring", "alertmanager", "existing"],
+    &["platform", "podSecurity"],
+    &["platform", "workloads"],
+    &["platform", "secrets", "entries"],
+    &["policy", "accept"],
+    &["services", "*", "kubernetes"],
+    &["services", "*", "security", "profile"],
+    &["services", "*", "metrics", "enabled"],
+    &["services", "*", "route", "aliases"],
+    &["postgres", "*", "fence"],
+    &["postgres", "*", "kubernetes"],
+    &["stores"],
+];
+
 /// Every field needs a default. Structs on the way must not deny unknown fields, since they also see those of `raw`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
@@ -116,7 +144,7 @@ impl Extensions {
     /// Adds the fields to a serialized blueprint, at the places where users write them.
     pub(crate) fn merge_into(&self, blueprint: &mut Value) {
         let values = serde_json::to_value(self).unwrap_or_default();
-        for field in &LANGUAGE.added_fields {
+        for field in ADDED_FIELDS {
             copy_field(&values, blueprint, field);
         }
         self.edge.merge_into(blueprint);
@@ -135,7 +163,7 @@ pub(super) fn deserialize(root: &Node) -> Result<(raw::Blueprint, Extensions), T
     let mut released = root.clone();
     let account_targets = AccountTargets::take_from(&mut released)?;
     let mut extensions = Extensions::deserialize(&released)?;
-    for field in &LANGUAGE.added_fields {
+    for field in ADDED_FIELDS {
         remove_field(&mut released, field);
     }
     let independent_liveness = IndependentLiveness::from_tree(root);
@@ -150,16 +178,9 @@ pub(super) fn language_schema() -> Value {
     LANGUAGE.schema.clone()
 }
 
-#[derive(Clone)]
-enum FieldSegment {
-    Key(String),
-    /// Every entry of a map or a list.
-    Each,
-}
-
 struct Language {
     schema: Value,
-    added_fields: Vec<Vec<FieldSegment>>,
+    added_fields: Vec<Vec<String>>,
 }
 
 static LANGUAGE: LazyLock<Language> = LazyLock::new(|| {
@@ -175,10 +196,10 @@ static LANGUAGE: LazyLock<Language> = LazyLock::new(|| {
 });
 
 impl Language {
-    fn add_fields(&mut self, pointer: &str, additions: &Value, path: &[FieldSegment]) {
+    fn add_fields(&mut self, pointer: &str, additions: &Value, path: &[String]) {
         self.inline_reference(pointer);
         for (key, addition) in additions["properties"].as_object().into_iter().flatten() {
-            let path = [path, &[FieldSegment::Key(key.clone())]].concat();
+            let path = [path, std::slice::from_ref(key)].concat();
             let property = format!("{pointer}/properties/{key}");
             if self.schema.pointer(&property).is_some() {
                 self.add_fields(&property, addition, &path);
@@ -190,7 +211,7 @@ impl Language {
         if let Some(addition) = entry_pointer(additions).and_then(|entry| additions.pointer(&entry))
             && let Some(entry) = self.schema.pointer(pointer).and_then(entry_pointer)
         {
-            self.add_fields(&format!("{pointer}{entry}"), addition, &[path, &[FieldSegment::Each]].concat());
+            self.add_fields(&format!("{pointer}{entry}"), addition, &[path, &["*".to_owned()]].concat());
         }
     }
 
@@ -217,45 +238,38 @@ fn entry_pointer(schema: &Value) -> Option<String> {
     ["items", "additionalProperties"].into_iter().find(|key| schema[key].is_object()).map(|key| format!("/{key}"))
 }
 
-fn remove_field(node: &mut Node, path: &[FieldSegment]) {
+fn remove_field(node: &mut Node, path: &[&str]) {
     match (&mut node.kind, path) {
-        (NodeKind::Map(entries), [FieldSegment::Key(key)]) => entries.retain(|entry| *entry.key != **key),
+        (NodeKind::Map(entries), [key]) => entries.retain(|entry| *entry.key != **key),
         (NodeKind::Map(entries), [segment, rest @ ..]) => {
-            for entry in entries.iter_mut().filter(|entry| segment.matches(&entry.key)) {
+            for entry in entries.iter_mut().filter(|entry| matches_segment(segment, &entry.key)) {
                 remove_field(&mut entry.value, rest);
             }
         }
-        (NodeKind::List(items), [FieldSegment::Each, rest @ ..]) => {
-            items.iter_mut().for_each(|item| remove_field(item, rest))
-        }
+        (NodeKind::List(items), ["*", rest @ ..]) => items.iter_mut().for_each(|item| remove_field(item, rest)),
         _ => {}
     }
 }
 
-fn copy_field(from: &Value, to: &mut Value, path: &[FieldSegment]) {
+fn copy_field(from: &Value, to: &mut Value, path: &[&str]) {
     match (to, path) {
-        (Value::Object(fields), [FieldSegment::Key(key)]) if !from[key].is_null() => {
-            fields.insert(key.clone(), from[key].clone());
+        (Value::Object(fields), [key]) if !from[key].is_null() => {
+            fields.insert((*key).to_owned(), from[key].clone());
         }
         (Value::Object(fields), [segment, rest @ ..]) => {
-            for (key, value) in fields.iter_mut().filter(|(key, _)| segment.matches(key)) {
+            for (key, value) in fields.iter_mut().filter(|(key, _)| matches_segment(segment, key)) {
                 copy_field(&from[key], value, rest);
             }
         }
-        (Value::Array(items), [FieldSegment::Each, rest @ ..]) => {
+        (Value::Array(items), ["*", rest @ ..]) => {
             items.iter_mut().enumerate().for_each(|(index, item)| copy_field(&from[index], item, rest));
         }
         _ => {}
     }
 }
 
-impl FieldSegment {
-    fn matches(&self, key: &str) -> bool {
-        match self {
-            Self::Key(expected) => expected == key,
-            Self::Each => true,
-        }
-    }
+fn matches_segment(segment: &str, key: &str) -> bool {
+    segment == "*" || segment == key
 }
 
 #[cfg(test)]
@@ -277,6 +291,11 @@ environments:
 "
         );
         load::parse(vec![Input { name: "shop.yaml".into(), text, directory: None }]).load(0, environment)
+    }
+
+    #[test]
+    fn the_list_of_added_fields_follows_the_types() {
+        assert_eq!(super::LANGUAGE.added_fields, super::ADDED_FIELDS);
     }
 
     #[test]

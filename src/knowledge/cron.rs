@@ -78,6 +78,9 @@ impl Schedule {
             let holds = |times: &TimeBox| {
                 times[DAY].contains(&day) && times[MONTH].contains(&month) && times[WEEKDAY].contains(&weekday)
             };
+            if !self.boxes.iter().any(holds) {
+                continue;
+            }
             let boxes: Vec<usize> = (0..self.boxes.len()).filter(|at| holds(&self.boxes[*at])).collect();
             let minutes = by_boxes.entry(boxes.clone()).or_insert_with(|| {
                 let minutes_of_box = |at: &usize| {
