@@ -11,6 +11,11 @@ pub(crate) fn item_defaults(list: &impl ObjectTree) -> Option<Vec<(&'static str,
     Some(if kind.is_empty() { Vec::new() } else { vec![("apiVersion", version), ("kind", kind)] })
 }
 
+/// Whether a document was meant as an object, even if its type is missing.
+pub(crate) fn has_object_shape(document: &Node) -> bool {
+    document.at("metadata.name").is_set() && ["apiVersion", "kind", "spec"].iter().any(|key| document.at(key).is_set())
+}
+
 fn take_items(node: &mut Node, key: &str) -> Vec<Node> {
     match &mut node.kind {
         NodeKind::List(items) => std::mem::take(items),

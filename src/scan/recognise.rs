@@ -7,7 +7,7 @@ use super::route53::api::health_check_nodes;
 use super::shell;
 use crate::document::stream::split_stream;
 use crate::document::{Node, NodeKind, Source, Span};
-use crate::kubernetes::lists::with_defaults;
+use crate::kubernetes::lists::{has_object_shape, with_defaults};
 use crate::kubernetes::tree::ObjectTree;
 
 pub(super) enum FileSyntax {
@@ -382,11 +382,8 @@ pub(super) fn with_implied_kind(source: &Source, document: Node) -> Node {
 /// Of the documents of a source that no reader took, those that stand beside manifests or have the shape of one.
 pub(super) fn untyped_documents(skipped: &[Node], read: &[File]) -> Vec<Span> {
     let has_manifests = read.iter().any(|file| file.kind == Kind::Kubernetes);
-    let has_shape = |document: &Node| {
-        document.at("metadata.name").is_set() && (document.at("apiVersion").is_set() || document.at("kind").is_set())
-    };
     let maps = skipped.iter().filter(|document| document.entries().next().is_some());
-    maps.filter(|document| has_manifests || has_shape(document)).map(|document| document.span).collect()
+    maps.filter(|document| has_manifests || has_object_shape(document)).map(|document| document.span).collect()
 }
 
 pub(super) fn kind_from_tree(tree: &Node) -> Option<Kind> {

@@ -9,7 +9,7 @@ use crate::document::json::JsonSlice;
 use crate::document::stream::{PartKind, split_stream};
 use crate::document::yaml::{self, SyntaxKind};
 use crate::document::{Node, Source, Span, plain};
-use crate::kubernetes::lists::{item_defaults, unpack_list, with_defaults};
+use crate::kubernetes::lists::{has_object_shape, item_defaults, unpack_list, with_defaults};
 use crate::kubernetes::tree::ObjectTree;
 use crate::state::SourceError;
 
@@ -165,6 +165,11 @@ pub(super) fn read_documents(source: &Source, file: u32) -> Result<(Vec<Node>, V
         }
     }
     Ok((parsed.documents, gaps))
+}
+
+/// Whether a text has a document in the shape of an object.
+pub(super) fn has_manifest(source: &Source) -> bool {
+    source.text.contains("metadata") && yaml::parse_foreign_with_kinds(source, 0).documents.iter().any(has_object_shape)
 }
 
 fn find_json_error(source: &Source) -> Option<SourceError> {

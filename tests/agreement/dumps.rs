@@ -71,6 +71,19 @@ fn an_object_with_a_broken_type_is_never_passed_over() {
 }
 
 #[test]
+fn a_manifest_without_a_type_leaves_a_gap_in_its_directory() {
+    let shell = imported(&plain());
+    shell.write("k8s/db.yaml", &plain());
+    shell.write("k8s/values.yaml", "kind: Deployment\nmetadata: {labels: {}}\n");
+    for head in ["apiVersion: apps/v1", "kind: StatefulSet", "spec: {replicas: 1}"] {
+        shell.write("k8s/queue.yaml", &format!("{head}\nmetadata: {{name: queue}}\n"));
+        for command in ["check --files", "assess --from", "import"] {
+            shell.run(&format!("{command} k8s")).prints("queue.yaml").lacks("values.yaml");
+        }
+    }
+}
+
+#[test]
 fn a_count_is_never_silently_another() {
     for (written, count, note) in
         [("'2'", 2, "reads it as 2"), ("2.0", 2, "null"), ("$COUNT", 1, "its default"), ("3\n  replicas: 2", 2, "last")]

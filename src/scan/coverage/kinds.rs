@@ -16,7 +16,7 @@ pub(crate) const BUILT_IN: [&str; 8] =
 
 /// Access, admission, secrets, dashboards and the sources of deployments: they run no pods, hold no data and route no
 /// requests. `*` is every kind of the group.
-const OUT_OF_SCOPE: [(&str, &str); 27] = [
+const OUT_OF_SCOPE: [(&str, &str); 28] = [
     ("", "Binding ComponentStatus Config"),
     ("admissionregistration.k8s.io", "*"),
     ("apiextensions.k8s.io", "*"),
@@ -44,6 +44,7 @@ const OUT_OF_SCOPE: [(&str, &str); 27] = [
     ("source.extensions.fluxcd.io", "*"),
     ("source.toolkit.fluxcd.io", "*"),
     ("templates.gatekeeper.sh", "*"),
+    ("viaduct.ai", "ksops"),
 ];
 
 /// Whether rules judge a kind, or it has no bearing on availability and recovery.

@@ -125,9 +125,9 @@ impl RunningSources {
     fn read_found_file(&mut self, name: &str, path: &Path) -> Result<(), SourceError> {
         let bytes = read_bytes(name, path)?;
         let text = text::decode(bytes.clone()).unwrap_or_else(|broken| broken.text);
-        let may_belong = (text.contains("apiVersion") && text.contains("kind") || text.contains("terraform_version"))
-            && !text.contains(dump::OWN_VERSION)
-            || text::is_gzip(&bytes);
+        let is_marked = text.contains("apiVersion") && text.contains("kind") || text.contains("terraform_version");
+        let may_belong = text::is_gzip(&bytes)
+            || !text.contains(dump::OWN_VERSION) && (is_marked || dump::has_manifest(&Source::new(name, text)));
         match self.add_bytes(name, bytes) {
             Err(problem) if !may_belong => self.skipped.push(problem),
             result => result?,
