@@ -18,6 +18,9 @@ pub(crate) fn labels(pairs: &[(&str, &str)]) -> MetricLabels {
 pub(crate) fn quote_string(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push('"');
+    if text.as_bytes().iter().all(|byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\')) {
+        return quoted + text + "\"";
+    }
     for c in text.chars() {
         match c {
             '"' => quoted.push_str("\\\""),
@@ -129,8 +132,13 @@ impl MetricScope {
 
 /// A series as promtool writes it.
 pub(crate) fn format_series(name: &str, labels: &MetricLabels) -> String {
-    let all: Vec<String> = labels.iter().map(|(label, value)| format!("{label}={}", quote_string(value))).collect();
-    format!("{name}{{{}}}", all.join(","))
+    let mut series = format!("{name}{{");
+    let mut separator = "";
+    for (label, value) in labels {
+        series = series + separator + label + "=" + &quote_string(value);
+        separator = ",";
+    }
+    series + "}"
 }
 
 #[cfg(test)]
