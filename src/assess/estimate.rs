@@ -29,7 +29,7 @@ impl Estimate {
 
     /// The value of a field of the blueprint.
     pub(crate) fn from_field(value: Option<Duration>, field: &Path) -> Self {
-        let source = value.map_or_else(|| "X-HU-2".to_owned(), |time| format!("{time} from {field}"));
+        let source = value.map_or_else(|| "X-HU-2".to_owned(), |time| format!("{time:#} from {field}"));
         Term::from_field("", "", field, value, &source).into()
     }
 
@@ -65,7 +65,7 @@ impl From<Derivation> for Estimate {
         let seconds = (derivation.time.bound == Bound::Known).then(|| derivation.time.worst.0.div_ceil(1000));
         let describe = |step: &Term| match step.what.as_str() {
             "" => step.source.clone(),
-            what => format!("{} until {what}", Duration::from_millis(step.time.worst.0)),
+            what => format!("{:#} until {what}", Duration::from_millis(step.time.worst.0)),
         };
         let parts: Vec<String> = match seconds {
             Some(_) => derivation.steps.iter().map(describe).collect(),
@@ -83,7 +83,7 @@ impl From<Derivation> for Estimate {
 impl fmt::Display for Estimate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.seconds {
-            Some(seconds) => Duration::from_secs(seconds).fmt(f),
+            Some(seconds) => f.write_str(&Duration::from_secs(seconds).human()),
             None => f.write_str("unknown"),
         }
     }

@@ -126,7 +126,7 @@ impl Alarm {
             MonitoringBackend::Prometheus => {
                 let wait = group_wait(Severity::Critical);
                 let worst = page_latency(interval, hold, Severity::Critical).millis() - DELIVERY.millis();
-                let source = format!("scrape + evaluation + for + {wait} group wait (X-PR-1)");
+                let source = format!("scrape + evaluation + for + {wait:#} group wait (X-PR-1)");
                 (onset, Time::between(hold.millis() + wait.millis(), worst), source)
             }
         };

@@ -123,7 +123,7 @@ pub(crate) fn check_assessment(blueprint: &Blueprint) -> Vec<Diagnostic> {
         if frequency.every.millis() == 0 {
             problems.push(invalid_value(
                 at.key("every"),
-                "a failure cannot happen every 0s",
+                "a failure cannot happen every 0 s",
                 "write a time such as `30d`",
             ));
         }

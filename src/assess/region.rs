@@ -56,12 +56,12 @@ pub(crate) fn notice_time(blueprint: &Blueprint, lost: &str, has_survivor: bool)
 
 /// The checks and commands of a step.
 pub(crate) fn command_time(count: usize) -> Estimate {
-    Estimate::up_to(COMMAND * count as u64, format!("{count} × {COMMAND}s for commands, assumed (X-RC-1)"))
+    Estimate::up_to(COMMAND * count as u64, format!("{count} × {COMMAND} s for commands, assumed (X-RC-1)"))
 }
 
 /// The witnesses notice the silence, and it lasts.
 pub(crate) fn witness_time(blueprint: &Blueprint) -> Estimate {
-    Estimate::up_to(UNHEARD, format!("{UNHEARD}s until a standby notices (X-RC-2)")).then(Estimate::from_field(
+    Estimate::up_to(UNHEARD, format!("{UNHEARD} s until a standby notices (X-RC-2)")).then(Estimate::from_field(
         Some(blueprint.spec.operations.recovery.witness),
         &path!["operations", "recovery", "witness"],
     ))
@@ -70,14 +70,14 @@ pub(crate) fn witness_time(blueprint: &Blueprint) -> Estimate {
 /// Patroni reads a changed setting and acts on it.
 pub(crate) fn patroni_reload_time(cluster: &Postgres) -> Estimate {
     let wait = cluster.spec.failover.loop_wait;
-    let term = Term::new("", "", Time::between(0, wait.millis() + 2000), format!("loopWait {wait} + 2s (X-PT-6)"));
+    let term = Term::new("", "", Time::between(0, wait.millis() + 2000), format!("loopWait {wait:#} + 2 s (X-PT-6)"));
     term.with_input(&path!["postgres", cluster.name, "failover", "loopWait"], wait).into()
 }
 
 /// A standby region's leader becomes a primary.
 pub(crate) fn promotion_time(cluster: &Postgres) -> Estimate {
     match cluster.runtime() {
-        PostgresRuntime::Cnpg => Estimate::up_to(30, "30s for the operator's promotion, assumed (X-RC-130)"),
+        PostgresRuntime::Cnpg => Estimate::up_to(30, "30 s for the operator's promotion, assumed (X-RC-130)"),
         PostgresRuntime::Patroni | PostgresRuntime::External => delayed_replay_time(cluster)
             .into_iter()
             .map(Estimate::from)
@@ -88,19 +88,19 @@ pub(crate) fn promotion_time(cluster: &Postgres) -> Estimate {
 /// A standby finds so many archives silent, and stops asking them.
 pub(crate) fn lost_archive_time(cluster: &Postgres, count: u64) -> Estimate {
     let probes = |count: u64| {
-        Estimate::up_to(count * ARCHIVE_SILENCE, format!("{count} × {ARCHIVE_SILENCE}s for a lost archive (F-RC-10)"))
+        Estimate::up_to(count * ARCHIVE_SILENCE, format!("{count} × {ARCHIVE_SILENCE} s for a lost archive (F-RC-10)"))
     };
     let found = match cluster.runtime() {
         // The plugin caches its settings, so a second probe may time out, too.
         PostgresRuntime::Cnpg => probes(3),
         PostgresRuntime::Patroni | PostgresRuntime::External => probes(count).then(patroni_reload_time(cluster)),
     };
-    found.then(Estimate::up_to(20, "20s until WAL replay stops, assumed"))
+    found.then(Estimate::up_to(20, "20 s until WAL replay stops, assumed"))
 }
 
 /// The members stop.
 pub(crate) fn stop_time(cluster: &Postgres) -> Estimate {
-    let source = format!("switchoverDelay {SWITCHOVER_DELAY}s for a shutdown (X-RC-130)");
+    let source = format!("switchoverDelay {SWITCHOVER_DELAY} s for a shutdown (X-RC-130)");
     match cluster.runtime() {
         PostgresRuntime::Cnpg => Estimate::up_to(SWITCHOVER_DELAY, source),
         PostgresRuntime::Patroni | PostgresRuntime::External => restart_time(cluster),
@@ -118,14 +118,14 @@ pub(crate) fn demotion_time(cluster: &Postgres) -> Estimate {
 /// Patroni stops the members and starts them as standbys. The shutdown checkpoint is taken to fit into one `ttl`.
 pub(crate) fn restart_time(cluster: &Postgres) -> Estimate {
     let ttl = cluster.spec.failover.ttl;
-    let term = Term::new("", "", Time::up_to(ttl), format!("ttl {ttl} for a restart, assumed (X-PT-6)"));
+    let term = Term::new("", "", Time::up_to(ttl), format!("ttl {ttl:#} for a restart, assumed (X-PT-6)"));
     patroni_reload_time(cluster).then(term.with_input(&path!["postgres", cluster.name, "failover", "ttl"], ttl).into())
 }
 
 /// Pods start in so many rounds, one after the other, on nodes that exist.
 pub(crate) fn pod_start_time(rounds: u64) -> Estimate {
     let start = service::START;
-    Estimate::up_to(rounds * start.secs(), format!("{rounds} × {start} to start pods, assumed (X-RC-3)"))
+    Estimate::up_to(rounds * start.secs(), format!("{rounds} × {start:#} to start pods, assumed (X-RC-3)"))
 }
 
 /// The services of a region grow to their full size in two rounds. A region without pods needs nodes first.
@@ -144,7 +144,7 @@ pub(crate) fn scale_up_time(blueprint: &Blueprint, region: &str) -> Estimate {
 
 /// The kubelet brings a changed ConfigMap into running pods.
 pub(crate) fn mounted_file() -> Estimate {
-    Estimate::up_to(120, "2m until the kubelet updates a file, assumed (X-RC-3)")
+    Estimate::up_to(120, "2 min until the kubelet updates a file, assumed (X-RC-3)")
 }
 
 /// The whole database is copied once.
@@ -191,7 +191,7 @@ pub(crate) fn dns_failover(blueprint: &Blueprint) -> Estimate {
 /// Changed records reach Route 53's name servers. The names of regions, the pairs and the answers go one after the
 /// other.
 pub(crate) fn dns_change() -> Estimate {
-    Estimate::up_to(3 * 60, "3 batches × 60s to propagate (X-DN-3)")
+    Estimate::up_to(3 * 60, "3 batches × 60 s to propagate (X-DN-3)")
 }
 
 /// Whether a standby may be promoted beside a primary that nothing has stopped, and that no person has looked at.

@@ -24,13 +24,8 @@ impl Serialize for Millis {
 impl fmt::Display for Millis {
     /// Exact to a tenth of a second below two minutes, and to a second above.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 < 120_000 {
-            return write!(f, "{} s", self.0.div_ceil(100) as f64 / 10.0);
-        }
-        let all = self.0.div_ceil(1000);
-        let parts = [(all / 3600, "h"), (all / 60 % 60, "min"), (all % 60, "s")];
-        let parts: Vec<_> = parts.iter().filter(|part| part.0 > 0).map(|(n, unit)| format!("{n} {unit}")).collect();
-        f.write_str(&parts.join(" "))
+        let unit = if self.0 < 120_000 { 100 } else { 1000 };
+        f.write_str(&Duration::from_millis(self.0.div_ceil(unit).saturating_mul(unit)).human())
     }
 }
 

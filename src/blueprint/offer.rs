@@ -225,7 +225,7 @@ const RDS: Offer = Offer {
         metric(Gauge::Lag, "ReplicaLag", "Maximum", 1),
     ],
     shard_lag_metric: None,
-    min_lag_threshold: Some((Duration::from_secs(360), "an idle RDS replica reports up to 5m (F-MS-140)")),
+    min_lag_threshold: Some((Duration::from_secs(360), "an idle RDS replica reports up to 5 min (F-MS-140)")),
     reader_infix: None,
     copy_limit: None,
     backup_location: BackupLocation::StoreRegion,

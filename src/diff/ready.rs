@@ -145,7 +145,7 @@ fn check_evaluation(subject: &str, rule: &Value, group: &Value, now: u64) -> Opt
     let limit = group["interval"].as_u64().unwrap_or(0).saturating_mul(3).max(MAX_EVALUATION_AGE_SECONDS);
     let age = now.saturating_sub(time);
     (age > limit).then(|| {
-        format!("{subject} was last evaluated {} ago; take a new dump, or check Prometheus", whole_minutes(age))
+        format!("{subject} was last evaluated {:#} ago; take a new dump, or check Prometheus", whole_minutes(age))
     })
 }
 
@@ -264,7 +264,7 @@ impl<'a> RegionSnapshot<'a> {
             return Some("the sources show no successful backup".to_owned());
         };
         (age > limit).then(|| {
-            format!("its newest backup is {} old, but the limit is {}", whole_minutes(age), whole_minutes(limit))
+            format!("its newest backup is {:#} old, but the limit is {:#}", whole_minutes(age), whole_minutes(limit))
         })
     }
 }

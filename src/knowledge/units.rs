@@ -175,6 +175,22 @@ impl Duration {
     pub fn go(self) -> String {
         self.format_with(&DURATION_UNITS[1..])
     }
+    /// As text for people. Minutes and days begin at two, because timeouts and targets are known as "90 s" and "24 h".
+    pub(crate) fn human(self) -> String {
+        const DAY: u64 = 86_400_000;
+        let mut rest = self.0;
+        let mut parts = Vec::new();
+        for (unit, size, least) in [("days", DAY, 2 * DAY), ("h", 3_600_000, 0), ("min", 60_000, 120_000)] {
+            if self.0 >= least && rest >= size {
+                parts.push(format!("{} {unit}", rest / size));
+                rest %= size;
+            }
+        }
+        if rest > 0 || parts.is_empty() {
+            parts.push(format!("{} s", rest as f64 / 1000.0));
+        }
+        parts.join(" ")
+    }
     fn format_with(self, units: &[(&str, u64)]) -> String {
         let mut rest = self.0;
         let mut text = String::new();
@@ -188,10 +204,16 @@ impl Duration {
     }
 }
 
+/// `{}` writes a value for a blueprint, such as `1h30m`. `{:#}` writes text for people, such as "1 h 30 min".
 impl fmt::Display for Duration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.format_with(&DURATION_UNITS))
+        f.write_str(&if f.alternate() { self.human() } else { self.format_with(&DURATION_UNITS) })
     }
+}
+
+/// Rewrites a value such as `90m` as text for people. Any other text stays as it is.
+pub(crate) fn humanize_duration(value: &str) -> String {
+    value.parse().map_or_else(|_| value.to_owned(), Duration::human)
 }
 
 const BYTE_UNITS: [(&str, u64); 10] = [
@@ -492,6 +514,22 @@ impl std::str::FromStr for Rate {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_duration_for_people_can_be_pasted_into_a_blueprint() {
+        for (value, text) in [
+            ("0s", "0 s"),
+            ("50ms", "0.05 s"),
+            ("1m30s", "90 s"),
+            ("2m", "2 min"),
+            ("1h1m500ms", "1 h 1 min 0.5 s"),
+            ("1d", "24 h"),
+            ("10d12h", "10 days 12 h"),
+        ] {
+            let duration: Duration = text.parse().unwrap();
+            assert_eq!(format!("{duration} is {duration:#}"), format!("{value} is {text}"));
+        }
+    }
 
     #[test]
     fn quantities_round_trip() {

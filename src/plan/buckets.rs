@@ -23,8 +23,8 @@ pub(super) fn bucket_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)>
     for (name, bucket) in &blueprint.spec.storage {
         let (at, own) = (path!["storage", name], bucket.bucket_name(name.as_str()));
         if !is_terraformed(blueprint, bucket) {
-            let versions = bucket.versions.map(|time| format!(" It keeps replaced and deleted objects for {time}."));
-            let within = bucket.replicate_within.map(|time| format!(" within {time}")).unwrap_or_default();
+            let versions = bucket.versions.map(|time| format!(" It keeps replaced and deleted objects for {time:#}."));
+            let within = bucket.replicate_within.map(|time| format!(" within {time:#}")).unwrap_or_default();
             let replica = bucket.replicate_to.as_ref().map(|to| format!(" It is replicated to {to}{within}."));
             let settings: String = versions.into_iter().chain(replica).collect();
             all.push((at.clone(), format!("The bucket {own} in {}.{settings}", bucket.home_region(blueprint))));

@@ -38,7 +38,7 @@ pub(super) fn platform_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String
     if blueprint.has_existing_alertmanager() {
         let text = format!(
             "Routes in your Alertmanager for the alerts with system={}: severity=critical to a pager, with a \
-             group_wait of at most {}; severity=warning to mail or chat; and {WATCHDOG}, which always fires, to a \
+             group_wait of at most {:#}; severity=warning to mail or chat; and {WATCHDOG}, which always fires, to a \
              dead-man's switch.",
             blueprint.name,
             group_wait(Severity::Critical)

@@ -233,10 +233,10 @@ pub(super) fn check_adopted_tolerations(blueprint: &Blueprint) -> Vec<Diagnostic
         let written = service.spec.toleration.filter(|time| *time != DEFAULT_TOLERATION)?;
         let rendered = eviction_time(service.spec.adopted.as_ref()?.pod.field("tolerations").as_array()?);
         let at = path!["services", service.name];
-        let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time}"));
+        let stay = rendered.map_or_else(|| "forever".to_owned(), |time| format!("for {time:#}"));
         let problem = Diagnostic::warning("BP647", Place::Key(at.key("toleration")), "`toleration` has no effect")
             .also(Place::Key(at.key("adopted").key("pod").key("tolerations")), "this list replaces hagen's")
-            .because(format!("the pods stay on a lost node {stay}, not for {written}"))
+            .because(format!("the pods stay on a lost node {stay}, not for {written:#}"))
             .fix(
                 "use `kubernetes` instead of `adopted`, or list the tolerations for `unreachable` and `not-ready` too",
             );

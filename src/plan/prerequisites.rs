@@ -463,10 +463,10 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
             wants.push("it belongs to another account, and both accounts let the backup jobs use it".to_owned());
         }
         if let Some(to) = &destination.replicate_to {
-            let within = destination.replicate_within.map(|time| format!(" within {time}")).unwrap_or_default();
+            let within = destination.replicate_within.map(|time| format!(" within {time:#}")).unwrap_or_default();
             wants.push(format!("it is replicated to {to}{within}"));
         }
-        wants.extend(destination.retention.map(|time| format!("replaced and deleted objects stay for {time}")));
+        wants.extend(destination.retention.map(|time| format!("replaced and deleted objects stay for {time:#}")));
         if destination.encryption == raw::Encryption::Kms {
             wants.push("it is encrypted with a managed key".to_owned());
         }
@@ -480,7 +480,7 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
                 false => "pgBackRest rewrites its index files with every backup, so the second backup would fail",
             };
             wants.push(format!(
-                "no object version can be changed or deleted for {time}. Lock versions, not whole objects: {why} \
+                "no object version can be changed or deleted for {time:#}. Lock versions, not whole objects: {why} \
                  (R-BK-07)"
             ));
         }

@@ -82,7 +82,7 @@ pub(crate) fn invalid_policy(error: &RegoEngineError, place: Place, version: &st
 pub(crate) fn evaluation_failed(error: &RegoEngineError, place: Place, subject: &str) -> Diagnostic {
     if error.timed_out {
         let limit = super::limits::ONE.as_secs();
-        return Diagnostic::error(FAILED, place, format!("{subject} runs longer than {limit}s on one input"))
+        return Diagnostic::error(FAILED, place, format!("{subject} runs longer than {limit} s on one input"))
             .because("a policy that does not terminate would block the check forever")
             .fix(
                 "look for a function that calls itself, or assign the common part of nested comprehensions to a \

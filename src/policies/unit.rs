@@ -69,7 +69,7 @@ fn has_passed(value: &Value) -> bool {
 
 fn failure_reason(error: &messages::RegoEngineError) -> String {
     if error.timed_out {
-        return format!("it runs longer than {}s", super::limits::ONE.as_secs());
+        return format!("it runs longer than {} s", super::limits::ONE.as_secs());
     }
     error.text.clone()
 }

@@ -49,7 +49,7 @@ impl ForecastFigure {
     /// The value beside its target.
     pub(crate) fn describe(&self) -> String {
         let value = self.value();
-        let target = self.target.map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).to_string());
+        let target = self.target.map_or_else(|| "none".to_owned(), |seconds| Duration::from_secs(seconds).human());
         match (&self.reason, self.misses_target) {
             (Some(reason), true) => format!("{value}, because {reason}; it MISSES the target of {target}"),
             (Some(reason), false) if self.target.is_none() => format!("{value}, because {reason}"),
@@ -64,10 +64,10 @@ impl ForecastFigure {
         match (self.seconds, self.bound) {
             (Some(0), _) if self.includes_lag => "the replication lag".to_owned(),
             (Some(seconds), _) if self.includes_lag => {
-                format!("{} or the replication lag", Duration::from_secs(seconds))
+                format!("{:#} or the replication lag", Duration::from_secs(seconds))
             }
             (Some(0), _) => "none".to_owned(),
-            (Some(seconds), _) => Duration::from_secs(seconds).to_string(),
+            (Some(seconds), _) => Duration::from_secs(seconds).human(),
             (None, Bound::Unbounded) => "unbounded".to_owned(),
             (None, _) => "unknown".to_owned(),
         }

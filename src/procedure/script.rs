@@ -170,7 +170,7 @@ impl<'a> ProcedureBuilder<'a> {
         let limit = |expected: &Estimate| expected.seconds.map_or(UNKNOWN_LIMIT, |seconds| 2 * seconds + 30);
         step.limit = step.limit.max(limit(&step.expected));
         if let Some((time, input)) = constants::find_override(self.blueprint, &step.constant_key()) {
-            let term = Term::new("", "", time, format!("{} from {}", input.value, input.field));
+            let term = Term::new("", "", time, format!("{} from {}", time.worst, input.field));
             // The usual time of a clerical step is no measure for a team's own.
             let is_usual =
                 matches!(step.id.kind(), Some(StepKind::NewName | StepKind::NewOperators | StepKind::NewSecrets));

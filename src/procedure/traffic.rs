@@ -197,7 +197,7 @@ fn budget_watch_step(script: &ProcedureBuilder<'_>, id: StepId, site: &RecoveryS
     let regional = blueprint.spec.prometheus().and_then(|m| m.prometheus.endpoints.get(&site.region));
     let address =
         recovery.prometheus.as_ref().map(ToString::to_string).or(regional.map(|host| format!("http://{host}")));
-    let title = format!("Watch the error budget of {} for {}", site.region, recovery.watch);
+    let title = format!("Watch the error budget of {} for {:#}", site.region, recovery.watch);
     let Some(address) = address else {
         return script
             .manual_step(id, title)

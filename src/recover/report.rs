@@ -68,7 +68,7 @@ pub(crate) struct StepTiming {
 
 /// Milliseconds, rounded up to seconds.
 pub(crate) fn format_millis(millis: u64) -> String {
-    Duration::from_secs(millis.div_ceil(1000)).to_string()
+    Duration::from_secs(millis.div_ceil(1000)).human()
 }
 
 /// A cell of a table.

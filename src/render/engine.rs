@@ -12,6 +12,7 @@ use serde::Serialize;
 use tera::{Context, EscapeFn, Kwargs, State, Tera, Value};
 
 use super::quote;
+use crate::blueprint::units::humanize_duration;
 use crate::diagnostics::nearest;
 use crate::document::text::with_line_feeds;
 
@@ -237,6 +238,7 @@ fn register_filters(tera: &mut Tera) {
         let text = value.as_str().ok_or_else(|| tera::Error::message("`block` requires a string"))?;
         Ok(Value::safe_string(&super::yaml::literal(text, indent)))
     });
+    tera.register_filter("duration", |value: &str, _: Kwargs, _: &State| humanize_duration(value));
     tera.register_filter("json", |value: Value, _: Kwargs, _: &State| -> tera::TeraResult<Value> {
         Ok(Value::safe_string(&to_json(&value)?.to_string()))
     });

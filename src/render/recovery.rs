@@ -188,7 +188,7 @@ pub(crate) fn render_readme(engine: &Engine, procedure: &Procedure) -> Result<St
 fn build_page(procedure: &Procedure) -> RecoveryPage {
     let calls = procedure.steps_of(false).flat_map(RecoveryStep::calls);
     let named: BTreeMap<&String, &CommandCall> = calls.filter_map(|call| Some((call.name.as_ref()?, call))).collect();
-    let time = |seconds: u64| Duration::from_secs(seconds).to_string();
+    let time = |seconds: u64| Duration::from_secs(seconds).human();
     let mut phase = None;
     let steps = procedure.steps_of(false).map(|step| RecoveryStepView {
         phase: (phase.replace(step.phase) != Some(step.phase)).then(|| step.phase.name()),
@@ -260,7 +260,7 @@ fn step_view(step: &RecoveryStep) -> RecoveryStepView {
     blocks.push(CommandBlock { description: BY_HAND.to_owned(), commands: step.by_hand.clone() });
     let wait = match step.hold {
         0 => "Wait until".to_owned(),
-        seconds => format!("Check for {} that", Duration::from_secs(seconds)),
+        seconds => format!("Check for {:#} that", Duration::from_secs(seconds)),
     };
     blocks.extend(step.after.iter().map(|after| check(&wait, after)));
     blocks.push(CommandBlock {

@@ -36,7 +36,7 @@ const FIXES: [(&str, &str); 4] = [
     ("K8015", "give liveness `timeout: 5s` and `failures: 3` or more"),
     ("K8017", "write `startup: {period: 10s, failures: 30}`: it costs nothing if startup is fast"),
     ("K8020", "write `drain: 10s`, and add that time to `grace`"),
-    ("K8021", "make `grace` at least 30s longer than `drain`"),
+    ("K8021", "make `grace` at least 30 s longer than `drain`"),
 ];
 
 /// One source for each adopted workload, under the name of its service.

@@ -33,7 +33,7 @@ fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Mill
             [once.best, once.typical, once.worst].map(|time| (time.0 as f64 * weight).round() as u64);
         let origin =
             levels::describe_origin(&path!["assessment", "frequency", key], own.basis, &own.date, own.source.as_ref());
-        let source = format!("{once} for {share} of the requests, every {} according to {origin}", own.every);
+        let source = format!("{once} for {share} of the requests, every {:#} according to {origin}", own.every);
         events.push(Event {
             scenario,
             of: row.of.clone(),
@@ -102,7 +102,8 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
         );
         let at = *alike.entry(key).or_insert(all.len());
         if at == all.len() {
-            let (source, levels) = (format!("(100% − {target}) × {window} (X-AV-6)"), route.composite_level(blueprint));
+            let (source, levels) =
+                (format!("(100% − {target}) × {window:#} (X-AV-6)"), route.composite_level(blueprint));
             all.push(Availability {
                 items: Vec::new(),
                 target: levels::percent_value(target),

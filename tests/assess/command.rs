@@ -49,7 +49,7 @@ fn a_figure_that_would_be_ignored_is_named() {
         ("constants: {step/typo: {worst: 1s, ORIGIN}}", 0, "no outage includes the step `typo`"),
         ("commonCause: {date: 2026-02-30}", 1, "no such day"),
         ("constants: {promote: {worst: 1s}}", 1, "basis"),
-        ("frequency: {zone-loss: {every: 0s}}", 1, "every 0s"),
+        ("frequency: {zone-loss: {every: 0s}}", 1, "every 0 s"),
         ("frequency: {zone-loss/us-east-1: {every: 1d, ORIGIN}}", 1, "write `zone-loss` alone"),
         ("serviceLevels: {balancers: {share: 99%, ORIGIN}}", 1, "did you mean `balancer`"),
     ] {

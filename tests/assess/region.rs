@@ -152,7 +152,7 @@ fn plans_and_runbooks_print_the_assessment() {
         let figure = match rows.iter().map(|row| row["outage"]["worst"].as_f64().unwrap().ceil() as u64).max() {
             _ if rows.iter().any(|row| row["outage"]["bound"] == "unbounded") => "unbounded".to_owned(),
             Some(0) | None => "none".to_owned(),
-            Some(seconds) => Duration::from_secs(seconds).to_string(),
+            Some(seconds) => format!("{:#}", Duration::from_secs(seconds)),
         };
         let need = if overlay == BANK_AT_HOME { "external.bank is in us-east-1" } else { "external.bank answers" };
         let result = shell.run(&format!("recover plan b.yaml o.yaml --lost {lost} -o dr")).exits(0);

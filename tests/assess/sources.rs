@@ -82,7 +82,7 @@ fn each_page_takes_as_long_as_the_rendered_alert_says() {
     assert!(seen.len() >= 7, "{seen:?}");
     for (name, time) in seen {
         let line = page.lines().find(|line| line.starts_with(&format!("| {name} | critical |")));
-        assert!(line.is_some_and(|line| line.contains(&format!("| {time} |"))), "{name}: {time}, {line:?}");
+        assert!(line.is_some_and(|line| line.contains(&format!("| {time:#} |"))), "{name}: {time}, {line:?}");
     }
 }
 
@@ -93,5 +93,5 @@ fn the_loss_of_a_region_takes_as_long_as_its_recovery_expects() {
     let worst = best_and_worst(&row(&all, "region-loss", "rows", "services.l09-gateway")["outage"]).1;
     shell
         .run("recover plan b.yaml --lost us-east-1 -o dr")
-        .prints(&format!("expected outage: {}", Duration::from_secs(worst as u64)));
+        .prints(&format!("expected outage: {:#}", Duration::from_secs(worst as u64)));
 }

@@ -147,7 +147,7 @@ fn a_program_of_the_repository_counts_as_missing() {
 #[test]
 fn no_level_lets_a_failed_build_pass() {
     for (script, seconds, reason) in [
-        ("exec sleep 60", 1, "longer than 1s"),
+        ("exec sleep 60", 1, "longer than 1 s"),
         ("exec head -c 34000000 /dev/zero", 60, "more than 32 MiB"),
         ("echo 'a: ['", 60, "cannot read the output"),
         (r#"echo 'E0101 10:00:00 7 run.go:72] err="sources [a=pin]"' >&2; exit 1"#, 60, "fails: sources…"),

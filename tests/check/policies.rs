@@ -290,7 +290,7 @@ fn a_policy_without_end_is_given_up() {
          some b in numbers.range(1, 100000)\n  a + b == 0\n}\n",
         2,
     );
-    assert!(endless.contains("error[BP177]: `deny` runs longer than 5s"), "{endless}");
+    assert!(endless.contains("error[BP177]: `deny` runs longer than 5 s"), "{endless}");
     let range = run_policy(
         "package main\nimport rego.v1\ndeny contains \"x\" if {\n  count(numbers.range(1, 1000000000)) == 0\n}\n",
         2,

@@ -36,7 +36,7 @@ fn without_an_account_the_bucket_is_a_prerequisite() {
     let shell = Shell::with_blueprint(&without_terraform()).render();
     assert!(shell.files("out").iter().all(|file| !file.contains("terraform/")));
     let readme = shell.read("out/README.md");
-    assert!(readme.contains("objects for 30d. It is replicated to eu-west-1 within 15m."), "{readme}");
+    assert!(readme.contains("objects for 30 days. It is replicated to eu-west-1 within 15 min."), "{readme}");
     assert!(readme.contains("Access to the bucket shop-images for api"), "{readme}");
 }
 

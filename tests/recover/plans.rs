@@ -117,7 +117,7 @@ fn the_same_input_gives_the_same_plan_and_a_measured_time_counts() {
     let first = shell.read("dr/plan.json");
     shell.run("recover plan --again -o dr").exits(0);
     assert_eq!(first, shell.read("dr/plan.json"));
-    assert!(shell.read("dr/README.md").contains("| Promote PostgreSQL main in west | hagen | 7m |"));
+    assert!(shell.read("dr/README.md").contains("| Promote PostgreSQL main in west | hagen | 7 min |"));
 }
 
 #[test]

@@ -60,7 +60,7 @@ impl QuietDay {
 fn a_standby_must_stream_and_replay_within_its_rpo() {
     let (day, now) = (QuietDay::new(two_regions(), "east"), UNIX_EPOCH.elapsed().unwrap().as_secs());
     for (changes, state, words) in [
-        (json!({}), "ok", "within its RPO of 5m"),
+        (json!({}), "ok", "within its RPO of 5 min"),
         (json!({"position": 40, "committed": now}), "ok", ""),
         (json!({"position": 40}), "problem", "60 bytes behind"),
         (json!({"position": 40, "committed": null}), "unknown", "no commit"),

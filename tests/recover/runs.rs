@@ -178,15 +178,18 @@ fn the_report_keeps_the_time_of_people_and_witnesses_apart() {
         .to_string()
     };
     night.0.write("dr/journal.jsonl", &events.map(line).join("\n"));
-    let report =
-        night.run("report dr").exits(0).prints("| 32m | 31m | 40s |").prints("| 32m30s **missed** | 31m | 40s |");
+    let report = night
+        .run("report dr")
+        .exits(0)
+        .prints("| 32 min | 31 min | 40 s |")
+        .prints("| 32 min 30 s **missed** | 31 min | 40 s |");
     report
         .prints("512 bytes")
         .prints("step/decide.lost: {worst: 26m, basis: measured, date: 1970-01-01")
         .prints(r"kim: a\|&lt;b&gt;");
     night
         .run("report dr --history")
-        .prints("| incident | recover: east is lost | 32m30s | 30m |")
+        .prints("| incident | recover: east is lost | 32 min 30 s | 30 min |")
         .prints("| region-failover | no record |");
 }
 

@@ -221,11 +221,11 @@ fn pages_follow_the_components() {
 fn the_incident_page_names_people_in_the_order_of_the_escalation() {
     let mut rest = TREES[PLATFORM]["runbooks/incident.md"].text.as_str();
     for part in [
-        "| 1 | on-call | +1 202 555 0100 | PagerDuty | 5m |",
+        "| 1 | on-call | +1 202 555 0100 | PagerDuty | 5 min |",
         "| 2 | engineering-manager | +1 202 555 0101 |",
         "| 3 | cto | +1 202 555 0102 |",
         "The coordinator is engineering-manager.",
-        "| customers | the status page | what does not work | 30m |",
+        "| customers | the status page | what does not work | 30 min |",
     ] {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in:\n{rest}")).1;
     }

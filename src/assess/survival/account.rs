@@ -151,25 +151,25 @@ impl LostAccount<'_> {
     fn lock_period(self, name: &str, period: Duration, full_gap: Option<Duration>) -> Requirement {
         let (at, lock) = (path!["backup", name, "immutable"], format!("the lock of backup.{name}"));
         let Some(gap) = full_gap else {
-            let reason = format!("{lock} has expired for every object that was last changed more than {period} ago");
+            let reason = format!("{lock} has expired for every object that was last changed more than {period:#} ago");
             return Backup.lost(&at, reason, "send the copies to a destination in another account");
         };
         let notice = self.blueprint.spec.operations.notice_corruption;
         let needed = Duration::from_millis(gap.millis().saturating_add(notice.map_or(1, |time| time.millis())));
         if period < needed {
             let unnoticed =
-                notice.map(|time| format!(", and the attack may go unnoticed for {time}")).unwrap_or_default();
+                notice.map(|time| format!(", and the attack may go unnoticed for {time:#}")).unwrap_or_default();
             return Backup.lost(
                 &at,
-                format!("{lock} lasts {period}, but the last full copy may be {gap} old at the attack{unnoticed}"),
-                format!("raise `immutable` to {}d or more", needed.millis().div_ceil(86_400_000)),
+                format!("{lock} lasts {period:#}, but the last full copy may be {gap:#} old at the attack{unnoticed}"),
+                format!("raise `immutable` to `{}d` or more", needed.millis().div_ceil(86_400_000)),
             );
         }
         if notice.is_some() {
             return Backup.met(&at, format!("{lock} outlasts the time to notice the attack"));
         }
         let left = Duration::from_millis(period.millis() - gap.millis());
-        let assumption = format!("people notice an attack on the account within {left}, before {lock} expires");
+        let assumption = format!("people notice an attack on the account within {left:#}, before {lock} expires");
         Backup.assumed(&path!["operations", "noticeCorruption"], assumption)
     }
 

@@ -137,21 +137,21 @@ pub(crate) fn retention_requirement(
     kept: Option<Duration>,
     response: Duration,
 ) -> Requirement {
-    let expired = |why: String, least: Duration| Backup.lost(at, why, format!("set `{at}` to more than {least}"));
+    let expired = |why: String, least: Duration| Backup.lost(at, why, format!("set `{at}` to more than {least:#}"));
     match (kept, blueprint.spec.operations.notice_corruption) {
         (Some(kept), Some(notice)) if expires_unnoticed(kept, notice) => expired(
-            format!("the last good copy expires after {kept}, and damage may go unnoticed for {notice}"),
+            format!("the last good copy expires after {kept:#}, and damage may go unnoticed for {notice:#}"),
             notice,
         ),
         (Some(kept), _) if expires_unnoticed(kept, response) => {
-            expired(format!("the last good copy expires after {kept}, before people start the restore"), response)
+            expired(format!("the last good copy expires after {kept:#}, before people start the restore"), response)
         }
         (Some(kept), Some(notice)) => {
-            Backup.met(at, format!("copies are kept for {kept}, and damage is noticed within {notice}"))
+            Backup.met(at, format!("copies are kept for {kept:#}, and damage is noticed within {notice:#}"))
         }
         (None, Some(notice)) => Backup.unknown(
             at,
-            format!("damage may go unnoticed for {notice}, and the retention of the backups is not declared"),
+            format!("damage may go unnoticed for {notice:#}, and the retention of the backups is not declared"),
             format!("write `{at}`"),
         ),
         (_, None) => Backup

@@ -173,8 +173,8 @@ impl CopySearch<'_> {
             return Backup.lost(&at.key("unusable"), format!("{subject} cannot be used: {why}"), fix);
         }
         if let Some((kept, age)) = backup.retention.zip(backup.max_age).filter(|(kept, age)| kept < age) {
-            let reason = format!("{subject} expires after {kept}, but the next copy may take {age}");
-            return Backup.lost(&at.key("retention"), reason, format!("keep each copy for longer than {age}"));
+            let reason = format!("{subject} expires after {kept:#}, but the next copy may take {age:#}");
+            return Backup.lost(&at.key("retention"), reason, format!("keep each copy for longer than {age:#}"));
         }
         let is_local = backup.in_cluster || backup.claim.is_some();
         let (survives, place, field, fix) = match self.fault {

@@ -65,8 +65,8 @@ fn probe_requirement(service: &Service) -> Option<Requirement> {
     let (limit, start) = (StartupLimit::exceeded_by(service)?.seconds(), service.spec.start?);
     Some(RecoveryResource::Readiness.lost(
         &path!["services", &service.name, "probes", "startup"],
-        format!("a probe kills a new pod after {limit} s, and its start takes up to {start}"),
-        format!("let `probes.startup` wait for {start} or more"),
+        format!("a probe kills a new pod after {limit} s, and its start takes up to {start:#}"),
+        format!("let `probes.startup` wait for {start:#} or more"),
     ))
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn wal_replay_time(cluster: &Postgres, period: Duration, source: &str
         .zip(rate)
         .map_or(0, |(wal, rate)| u128::from(wal.get()) * u128::from(period.millis()) / u128::from(rate.per_hour()));
     let longest = Time::between(0, u64::try_from(millis).unwrap_or(u64::MAX));
-    Term::new("replay", format!("up to {period} of WAL is replayed"), longest, source)
+    Term::new("replay", format!("up to {period:#} of WAL is replayed"), longest, source)
         .require_input(&at.key("walPerHour"), wal)
         .require_input(&at.key("replayThroughput"), rate)
 }

@@ -211,7 +211,7 @@ impl Resolver<'_> {
                     Place::Value(at.key("grace")),
                     "the pod is killed before it has stopped serving",
                 )
-                .label(format!("{grace} ≤ {}", shutdown.drain))
+                .label(format!("{grace:#} ≤ {:#}", shutdown.drain))
                 .also(Place::Value(at.key("drain")), "the pod keeps serving for this long")
                 .because("the grace period must cover the drain time and the requests in flight (X-K8-9)")
                 .fix("leave `grace` out: hagen derives it from the drain time and the longest request"),
@@ -227,7 +227,7 @@ impl Resolver<'_> {
                         Place::Value(at.key("perTry")),
                         "the timeout of one try is longer than the timeout of the whole call",
                     )
-                    .label(format!("{per_try} > {timeout}"))
+                    .label(format!("{per_try:#} > {timeout:#}"))
                     .also(Place::Value(at.key("timeout")), "the timeout of the whole call, including retries")
                     .because("the call would time out before its first try does (R-RT-04)")
                     .fix(format!("write `perTry: {timeout}` or less, or raise `timeout`")),

@@ -480,7 +480,7 @@ impl Resolver<'_> {
                     Diagnostic::error(
                         "BP047",
                         Place::Value(at.key("failover").key(field)),
-                        format!("Patroni requires at least {floor}s here, in whole seconds"),
+                        format!("Patroni requires at least {floor} s here, in whole seconds"),
                     )
                     .because("Patroni rejects or replaces a smaller value (F-PT-01, R-PG-02)")
                     .fix(format!("write `{floor}s` or more")),
@@ -492,7 +492,7 @@ impl Resolver<'_> {
             let place = |field: &str| Place::Value(at.key("failover").key(field));
             self.problems.push(
                 Diagnostic::error("BP048", place("ttl"), "the leader key can expire while Patroni is still retrying")
-                    .label(format!("{} < {} + 2 × {}", f.ttl, f.loop_wait, f.retry_timeout))
+                    .label(format!("{:#} < {:#} + 2 × {:#}", f.ttl, f.loop_wait, f.retry_timeout))
                     .also(place("loopWait"), "loopWait")
                     .also(place("retryTimeout"), "retryTimeout")
                     .because(

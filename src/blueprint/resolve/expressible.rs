@@ -64,9 +64,9 @@ impl Resolver<'_> {
         }
         for (at, time, least, most) in times.into_iter().filter(|(_, time, least, most)| time < least || time > most) {
             self.problems.push(
-                Diagnostic::error("BP125", Place::Value(at.clone()), format!("`{at}` cannot be {time}"))
-                    .because(format!("the program that reads this value accepts {least} to {most}"))
-                    .fix(format!("write a duration between {least} and {most}")),
+                Diagnostic::error("BP125", Place::Value(at.clone()), format!("`{at}` cannot be {time:#}"))
+                    .because(format!("the program that reads this value accepts {least:#} to {most:#}"))
+                    .fix(format!("write a duration between `{least}` and `{most}`")),
             );
         }
     }
@@ -80,9 +80,13 @@ impl Resolver<'_> {
         for (field, window) in windows.into_iter().filter(|(_, window)| window.secs() > LONGEST_STABILISATION) {
             let at = path!["services", &service.name, "autoscale", field];
             self.problems.push(
-                Diagnostic::error("BP120", Place::Value(at), format!("a stabilisation window of {window} is too long"))
-                    .because("autoscaling/v2 rejects a `stabilizationWindowSeconds` above 3600")
-                    .fix("write `1h` or less"),
+                Diagnostic::error(
+                    "BP120",
+                    Place::Value(at),
+                    format!("a stabilisation window of {window:#} is too long"),
+                )
+                .because("autoscaling/v2 rejects a `stabilizationWindowSeconds` above 3600")
+                .fix("write `1h` or less"),
             );
         }
     }

@@ -224,7 +224,7 @@ impl Resolver<'_> {
                 (format!("it sells {} ({})", all.join(", "), offer.backups_fact), format!("write `{near}d`"))
             }
         };
-        let title = format!("{} does not keep backups for {written}", offer.name);
+        let title = format!("{} does not keep backups for {written:#}", offer.name);
         let problem = Diagnostic::error("BP427", Place::Value(store.retention_field()), title);
         self.problems.push(problem.rests_on(store.vendor_field()).because(sold).fix(fix));
     }

@@ -169,7 +169,7 @@ impl Resolver<'_> {
                 Diagnostic::error(
                     "BP111",
                     Place::Value(at.key("nodeTimeout")),
-                    "`nodeTimeout` is too short: Redis needs at least 500ms, and below one second healthy nodes fail \
+                    "`nodeTimeout` is too short: Redis needs at least 0.5 s, and below one second healthy nodes fail \
                      over",
                 )
                 .because("a node is marked as failed if it does not answer within this time (F-RD-03, R-RD-11)")

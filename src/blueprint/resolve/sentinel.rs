@@ -38,7 +38,7 @@ impl Resolver<'_> {
                     "the failover timeout is shorter than the time to detect a failed primary",
                 )
                 .rests_on(at.key("nodeTimeout"))
-                .because(format!("`nodeTimeout` is {} (F-RD-18, F-RD-20)", spec.node_timeout))
+                .because(format!("`nodeTimeout` is {:#} (F-RD-18, F-RD-20)", spec.node_timeout))
                 .fix("write `failoverTimeout: 10s` or more"),
             );
         }

@@ -96,7 +96,7 @@ impl Resolver<'_> {
             self.record_derived(&at.key("shutdown").key("grace"), plain, "the default of Kubernetes");
         } else if spec.shutdown.grace.is_none() {
             let because = format!(
-                "drain {} + longest request {longest_request} ({longest_because}) + 5s (X-K8-9)",
+                "drain {:#} + longest request {longest_request:#} ({longest_because}) + 5 s (X-K8-9)",
                 spec.shutdown.drain
             );
             self.record_derived(&at.key("shutdown").key("grace"), grace, because);
@@ -281,9 +281,11 @@ impl Resolver<'_> {
             Duration::from_millis(left.map_or(most.millis(), |left| left.min(most.millis()) / 1000 * 1000));
         let because = match rto {
             Some(rto) => {
-                format!("min(60s, node RTO {rto} - {seen} to detect the loss - {start} to start) (R-K8-22, X-K8-5)")
+                format!(
+                    "min(60 s, node RTO {rto:#} - {seen:#} to detect the loss - {start:#} to start) (R-K8-22, X-K8-5)"
+                )
             }
-            None => "60s: no RTO is set (R-K8-22)".to_owned(),
+            None => "60 s: no RTO is set (R-K8-22)".to_owned(),
         };
         self.record_derived(&at.key("toleration"), toleration, because);
         toleration

@@ -40,7 +40,7 @@ pub(super) fn longest_request(waits: &NeedTimeoutIndex<'_>, name: &str, spec: &r
     let route = spec.route.as_ref().map(|route| (route.timeout, "route.timeout".to_owned()));
     // On a tie the last wins, which is the service's own setting.
     let longest = callers.chain(needs).chain(route).max_by_key(|(timeout, _)| *timeout);
-    longest.unwrap_or((Duration::from_secs(30), "30s if no timeout is set".to_owned()))
+    longest.unwrap_or((Duration::from_secs(30), "30 s if no timeout is set".to_owned()))
 }
 
 impl Resolver<'_> {
@@ -63,17 +63,17 @@ impl Resolver<'_> {
                     Diagnostic::warning(
                         "BP132",
                         Place::Value(first_at),
-                        format!("this call and its fallback can take {both}, but {caller} waits only {waits}"),
+                        format!("this call and its fallback can take {both:#}, but {caller} waits only {waits:#}"),
                     )
-                    .label(format!("times out after {first}"))
-                    .also(Place::Value(second_at), format!("then {second} for `{fallback}`"))
-                    .also(caller_place.clone(), format!("waits {waits}"))
+                    .label(format!("times out after {first:#}"))
+                    .also(Place::Value(second_at), format!("then {second:#} for `{fallback}`"))
+                    .also(caller_place.clone(), format!("waits {waits:#}"))
                     .because(
                         "the caller times out before the fallback answers; an outer timeout must cover the inner ones \
                          (R-RT-14, X-IS-3)",
                     )
                     .fix(format!(
-                        "shorten the two timeouts to {waits} or less in total, or raise the caller's timeout"
+                        "shorten the two timeouts to {waits:#} or less in total, or raise the caller's timeout"
                     )),
                 );
             }

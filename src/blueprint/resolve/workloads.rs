@@ -317,7 +317,7 @@ impl Resolver<'_> {
         }
         if !MESH_BUCKETS.contains(&latency.within.millis()) {
             let below = MESH_BUCKETS.into_iter().rfind(|bound| *bound < latency.within.millis()).unwrap_or(1);
-            let title = format!("Istio's histogram has no bucket that ends at {}", latency.within);
+            let title = format!("Istio's histogram has no bucket that ends at {:#}", latency.within);
             self.report_workload_conflict(at.key("latency").key("within"), title, format!("write `{below}ms`"));
         }
     }

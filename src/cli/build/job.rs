@@ -87,7 +87,7 @@ impl BuildJob {
         let (cause, fix) = match error {
             BuildRunError::Io(error) => (error.kind().to_string(), "check the program and the temporary directory"),
             BuildRunError::TimedOut => {
-                (format!("it runs longer than {seconds}s"), "look for an endless loop, or raise `--build-timeout`")
+                (format!("it runs longer than {seconds} s"), "look for an endless loop, or raise `--build-timeout`")
             }
             BuildRunError::TooLarge => (format!("it prints more than {MAX_OUTPUT_MIB} MiB"), "split the build"),
             BuildRunError::Rejected(errors) => {

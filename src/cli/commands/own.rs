@@ -160,7 +160,7 @@ fn run_bounded<T: Send + 'static>(
     spent.set(spent.get() + began.elapsed());
     result.map_err(|why| {
         let (what, hint) = match why {
-            GivenUp::Time => (format!("the policies run longer than {}s", limits::ALL.time.as_secs()), BISECT_HINT),
+            GivenUp::Time => (format!("the policies run longer than {} s", limits::ALL.time.as_secs()), BISECT_HINT),
             GivenUp::Memory => {
                 (format!("the policies take more than {} MiB of memory", limits::ALL.memory >> 20), MEMORY_HINT)
             }

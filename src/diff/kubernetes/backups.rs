@@ -46,7 +46,7 @@ pub(super) fn rate_schedule(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match parse_schedule(field.before)?.longest_gap() {
         Some(old) if new > old && field.subject.part == Some(StorePart::Snapshot) => rarer_backups(),
         Some(old) if new > old => RiskRating::unrated(format!(
-            "the longest time between two runs grows from {old} to {new}; `hagen assess` shows the effect"
+            "the longest time between two runs grows from {old:#} to {new:#}; `hagen assess` shows the effect"
         )),
         _ => RiskRating::new(Risk::Reload, "the schedule changes, but the longest time between two runs does not grow"),
     })

@@ -71,7 +71,7 @@ pub(super) fn add_backups(
         origin.last_success = last_base_backup(objects, store.name, status).map(|at| objects.cluster.time_since(at));
         let is_local = backup.in_cluster || backup.claim.is_some();
         let path = insert_backup(own, site.repository.unwrap_or("archive"), backup, origin.clone(), fault);
-        own.advise(&format!("{path}.maxAge"), timeout_field(store), "set a shorter time, such as 60s");
+        own.advise(&format!("{path}.maxAge"), timeout_field(store), "set a shorter time, such as `60s`");
         for field in ["claim", "inCluster", "region", "isolated"].into_iter().filter(|_| is_local) {
             own.origins.push((format!("{path}.{field}"), origin.clone().advice("use a bucket outside the cluster")));
         }

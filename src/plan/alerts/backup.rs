@@ -117,13 +117,13 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         None => "any failure (R-AL-09); no RPO depends on the archive".to_owned(),
         Some(rpo) if sum.millis() < rpo.millis() => {
             format!(
-                "any failure (R-AL-09); archiveTimeout {timeout} + {latency} until the page (X-PR-1) = {sum} < RPO \
-                 {rpo} (R-AL-05)"
+                "any failure (R-AL-09); archiveTimeout {timeout:#} + {latency:#} until the page (X-PR-1) = {sum:#} < \
+                 RPO {rpo:#} (R-AL-05)"
             )
         }
         Some(rpo) => format!(
-            "any failure (R-AL-09); it cannot protect the RPO {rpo}: archiveTimeout {timeout} + {latency} until the \
-             page (X-PR-1) = {sum} (R-AL-05)"
+            "any failure (R-AL-09); it cannot protect the RPO {rpo:#}: archiveTimeout {timeout:#} + {latency:#} until \
+             the page (X-PR-1) = {sum:#} (R-AL-05)"
         ),
     };
     let counting = |by: u64| {
@@ -177,18 +177,18 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         "\nor\ncount({replica} == 0 unless on (instance) {last} >= 0) > 0\nor on ()\nabsent({last})"
     ));
     let idle = format!(
-        "max(3 x archiveTimeout {}, 10m): an idle primary archives only after a checkpoint",
+        "max(3 x archiveTimeout {:#}, 10 min): an idle primary archives only after a checkpoint",
         backup.archive_timeout
     );
     let why = match (busy, rpo) {
         (Some(max_stall), Some(rpo)) => {
             let latency = cluster.context.page_latency(hold);
             format!(
-                "{max_stall} for a primary that has meanwhile written two segments: + {latency} until the page \
-                 (X-PR-1) < RPO {rpo} (R-AL-05); otherwise {idle}, which cannot protect the RPO"
+                "{max_stall:#} for a primary that has meanwhile written two segments: + {latency:#} until the page \
+                 (X-PR-1) < RPO {rpo:#} (R-AL-05); otherwise {idle}, which cannot protect the RPO"
             )
         }
-        (None, Some(rpo)) => format!("{idle}; it cannot protect the RPO {rpo} (R-AL-05)"),
+        (None, Some(rpo)) => format!("{idle}; it cannot protect the RPO {rpo:#} (R-AL-05)"),
         (_, None) => idle,
     };
     let primary = || cluster.exporter_series("pg_replication_is_replica", &[0, 1]);
@@ -301,14 +301,14 @@ fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) ->
 fn explain_overdue(cron: &Cron, larger: &[&Cron], gap: Duration) -> String {
     let limit = with_overdue_margin(gap);
     if larger.is_empty() {
-        return format!("1.5 x {gap}, the longest time between two runs of `{cron}` (R-AL-09)");
+        return format!("1.5 x {gap:#}, the longest time between two runs of `{cron}` (R-AL-09)");
     }
     let times: Vec<String> = larger.iter().map(|larger| format!("`{larger}`")).collect();
     let left = Duration::from_millis(limit.millis().saturating_sub(longest_gap(cron).millis()));
     format!(
-        "1.5 x {gap}, the longest time between two runs of `{cron}` without the times of {}, when a larger backup \
+        "1.5 x {gap:#}, the longest time between two runs of `{cron}` without the times of {}, when a larger backup \
          replaces it (R-AL-09); it is also skipped while the larger one runs, whose duration is not declared: the \
-         threshold allows {left} for it",
+         threshold allows {left:#} for it",
         times.join(" and ")
     )
 }
@@ -382,7 +382,7 @@ fn repository_stale_alert(cluster: &MonitoredPatroni<'_>, backup: &PostgresBacku
         .threshold_reason(cluster.context.threshold_reason(
             "BackupRepositoryStale",
             format!(
-                "1.5 x {}, the longest time between two full backups, in each of {count} repositories",
+                "1.5 x {:#}, the longest time between two full backups, in each of {count} repositories",
                 longest_gap(&backup.full)
             ),
         ))
@@ -427,7 +427,7 @@ fn redis_snapshot_alert(context: &AlertContext<'_>, name: &str, shards: u32, cro
     .threshold_reason(context.threshold_reason(
         "RedisSnapshotOverdue",
         format!(
-            "1.5 x {}, the longest time between two runs of `{cron}`, in each of {shards} shards",
+            "1.5 x {:#}, the longest time between two runs of `{cron}`, in each of {shards} shards",
             longest_gap(cron)
         ),
     ))

@@ -76,7 +76,7 @@ fn lag_alert(context: &AlertContext<'_>, scope: &MetricScope, item: &str) -> Ale
             "If the bucket's region is lost now, the objects that the replica lacks are lost with it.",
         )
         .threshold_reason(format!(
-            "{limit}: {}",
+            "{limit:#}: {}",
             context.threshold_reason(LAG, "the time of S3 Replication Time Control (F-MS-11)")
         ))
         .test_fires("it is behind", behind(limit.secs() + 1), MetricLabels::new())

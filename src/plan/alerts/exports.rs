@@ -68,12 +68,10 @@ fn overdue_alert(
     )
     .for_minutes(15)
     .time_based()
-    .threshold_reason(
-        context.threshold_reason(
-            name,
-            format!("1.5 x {}, the longest time between two runs of `{cron}`", longest_gap(cron)),
-        ),
-    )
+    .threshold_reason(context.threshold_reason(
+        name,
+        format!("1.5 x {:#}, the longest time between two runs of `{cron}`", longest_gap(cron)),
+    ))
     .test_fires("the last one is old", aged(i128::from(limit.secs()) + 3600), MetricLabels::new())
     .test_silent("one was just made", aged(-86_400))
     .fires_without_series(scope.equality_labels())

@@ -44,13 +44,13 @@ fn overdue_alert(context: &AlertContext<'_>, job: &Service, schedule: &JobSchedu
     );
     let series = |metric| scope.series(metric, 0, &[("cronjob", &job.name)]);
     let long_ago = |metric| constant_series(series(metric), format!("-{}", limit.secs() + 1));
-    let why = format!("{gap} between two runs + the deadline of {deadline}");
+    let why = format!("{gap:#} between two runs + the deadline of {deadline:#}");
     AlertRule::new(NAME, Severity::Warning, expr)
         .for_minutes(5)
         .time_based()
         .about(labels(&[("component", "job"), ("service", &job.name)]), &path!["services", &job.name, "schedule"])
         .annotations(
-            format!("The job {} has not succeeded for {limit}", job.name),
+            format!("The job {} has not succeeded for {limit:#}", job.name),
             "Its runs fail, exceed their deadline or do not start, or the CronJob is gone. After a failover, it fires \
              until the first run in this region.",
         )

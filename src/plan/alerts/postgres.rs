@@ -197,7 +197,7 @@ fn leader_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
              standby region, replication stops.",
         )
         .threshold_reason(format!(
-            "a failover takes at most ttl {} + loopWait {} + 2 s = {failover} s (X-PT-1)",
+            "a failover takes at most ttl {:#} + loopWait {:#} + 2 s = {failover} s (X-PT-1)",
             f.ttl, f.loop_wait
         ))
         .test_fires("no member holds the key", as_declared(&[0], &[0]), cluster.scope_label())

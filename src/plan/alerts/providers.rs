@@ -207,7 +207,7 @@ impl MonitoredMetric<'_> {
                 format!("The copy of {item} in {} is behind, or reports no lag", self.context.region.name),
                 "If the primary region is lost now, the writes that this copy lacks are lost with it.",
             )
-            .threshold_reason(format!("{above}: {}", self.context.threshold_reason(LAG, why)))
+            .threshold_reason(format!("{above:#}: {}", self.context.threshold_reason(LAG, why)))
             .test_fires("it is behind", self.test_series(limit + 1), labels(&[]))
             .test_fires("it does not replicate", self.test_series(-1), labels(&[]))
             .fires_without_series(labels(&[]))

@@ -9,7 +9,7 @@ use super::postgres::{MonitoredPatroni, concat_series};
 use super::promql::{MetricLabels, labels, quote_string};
 use super::time::lag_threshold;
 use crate::blueprint::raw::{CrossRegionMode, Scenario, Severity};
-use crate::blueprint::units::Duration;
+use crate::blueprint::units::{Duration, humanize_duration};
 use crate::blueprint::{PostgresRole, names};
 use crate::plan::alert_timing;
 
@@ -211,7 +211,7 @@ pub(crate) fn lag_limit(
     if context.severity(alert, Severity::Critical) != Severity::Critical {
         let half = Duration::from_secs((rpo.secs() / 2).max(1));
         let why = format!(
-            "half of the RPO {rpo}; with monitoring.alerts.{alert}.severity the alert does not page, so it cannot \
+            "half of the RPO {rpo:#}; with monitoring.alerts.{alert}.severity the alert does not page, so it cannot \
              protect the RPO (R-AL-05)"
         );
         return (half, why);
@@ -220,10 +220,10 @@ pub(crate) fn lag_limit(
     let (threshold, in_time) = lag_threshold(rpo, latency);
     let sum = Duration::from_millis(threshold.millis() + latency.millis());
     let verdict = if in_time {
-        format!("{threshold} + {latency} until the page (X-PR-1) = {sum} < RPO {rpo} (R-AL-05, R-PG-33)")
+        format!("{threshold:#} + {latency:#} until the page (X-PR-1) = {sum:#} < RPO {rpo:#} (R-AL-05, R-PG-33)")
     } else {
         format!(
-            "half of the RPO {rpo}; the page itself takes {latency} (X-PR-1) and comes too late to protect the RPO \
+            "half of the RPO {rpo:#}; the page itself takes {latency:#} (X-PR-1) and comes too late to protect the RPO \
              (R-AL-05)"
         )
     };
@@ -385,7 +385,8 @@ impl WalLagLimit {
         let (allowed, why) = lag_limit(&cluster.context, name, scenario_rpo(cluster, Scenario::RegionLoss), hold);
         let allowed = cluster.context.time_threshold(name, allowed);
         let why = cluster.context.threshold_reason(name, why);
-        let (window, measured) = (cluster.context.rate_window(), format!("scalar({})", write_rate(cluster)));
+        let window = humanize_duration(&cluster.context.rate_window());
+        let measured = format!("scalar({})", write_rate(cluster));
         let per_hour = cluster.spec.spec.data.as_ref().and_then(|data| data.wal_per_hour);
         let declared = per_hour.map(|wal| {
             let bytes = u128::from(wal.get()) * u128::from(allowed.millis()) / 3_600_000;
@@ -398,7 +399,7 @@ impl WalLagLimit {
             ),
             None => format!("of WAL at the write rate of the last {window}, if the lag is over 16MiB"),
         };
-        Self { allowed, declared, measured, reason: format!("{allowed} {at}; {why}") }
+        Self { allowed, declared, measured, reason: format!("{allowed:#} {at}; {why}") }
     }
 
     /// The condition that a region lacks more than is allowed.

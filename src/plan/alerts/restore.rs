@@ -54,7 +54,7 @@ fn overdue_alert(context: &AlertContext<'_>, cluster: &Postgres, cron: &Cron) ->
     let metric = scope.metric(name);
     let aged = |seconds: i128| vec![constant_series(scope.series(name, 0, &[]), -seconds)];
     let expr = format!("time() - max({metric}) > {}\nor\nabsent({metric})", format_seconds(limit));
-    let why = format!("1.5 x {}, the longest time between two runs of `{cron}`", longest_gap(cron));
+    let why = format!("1.5 x {:#}, the longest time between two runs of `{cron}`", longest_gap(cron));
     let alert = AlertRule::new(OVERDUE, Severity::Warning, expr)
         .for_minutes(15)
         .time_based()
@@ -85,7 +85,7 @@ fn too_slow(context: &AlertContext<'_>, cluster: &Postgres) -> Option<AlertRule>
             "The last restore drill needed too long to copy a backup and replay its WAL. Its log has the times \
              (R-BK-13).",
         )
-        .threshold_reason(context.threshold_reason(TOO_SLOW, format!("{rto}, the RTO for corrupted data")))
+        .threshold_reason(context.threshold_reason(TOO_SLOW, format!("{rto:#}, the RTO for corrupted data")))
         .test_fires("it took too long", took(limit.secs() + 1), MetricLabels::new())
         .test_silent("it met the target", took(limit.secs()));
     Some(alert)

@@ -12,6 +12,7 @@ use super::context::AlertContext;
 use super::model::{AlertRule, TestSeries, counter_series};
 use super::promql::{MetricLabels, MetricScope, copy_label, labels, quote_string};
 use crate::blueprint::raw::{DataPlane, Severity};
+use crate::blueprint::units::humanize_duration;
 use crate::blueprint::units::{Percent, exact_decimal};
 use crate::blueprint::{ItemRef, Service, names};
 use crate::plan::alert_timing::{self, AlertTiming};
@@ -319,12 +320,12 @@ fn burn_rate_alert(
     let least = if parts == 0 { 0 } else { WHOLE.div_ceil(parts) };
     let mut description = format!(
         "At least {} % of the requests failed over the last {} and the last {}. At this rate the error budget of \
-         {window} is spent {gone}. With fewer than {least} requests in {}, one failure fires this alert, so check the \
-         traffic before you act.",
+         {window:#} is spent {gone}. With fewer than {least} requests in {}, one failure fires this alert, so check \
+         the traffic before you act.",
         exact_decimal(parts, WHOLE / 100),
-        burn.long,
-        burn.short,
-        burn.long
+        humanize_duration(burn.long),
+        humanize_duration(burn.short),
+        humanize_duration(burn.long)
     );
     if counter.in_mesh() {
         description.push_str(" The mesh counts the requests (sidecar, waypoint or Gateway).");

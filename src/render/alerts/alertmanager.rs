@@ -83,7 +83,7 @@ pub(crate) fn build_config(blueprint: &Blueprint, monitoring: &Monitoring) -> Al
         let each: Vec<String> =
             switches.iter().map(|switch| format!("{} to the address in {}", switch.origin, switch.file)).collect();
         format!(
-            "{WATCHDOG} is sent to an external monitor every {}, which raises an alarm when it stops: {}. Do not \
+            "{WATCHDOG} is sent to an external monitor every {:#}, which raises an alarm when it stops: {}. Do not \
              share an address: one sender would hide the silence of another.",
             dead_man.interval,
             each.join(", ")

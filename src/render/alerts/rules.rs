@@ -182,7 +182,7 @@ fn escalation_order(blueprint: &Blueprint) -> Option<String> {
     let operations = &blueprint.spec.operations;
     let describe_contact = |name: &crate::blueprint::raw::Name| {
         let within = operations.contacts.get(name).and_then(|contact| contact.respond_within);
-        within.map_or_else(|| name.to_string(), |within| format!("{name} (answers within {within})"))
+        within.map_or_else(|| name.to_string(), |within| format!("{name} (answers within {within:#})"))
     };
     let all: Vec<String> = operations.escalation.iter().map(describe_contact).collect();
     (!all.is_empty()).then(|| all.join(", then "))

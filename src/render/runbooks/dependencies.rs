@@ -62,7 +62,7 @@ struct CopyRow {
 }
 
 fn copy_rows(store: &DeclaredStore) -> Vec<CopyRow> {
-    let show = |time: Option<Duration>| time.map_or_else(|| "unknown".to_owned(), |time| time.to_string());
+    let show = |time: Option<Duration>| time.map_or_else(|| "unknown".to_owned(), Duration::human);
     let standbys = store.standbys.iter().map(|(region, standby)| CopyRow {
         name: "standby".to_owned(),
         place: region.clone(),

@@ -64,7 +64,7 @@ fn describe_data(assessment: &Assessment, label: &str, applies: fn(&Row) -> bool
 pub(super) fn list_unjudged(assessment: &Assessment) -> Vec<String> {
     let groups = words::group_by(&assessment.unjudged, |&target| &target.reason).into_iter();
     let lines = groups.map(|alike| {
-        let fields: Vec<_> = alike.iter().map(|target| format!("`{}` ({})", target.source, target.value)).collect();
+        let fields: Vec<_> = alike.iter().map(|target| format!("`{}: {}`", target.source, target.value)).collect();
         format!("{}: {}.", words::list_items(&fields), alike[0].reason)
     });
     lines.chain(assessment.unread.iter().cloned()).chain(list_references(assessment)).collect()

@@ -21,7 +21,7 @@ impl SystemDiagram {
         }
         for store in managed_stores(&blueprint.spec) {
             let Some(retention) = store.retention().filter(|time| time.millis() > 0) else { continue };
-            let mut lines = vec![format!("kept for {retention}")];
+            let mut lines = vec![format!("kept for {retention:#}")];
             lines.extend(store.backups_to().map(|region| format!("{region}: replica")));
             let (owner, title) = (store.item_ref(), format!("backups by {}", store.vendor.offer().name));
             self.add_backup(&owner, store.retention_field().to_string(), &title, lines);
@@ -36,7 +36,7 @@ impl SystemDiagram {
             for volume in pod_volumes(blueprint, service) {
                 let Some(backup) = &volume.claim.backup else { continue };
                 let region = backup.region.as_ref().unwrap_or(&blueprint.primary().name);
-                let age = backup.max_age.map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age} old"));
+                let age = backup.max_age.map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age:#} old"));
                 let lines = vec![format!("in {region}"), age];
                 let (owner, title) = (ItemRef::Service(&service.name), format!("backup of {}", volume.name));
                 self.add_backup(&owner.to_string(), volume.field_path("backup").to_string(), &title, lines);
@@ -57,17 +57,17 @@ fn destination_lines(destination: &raw::Destination) -> Vec<String> {
     let mut lines = vec![serialized_name(&destination.kind)];
     lines.extend(destination.region.iter().map(|region| format!("{region}: bucket")));
     lines.extend(destination.replicate_to.iter().map(|region| format!("{region}: replica")));
-    lines.extend(destination.immutable.map(|time| format!("immutable for {time}")));
+    lines.extend(destination.immutable.map(|time| format!("immutable for {time:#}")));
     lines
 }
 
 fn backup_lines(backup: &DeclaredBackup) -> Vec<String> {
     let state = match backup.max_age {
         _ if backup.unusable.is_some() => "CANNOT BE RESTORED".to_owned(),
-        Some(age) => format!("up to {age} old"),
+        Some(age) => format!("up to {age:#} old"),
         None if backup.point_in_time => "point in time".to_owned(),
         None => "age unknown".to_owned(),
     };
-    let kept = backup.retention.map(|time| format!("kept for {time}"));
+    let kept = backup.retention.map(|time| format!("kept for {time:#}"));
     [backup.describe_place(), state].into_iter().chain(kept).collect()
 }

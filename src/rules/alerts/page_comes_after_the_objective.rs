@@ -80,7 +80,7 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
         if alert == "ReplicationLag" { postgres.key("replication") } else { postgres.key("crossRegion").key("mode") };
     let on = Place::Value(replication_path.clone());
     let finding = |place: Place, title: String| {
-        let why = format!("the RPO of {rpo} depends on its lag");
+        let why = format!("the RPO of {rpo:#} depends on its lag");
         // One label for one place.
         if place == on {
             RULE.finding(place, title).label(why)
@@ -121,13 +121,13 @@ fn check_lag_alert(monitoring: &Monitoring, alert: &str, rpo: Duration, cluster:
     };
     let left = rpo.millis().saturating_sub(latency.millis() + 1000) / 1000;
     let finding = finding(place, format!("the lag alert of `{}` pages only after its RPO is exceeded", cluster.name))
-        .also(Place::Value(path!["monitoring", "interval"]), format!("{} between scrapes", monitoring.interval))
-        .because(format!("{above} of lag + {latency} until the page = {sum} ≥ {rpo} (X-PR-1)"));
+        .also(Place::Value(path!["monitoring", "interval"]), format!("{:#} between scrapes", monitoring.interval))
+        .because(format!("{above:#} of lag + {latency:#} until the page = {sum:#} ≥ {rpo:#} (X-PR-1)"));
     Some(if left > 0 {
         finding.fix(format!("write `above: {}` or less, or leave it out", Duration::from_secs(left)))
     } else {
         finding.fix(format!(
-            "scrape more often, set `for` below {hold}, or declare a longer RPO: paging alone takes {latency}"
+            "scrape more often, set `for` below {hold:#}, or declare a longer RPO: paging alone takes {latency:#}"
         ))
     })
 }

@@ -22,6 +22,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::blueprint::units::humanize_duration;
 use crate::document::Node;
 use crate::knowledge::quantities::prometheus_duration;
 use crate::rules::prelude::*;
@@ -86,9 +87,9 @@ fn check_route<'a>(routing: &AlertRouting<'a>, route: &AlertRoute<'a>, findings:
     }
 }
 
-fn long_time(node: &Node, minutes: u64) -> Option<(&Node, &str)> {
+fn long_time(node: &Node, minutes: u64) -> Option<(&Node, String)> {
     let text = text_at(node, &[])?;
-    (prometheus_duration(text)?.as_secs() >= minutes * 60).then_some((node, text))
+    (prometheus_duration(text)?.as_secs() >= minutes * 60).then(|| (node, humanize_duration(text)))
 }
 
 fn delay_finding(node: &Node, title: String, fix: &str) -> Diagnostic {

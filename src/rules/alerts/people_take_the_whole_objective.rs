@@ -143,21 +143,22 @@ fn check_response_time(
     let sum = Duration::from_millis(waited.millis() + decide.0.millis());
     let responds = called.worst_of("respond");
     let page = Duration::from_millis(waited.millis() - responds.millis());
-    let paged = if page.millis() > 0 { format!("{page} until the page + ") } else { String::new() };
+    let paged = if page.millis() > 0 { format!("{page:#} until the page + ") } else { String::new() };
     Some(
         RULE.finding(
             Place::Value(decide.1),
-            format!("after {what}, responding and deciding use up the RTO of {}", rto.0),
+            format!("after {what}, responding and deciding use up the RTO of {:#}", rto.0),
         )
-        .label(format!("{} to decide", decide.0))
-        .also(Place::Value(respond.1.clone()), format!("{} to respond", respond.0))
-        .also(Place::Value(rto.1), format!("the objective: {}", rto.0))
+        .label(format!("{:#} to decide", decide.0))
+        .also(Place::Value(respond.1.clone()), format!("{:#} to respond", respond.0))
+        .also(Place::Value(rto.1), format!("the objective: {:#}", rto.0))
         .because(format!(
-            "{paged}{} to respond + {} to decide = {sum} ≥ {}: no time is left for the recovery itself (X-HU-3)",
+            "{paged}{:#} to respond + {:#} to decide = {sum:#} ≥ {:#}: no time is left for the recovery itself \
+             (X-HU-3)",
             responds, decide.0, rto.0
         ))
         .fix(format!(
-            "declare an RTO above {sum} for it in `objectives.scenarios`, including the recovery work; or decide \
+            "declare an RTO above {sum:#} for it in `objectives.scenarios`, including the recovery work; or decide \
              sooner"
         )),
     )

@@ -52,12 +52,12 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 (
                     "copy",
                     rpo,
-                    format!("up to {gap} pass between two copies"),
+                    format!("up to {gap:#} pass between two copies"),
                     "copy more often, or give the bucket a longer `objectives.rpo`".to_owned(),
                 )
             }
             (None, Some(rpo), Some(time)) if rpo.time < time => {
-                ("replicateWithin", rpo, format!("the provider promises only {time}"), own(time))
+                ("replicateWithin", rpo, format!("the provider promises only {time:#}"), own(time))
             }
             (None, Some(rpo), None)
                 if bucket.replicate_to.is_some()
@@ -70,7 +70,7 @@ fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
             _ => continue,
         };
         findings.push(
-            RULE.finding(Place::Value(at.key(field)), format!("`{name}` may lose more than {} of objects", rpo.time))
+            RULE.finding(Place::Value(at.key(field)), format!("`{name}` may lose more than {:#} of objects", rpo.time))
                 .also(Place::Value(rpo.at), "the target")
                 .because(why)
                 .fix(fix),

@@ -54,7 +54,7 @@ fn find_buckets_without_versions(blueprint: &Blueprint, findings: &mut Vec<Diagn
                     format!("the versions of `{name}` expire before damage is noticed"),
                 )
                 .also(Place::Value(path!["operations", "noticeCorruption"]), "damage may go unnoticed this long")
-                .because(format!("the last good version is gone after {kept}"))
+                .because(format!("the last good version is gone after {kept:#}"))
                 .fix(format!("write more than `{notice}`")),
             );
         }

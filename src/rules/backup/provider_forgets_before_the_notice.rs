@@ -57,10 +57,10 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
         };
         findings.push(
             RULE.finding(place, format!("all good backups of `{}` may expire before a mistake is noticed", store.name))
-                .label(format!("kept for {kept}"))
-                .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice}"))
+                .label(format!("kept for {kept:#}"))
+                .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice:#}"))
                 .because(format!(
-                    "the oldest backup is {kept} old, and a mistake may be {notice} old when it is noticed (X-PG-4)"
+                    "the oldest backup is {kept:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
                 ))
                 .fix(enough.map_or_else(
                     || format!("keep backups of your own, because {} sells no longer period", offer.name),

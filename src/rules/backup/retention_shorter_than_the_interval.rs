@@ -99,10 +99,10 @@ fn check_retention(at: &Path, period: Duration, interval: Option<Interval>) -> O
     let mut finding = match missed {
         Some((gap, schedule)) => RULE
             .finding(place, format!("`{at}` is shorter than the time between two backups"))
-            .also(Place::Value(schedule), format!("up to {gap} apart"))
-            .because(format!("{period} < {gap}, so the newest full backup may be the only one left (X-PG-4)")),
+            .also(Place::Value(schedule), format!("up to {gap:#} apart"))
+            .because(format!("{period:#} < {gap:#}, so the newest full backup may be the only one left (X-PG-4)")),
         None if period <= TWO_HOURS => RULE
-            .finding(place, format!("`{at}` is only {period}"))
+            .finding(place, format!("`{at}` is only {period:#}"))
             .because("it may be over before people can notice a loss and restore (X-PG-4)"),
         None => return None,
     };
@@ -124,8 +124,10 @@ fn find_retention_below_interval_in_files(view: &View<'_>, findings: &mut Vec<Di
             let title = format!("the retention of repo{number} is shorter than the time between two full backups");
             Some(
                 RULE.finding_as(Level::Warning, at, title)
-                    .also(Place::Span(job.span), format!("up to {gap} apart"))
-                    .because(format!("{days}d < {gap}, so the newest full backup may be the only one left (X-PG-4)"))
+                    .also(Place::Span(job.span), format!("up to {gap:#} apart"))
+                    .because(format!(
+                        "the retention is under {gap:#}, so the newest full backup may be the only one left (X-PG-4)"
+                    ))
                     .fix("keep backups for two intervals or more"),
             )
         }));
@@ -142,8 +144,10 @@ fn find_retention_below_interval_in_stores(view: &View<'_>, findings: &mut Vec<D
         let title = format!("`{}` is shorter than the time between two full backups", kept.field);
         (u64::from(days) < gap.days()).then(|| {
             RULE.finding_as(Level::Warning, kept.place(), title)
-                .also(Place::Span(backup.span), format!("up to {gap} apart"))
-                .because(format!("{days}d < {gap}, so the newest full backup may be the only one left (X-PG-4)"))
+                .also(Place::Span(backup.span), format!("up to {gap:#} apart"))
+                .because(format!(
+                    "the retention is under {gap:#}, so the newest full backup may be the only one left (X-PG-4)"
+                ))
                 .fix("keep backups for two intervals or more")
         })
     });
@@ -165,8 +169,8 @@ fn check_ttl(velero: &VeleroSchedule<'_>) -> Option<Diagnostic> {
     let title = format!("each backup of `{}` expires before the next is done", velero.object.name().escape_debug());
     Some(
         RULE.finding(ttl.place(), title)
-            .also(schedule.place(), format!("up to {gap} apart"))
-            .because(format!("{kept} ≤ {gap}, and Velero deletes even the last backup (X-PG-4)"))
+            .also(schedule.place(), format!("up to {gap:#} apart"))
+            .because(format!("{kept:#} ≤ {gap:#}, and Velero deletes even the last backup (X-PG-4)"))
             .fix("keep backups for two intervals or more"),
     )
 }

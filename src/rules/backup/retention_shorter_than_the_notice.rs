@@ -83,10 +83,10 @@ fn retention_finding(name: &str, at: &Path, retention: Duration, notice: Duratio
         Place::Value(at.clone()),
         format!("all good backups of `{name}` may expire before a mistake is noticed"),
     )
-    .label(format!("kept for {retention}"))
-    .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice}"))
+    .label(format!("kept for {retention:#}"))
+    .also(Place::Value(path!["operations", "noticeCorruption"]), format!("noticed within {notice:#}"))
     .because(format!(
-        "the oldest backup is {retention} old, and a mistake may be {notice} old when it is noticed (X-PG-4)"
+        "the oldest backup is {retention:#} old, and a mistake may be {notice:#} old when it is noticed (X-PG-4)"
     ))
     .fix(format!("write `retention: {enough}d`"))
 }

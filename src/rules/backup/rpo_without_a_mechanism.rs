@@ -97,7 +97,7 @@ fn check_store(
         Some(_) if backup => None,
         Some(target) => Some(
             RULE.finding(place, format!("deleted data of `{name}` cannot be restored"))
-                .also(Place::Value(target.at), format!("no more than {} may be lost", target.time))
+                .also(Place::Value(target.at), format!("no more than {:#} may be lost", target.time))
                 .because("standbys and replicas delete what the primary deletes, and there is no backup (R-BK-25)")
                 .fix("write `backup: {…, to: [backup.NAME]}`, with a destination under `backup`"),
         ),

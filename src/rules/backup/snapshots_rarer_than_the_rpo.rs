@@ -65,17 +65,17 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 "snapshots cannot run that often: declare the acceptable loss under `objectives` of this Redis"
                     .to_owned()
             },
-            |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis of {lost} or more"),
+            |cron| format!("write `snapshot: {cron:?}`, or an objective of this Redis of {lost:#} or more"),
         );
         findings.push(
             RULE.finding(
                 Place::Value(path!["redis", redis.name, "backup", "snapshot"]),
-                format!("a restore of `{}` loses more than {}", redis.name, rpo.time),
+                format!("a restore of `{}` loses more than {:#}", redis.name, rpo.time),
             )
-            .label(format!("up to {gap} apart"))
-            .also(Place::Value(rpo.at), format!("{} for {}", rpo.time, scenario_name(rpo.scenario)))
+            .label(format!("up to {gap:#} apart"))
+            .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
             .because(format!(
-                "{gap} between two snapshots + the duration of a snapshot = {lost} > {} (X-PG-2)",
+                "{gap:#} between two snapshots + the duration of a snapshot = {lost:#} > {:#} (X-PG-2)",
                 rpo.time
             ))
             .fix(fix),

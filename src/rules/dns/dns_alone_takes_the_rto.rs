@@ -87,20 +87,20 @@ fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget
     }
     let at = path!["dns", "records", record.label, "health"];
     let fix = if rto.value.secs() >= usual {
-        format!("write `interval: 10s, failures: 3`: 3 × 10s + {CHECK_TIMEOUT}s + {ttl}s = {usual}s")
+        format!("write `interval: 10s, failures: 3`: 3 × 10 s + {CHECK_TIMEOUT} s + {ttl} s = {usual} s")
     } else {
-        format!("even `interval: 10s, failures: 1` takes {}s: raise the RTO for region loss", 10 + CHECK_TIMEOUT + ttl)
+        format!("even `interval: 10s, failures: 1` takes {} s: raise the RTO for region loss", 10 + CHECK_TIMEOUT + ttl)
     };
     Some(
         RULE.finding(
             Place::Value(at.key("interval")),
-            format!("DNS alone takes {takes} to leave a lost region, and the RTO is {}", rto.value),
+            format!("DNS alone takes {takes:#} to leave a lost region, and the RTO is {:#}", rto.value),
         )
-        .label(format!("{} × {}", health.failures, health.interval))
+        .label(format!("{} × {:#}", health.failures, health.interval))
         .also(Place::Value(at.key("failures")), format!("{} in a row", health.failures))
-        .also(Place::Value(rto.at.clone()), format!("{} at most", rto.value))
+        .also(Place::Value(rto.at.clone()), format!("{:#} at most", rto.value))
         .because(format!(
-            "{} × {} + {CHECK_TIMEOUT}s for the last answer + {ttl}s TTL of an alias = {takes} (X-DN-1, X-DN-2)",
+            "{} × {:#} + {CHECK_TIMEOUT} s for the last answer + {ttl} s TTL of an alias = {takes:#} (X-DN-1, X-DN-2)",
             health.failures, health.interval
         ))
         .fix(fix),
@@ -121,7 +121,7 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
         if detection <= LONGEST_DETECTION {
             continue;
         }
-        let title = format!("the health check {} needs {detection}s to notice an outage", check.label());
+        let title = format!("the health check {} needs {detection} s to notice an outage", check.label());
         let interval = check.origin.assignment(check.origin.spell("RequestInterval", "request_interval"), 10);
         let mut finding = RULE
             .finding(failures.place(), title)
@@ -144,8 +144,8 @@ fn check_ttl<'a>(files: &View<'a>, record: &ZoneRecord<'a>) -> Option<Diagnostic
     let owner = if record.alias.is_some() { zones.simple_record(record.alias_name()?.value)? } else { record };
     let ttl = owner.ttl.filter(|ttl| ttl.value > LONGEST_TTL)?;
     let detection = zones.check_of(record).filter(|check| check.endpoint.is_some()).map(detection_seconds);
-    let before = detection.map_or_else(|| "the time".to_owned(), |seconds| format!("the {seconds}s"));
-    let title = format!("clients of {} keep a failed address for up to {}s", record.label(), ttl.value);
+    let before = detection.map_or_else(|| "the time".to_owned(), |seconds| format!("the {seconds} s"));
+    let title = format!("clients of {} keep a failed address for up to {} s", record.label(), ttl.value);
     Some(
         RULE.finding(ttl.place(), title)
             .label("resolvers cache the answer this long")

@@ -62,13 +62,13 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
         Ingress::Alb => (
             ALB,
             path!["edge", "ingress"],
-            "an ALB's idle timeout is at most 4000s, and hagen needs 5s more than the route's timeout (F-LB-05, \
+            "an ALB's idle timeout is at most 4000 s, and hagen needs 5 s more than the route's timeout (F-LB-05, \
              R-LB-07)",
         ),
         Ingress::GatewayApi if blueprint.owns_istio_gateway() && on_aws => (
             NLB,
             path!["edge", "gateway", "class"],
-            "the Gateway's network load balancer drops a connection that is idle for 350s (R-LB-07)",
+            "the Gateway's network load balancer drops a connection that is idle for 350 s (R-LB-07)",
         ),
         _ => return,
     };
@@ -79,7 +79,7 @@ fn find_routes_above_idle_timeout(blueprint: &Blueprint, findings: &mut Vec<Diag
                 Place::Value(path!["services", service.name, "route", "timeout"]),
                 format!("the load balancer may close the connection before `{}` responds", service.name),
             )
-            .label(format!("{} > {most}", route.timeout))
+            .label(format!("{:#} > {most:#}", route.timeout))
             .also(Place::Value(place.clone()), "selects the load balancer")
             .because(why)
             .fix(format!("write `timeout: {most}` or less, or send response data at shorter intervals")),
@@ -110,10 +110,10 @@ fn find_routes_above_idle_timeout_in_files(files: &View<'_>, findings: &mut Vec<
                         route.name().escape_debug()
                     ),
                 )
-                .label(format!("{timeout} > {idle}"))
+                .label(format!("{timeout:#} > {idle:#}"))
                 .also(gateway.place(), "selects the load balancer")
-                .because(format!("the Gateway's load balancer drops a connection that is idle for {idle} (R-LB-07)"))
-                .fix(format!("write {idle} or less, or send response data at shorter intervals")),
+                .because(format!("the Gateway's load balancer drops a connection that is idle for {idle:#} (R-LB-07)"))
+                .fix(format!("write `{idle}` or less, or send response data at shorter intervals")),
             );
         }
     }

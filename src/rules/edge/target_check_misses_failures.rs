@@ -71,8 +71,8 @@ fn check_detection(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
     let seconds = interval.saturating_mul(threshold);
     let at = interval_at.or(threshold_at).filter(|_| seconds > LONGEST_DETECTION)?;
     Some(
-        check_finding(group, at, &format!("needs {seconds}s to notice a failed target"))
-            .label(format!("{threshold} checks, {interval}s apart"))
+        check_finding(group, at, &format!("needs {seconds} s to notice a failed target"))
+            .label(format!("{threshold} checks, {interval} s apart"))
             .because("the target gets requests for that time, unless Kubernetes removes it first (X-LB-1, X-LB-3)")
             .fix(format!("set `{}` to 10 and `{}` to 2", keys[0].0, keys[1].0)),
     )
@@ -97,7 +97,7 @@ fn check_timeout(group: &AwsTargetGroup<'_>) -> Option<Diagnostic> {
     let at = timeout_at.or(interval_at).filter(|_| group.is_application && timeout >= interval)?;
     Some(
         check_finding(group, at, "has a health check that AWS refuses")
-            .label(format!("a timeout of {timeout}s, every {interval}s"))
+            .label(format!("a timeout of {timeout} s, every {interval} s"))
             .because("the interval must be longer than the timeout, so the target group is not created or updated")
             .fix(format!("set `healthcheck-timeout-seconds` below {interval}")),
     )

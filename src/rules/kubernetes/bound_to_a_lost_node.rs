@@ -63,18 +63,18 @@ fn find_long_tolerations(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) 
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("replacing a pod of `{}` after a node loss takes longer than the RTO of {rto}", service.name),
+                format!("replacing a pod of `{}` after a node loss takes longer than the RTO of {rto:#}", service.name),
             )
-            .label(format!("{toleration} until it is replaced"))
+            .label(format!("{toleration:#} until it is replaced"))
             .also(
                 Place::Value(path!["platform", "kubernetes", "version"]),
-                format!("{detection} until the loss is detected"),
+                format!("{detection:#} until the loss is detected"),
             )
             .because(format!(
-                "{detection} to detect the loss + {toleration} + {start} to start = {sum} > {rto} (X-K8-5)"
+                "{detection:#} to detect the loss + {toleration:#} + {start:#} to start = {sum:#} > {rto:#} (X-K8-5)"
             ))
             .fix(if left.secs() > 0 {
-                format!("remove `toleration`, or write {left} or less")
+                format!("remove `toleration`, or write `{left}` or less")
             } else {
                 "remove `toleration`; hagen then derives `0s`, because the RTO leaves no time".to_owned()
             })

@@ -85,11 +85,11 @@ fn find_short_grace_periods(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                 Place::Value(at.key("grace")),
                 format!("`{}` is killed before its requests have ended", service.name),
             )
-            .label(format!("{grace} and then SIGKILL"))
-            .also(Place::Value(at.key("drain")), format!("requests still arrive for {drain}"))
-            .also(place, format!("{whose} {longest}"))
-            .because(format!("drain {drain} + longest request {longest} = {needed} > {grace} (X-K8-9)"))
-            .fix(format!("remove `grace`, or write {} or more", Duration::from_secs(needed.secs() + 5))),
+            .label(format!("{grace:#} and then SIGKILL"))
+            .also(Place::Value(at.key("drain")), format!("requests still arrive for {drain:#}"))
+            .also(place, format!("{whose} {longest:#}"))
+            .because(format!("drain {drain:#} + longest request {longest:#} = {needed:#} > {grace:#} (X-K8-9)"))
+            .fix(format!("remove `grace`, or write `{}` or more", Duration::from_secs(needed.secs() + 5))),
         );
     }
 }

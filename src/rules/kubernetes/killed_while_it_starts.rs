@@ -68,12 +68,12 @@ fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
             .finding(Place::Value(place), format!("`{}` may be killed during startup", service.name))
             .label(format!("gives up after {startup_limit} s"))
             .because(format!(
-                "{delay} s + {failures} × {period} s = {startup_limit} s, and startup takes up to {start} (X-K8-1)"
+                "{delay} s + {failures} × {period} s = {startup_limit} s, and startup takes up to {start:#} (X-K8-1)"
             ))
             .fix(format!("write `startup: {{period: {period}s, failures: {needed}}}` or more"));
         if written.is_some() {
             finding = finding
-                .also(Place::Value(at.key("start")), format!("takes up to {start}"))
+                .also(Place::Value(at.key("start")), format!("takes up to {start:#}"))
                 .edit(startup.key("failures"), needed);
         } else {
             finding = finding.rests_on(startup);

@@ -72,14 +72,14 @@ fn find_bad_probe_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                     Place::Value(at.key("timeout")),
                     format!("the {name} probe of `{}` has a timeout at least as long as its period", service.name),
                 )
-                .label(format!("waits {}", probe.timeout))
-                .also(Place::Value(at.key("period")), format!("probes every {}", probe.period))
+                .label(format!("waits {:#}", probe.timeout))
+                .also(Place::Value(at.key("period")), format!("probes every {:#}", probe.period))
                 .because(format!(
-                    "{} ≥ {}: each probe delays the next, so {failures} failures take longer than {failures} × {} \
-                     (F-K8-04)",
+                    "{:#} ≥ {:#}: each probe delays the next, so {failures} failures take longer than {failures} × \
+                     {:#} (F-K8-04)",
                     probe.timeout, probe.period, probe.period
                 ))
-                .fix(format!("set a period longer than {}, or shorten the timeout", probe.timeout)),
+                .fix(format!("set a period longer than {:#}, or shorten the timeout", probe.timeout)),
             );
         }
     }

@@ -55,7 +55,7 @@ fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<
                 )
                 .label("every pod checks this dependency")
                 .because(format!(
-                    "after {} failures, {} apart, no pod is ready; the service is down until `{reference}` recovers \
+                    "after {} failures, {:#} apart, no pod is ready; the service is down until `{reference}` recovers \
                      and the probe succeeds again (X-K8-11)",
                     readiness.failures.unwrap_or(READINESS.failures),
                     readiness.period

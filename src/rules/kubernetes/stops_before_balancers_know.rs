@@ -90,13 +90,13 @@ fn find_short_drains(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 Place::Value(at.key("shutdown").key("drain")),
                 format!("`{}` stops while it still receives requests", service.name),
             )
-            .label(format!("{drain} after it is told to stop"))
+            .label(format!("{drain:#} after it is told to stop"))
             .also(place, who)
             .because(format!(
                 "Kubernetes stops the pod and removes its endpoints at the same time, so requests still arrive for \
-                 some seconds; {drain} is less than {MIN_DRAIN} (X-K8-9)"
+                 some seconds; {drain:#} is less than {MIN_DRAIN:#} (X-K8-9)"
             ))
-            .fix("remove `drain` to get the default of 10s, or write 5s to 15s"),
+            .fix("remove `drain` to get the default of 10 s, or write `5s` to `15s`"),
         );
     }
 }
@@ -120,7 +120,7 @@ fn find_short_drains_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let Some(grace) = number_at_or(workload.template, &path, 30) else { continue };
         let written = node_at(workload.template, &path).filter(|node| !node.is_null());
         let (place, label) = match (hooks.first(), written) {
-            (Some(hook), _) => (Place::Span(hook.node.span), format!("sleeps for less than {MIN_DRAIN}")),
+            (Some(hook), _) => (Place::Span(hook.node.span), format!("sleeps for less than {MIN_DRAIN:#}")),
             (None, Some(node)) => (Place::Span(node.span), "no `preStop` before it".to_owned()),
             (None, None) => (workload.object.place(), "no `preStop`".to_owned()),
         };

@@ -73,7 +73,7 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 )
                 .fix(format!("write `{key}: 60s`"));
             if let Some(rpo) = rpo {
-                let what = format!("{} for {}", rpo.time, scenario_name(rpo.scenario));
+                let what = format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario));
                 finding = finding.also(Place::Value(rpo.at), what);
                 finding.level = Level::Error;
             }
@@ -92,15 +92,19 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
                 ),
             )
         } else {
-            let more = format!("a restore of `{}` may lose more than {}", cluster.name, rpo.time);
+            let more = format!("a restore of `{}` may lose more than {:#}", cluster.name, rpo.time);
             let fix = suggest_fix(key, timeout, rpo.time, scenario_name(rpo.scenario));
             (more, fix)
         };
         findings.push(
             RULE.finding_as(Level::Error, Place::Value(at), title)
-                .label(format!("{timeout} until a segment is closed"))
-                .also(Place::Value(rpo.at), format!("{} for {}", rpo.time, scenario_name(rpo.scenario)))
-                .because(format!("{timeout} + the upload of a segment = {} > {} (X-PG-1)", loss.worst(), rpo.time))
+                .label(format!("{timeout:#} until a segment is closed"))
+                .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
+                .because(format!(
+                    "{timeout:#} + the upload of a segment = {:#} > {:#} (X-PG-1)",
+                    loss.worst(),
+                    rpo.time
+                ))
                 .fix(fix),
         );
     }
@@ -146,14 +150,14 @@ fn suggest_fix(key: &str, timeout: Duration, rpo: Duration, scenario: &str) -> S
         // PostgreSQL knows `s`, but not `m`.
         format!("write `{key}: {}s`, or an achievable objective", half.secs())
     } else {
-        format!("archiving cannot be faster: write an objective above {timeout} for {scenario}")
+        format!("archiving cannot be faster: write an objective above {timeout:#} for {scenario}")
     }
 }
 
 fn check_long_timeout(timeout: super::config_files::PgFileSetting<'_>) -> Option<Diagnostic> {
     let wait = time(timeout.text, 1000)?.ok().filter(|wait| wait.secs() >= 3600)?;
     Some(
-        RULE.finding(timeout.place(), format!("WAL may stay unarchived for {wait}"))
+        RULE.finding(timeout.place(), format!("WAL may stay unarchived for {wait:#}"))
             .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
             .fix("write `archive_timeout: 60s`"),
     )
@@ -162,7 +166,7 @@ fn find_slow_archiving_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>
     check_stores(view, &["archive_timeout"], findings, |store| {
         let timeout = store.parameter("archive_timeout").filter(|_| store.is_partial || !store.archives.is_empty())?;
         let wait = time(timeout.value, 1000)?.ok().filter(|wait| !(1..3600).contains(&wait.secs()))?;
-        let period = if wait.secs() == 0 { "indefinitely".to_owned() } else { format!("for {wait}") };
+        let period = if wait.secs() == 0 { "indefinitely".to_owned() } else { format!("for {wait:#}") };
         Some(
             RULE.finding(timeout.place(), format!("WAL may stay unarchived {period}"))
                 .because("on a quiet database, a restore from the archive loses the writes of that time (X-PG-1)")
@@ -180,7 +184,7 @@ mod tests {
         let second = Duration::from_secs(1);
         assert_eq!(
             suggest_fix("archiveTimeout", second, second, "data-corruption"),
-            "archiving cannot be faster: write an objective above 1s for data-corruption"
+            "archiving cannot be faster: write an objective above 1 s for data-corruption"
         );
         let five = Duration::from_secs(300);
         assert_eq!(

@@ -72,11 +72,11 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
         let field = if ttl > rpo.time { "ttl" } else { "maximumLag" };
         let sum = match rate {
             Some(wal) => format!(
-                "ttl {ttl} + maximumLag {guard}B / {wal} an hour = {ttl} + {} = {}",
+                "ttl {ttl:#} + maximumLag {guard}B / {wal} an hour = {ttl:#} + {:#} = {:#}",
                 ceil_to_secs(behind),
                 ceil_to_secs(loss.millis())
             ),
-            None => format!("ttl {ttl} alone, before any lag"),
+            None => format!("ttl {ttl:#} alone, before any lag"),
         };
         let fits = rate.and_then(|wal| {
             let left = rpo.time.millis().checked_sub(ttl.millis())?;
@@ -86,10 +86,10 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
         let mut finding = RULE
             .finding(
                 Place::Value(at.key("failover").key(field)),
-                format!("a failover of `{}` may lose {}", cluster.name, ceil_to_secs(loss.millis())),
+                format!("a failover of `{}` may lose {:#}", cluster.name, ceil_to_secs(loss.millis())),
             )
-            .also(Place::Value(rpo.at), format!("{} for {}", rpo.time, scenario_name(rpo.scenario)))
-            .because(format!("{sum} > {} (X-PT-10)", rpo.time))
+            .also(Place::Value(rpo.at), format!("{:#} for {}", rpo.time, scenario_name(rpo.scenario)))
+            .because(format!("{sum} > {:#} (X-PT-10)", rpo.time))
             .fix(match fits {
                 Some(fits) => format!("write `maximumLag: {}`, or `replication: synchronous`", Bytes::new(fits << 20)),
                 None => "write `replication: synchronous`, or an achievable objective".to_owned(),

@@ -62,7 +62,8 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
         let written = parameter_value(cluster, DELAY);
         let shortest = shortest_caller_timeout(blueprint, cluster);
         let Some(delay) = blocking_time(commit, written, shortest.map(|(_, timeout)| timeout)) else { continue };
-        let duration_text = delay.map_or_else(|_| "without any limit".to_owned(), |delay| format!("for up to {delay}"));
+        let duration_text =
+            delay.map_or_else(|_| "without any limit".to_owned(), |delay| format!("for up to {delay:#}"));
         let at = parameter_path(cluster, if written.is_some() { DELAY } else { "synchronous_commit" });
         let mut finding = RULE.finding(
             Place::Value(at),
@@ -77,9 +78,9 @@ fn find_commits_blocked_by_queries(blueprint: &Blueprint, findings: &mut Vec<Dia
                 let need = ItemRef::Postgres(&cluster.name).to_string();
                 finding = finding.also(
                     Place::Value(path!["services", service, "needs", need, "timeout"]),
-                    format!("`{service}` waits for {timeout}"),
+                    format!("`{service}` waits for {timeout:#}"),
                 );
-                format!("replay may pause for {delay}, but a caller times out after {timeout} (F-PG-04)")
+                format!("replay may pause for {delay:#}, but a caller times out after {timeout:#} (F-PG-04)")
             }
             None => "replay may pause for as long as the query runs (F-PG-04)".to_owned(),
         };

@@ -59,8 +59,8 @@ fn find_zero_rpo_with_asynchronous_replication(blueprint: &Blueprint, findings: 
                     "the operator promotes the most advanced standby, however much it lags (F-CN-122)".to_owned()
                 }
                 PostgresRuntime::Patroni | PostgresRuntime::External => format!(
-                    "the promoted standby may lack {lag}B of WAL (`maximumLag`) and the writes of the last {} (`ttl`) \
-                     (X-PT-10)",
+                    "the promoted standby may lack {lag}B of WAL (`maximumLag`) and the writes of the last {:#} \
+                     (`ttl`) (X-PT-10)",
                     cluster.spec.failover.ttl
                 ),
             })

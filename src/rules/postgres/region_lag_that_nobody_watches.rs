@@ -66,7 +66,7 @@ fn find_unmonitored_region_lag(blueprint: &Blueprint, findings: &mut Vec<Diagnos
                 Place::Value(at),
                 format!("no alert pages in time when the copies of `{}` in other regions fall behind", cluster.name),
             )
-            .also(Place::Value(rpo.at), format!("{} may be lost with a region", rpo.time))
+            .also(Place::Value(rpo.at), format!("{:#} may be lost with a region", rpo.time))
             .because(why)
             .fix(fix),
         );
@@ -93,7 +93,7 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
     let (threshold, in_time) = lag_threshold(rpo, latency);
     let parts = explain_latency(monitoring.interval, hold, delivery);
     if !in_time {
-        let why = format!("paging alone takes {parts} = {latency}, not less than {rpo} (X-PR-1)");
+        let why = format!("paging alone takes {parts} = {latency:#}, not less than {rpo:#} (X-PR-1)");
         let field =
             if own.is_some_and(|own| own.hold.is_some()) { at.key("for") } else { path!["monitoring", "interval"] };
         return Some((field, why, "scrape more often, shorten `for`, or declare an achievable objective".to_owned()));
@@ -103,7 +103,7 @@ fn check_alert_timing(blueprint: &Blueprint, monitoring: &Monitoring, rpo: Durat
     (sum > rpo).then(|| {
         (
             at.key("above"),
-            format!("{above} of lag + {latency} until the page ({parts}) = {sum} > {rpo} (X-PR-1)"),
+            format!("{above:#} of lag + {latency:#} until the page ({parts}) = {sum:#} > {rpo:#} (X-PR-1)"),
             format!("write `above: {threshold}` or less, or leave it out"),
         )
     })
@@ -114,11 +114,11 @@ fn explain_latency(interval: Duration, hold: Duration, delivery: Duration) -> St
     let step = interval.millis().max(1);
     let whole = Duration::from_millis(hold.millis().div_ceil(step).saturating_mul(step));
     let held = if whole == hold {
-        format!("{hold} pending")
+        format!("{hold:#} pending")
     } else {
-        format!("{whole} pending ({hold}, evaluated every {interval})")
+        format!("{whole:#} pending ({hold:#}, evaluated every {interval:#})")
     };
-    format!("2 × {interval} + {held} + 10 s group wait + {} s delivery", delivery.secs())
+    format!("2 × {interval:#} + {held} + 10 s group wait + {} s delivery", delivery.secs())
 }
 
 #[cfg(test)]
@@ -130,11 +130,11 @@ mod tests {
         let (minute, longer) = (Duration::from_secs(60), Duration::from_secs(90));
         assert_eq!(
             explain_latency(Duration::from_secs(30), minute, DELIVERY),
-            "2 × 30s + 1m pending + 10 s group wait + 30 s delivery"
+            "2 × 30 s + 60 s pending + 10 s group wait + 30 s delivery"
         );
         assert_eq!(
             explain_latency(longer, minute, DELIVERY),
-            "2 × 1m30s + 1m30s pending (1m, evaluated every 1m30s) + 10 s group wait + 30 s delivery"
+            "2 × 90 s + 90 s pending (60 s, evaluated every 90 s) + 10 s group wait + 30 s delivery"
         );
         assert_eq!(page_latency(longer, minute, Severity::Critical), Duration::from_secs(310));
     }

@@ -84,7 +84,7 @@ fn check_delay(server: PgServerConfig<'_>) -> Option<Diagnostic> {
     let setting = written.or_else(|| server.setting(name)).filter(|_| nofailover_tag(server.tree).is_none())?;
     let delay = time(setting.text, 1)?.ok().filter(|delay| delay.secs() >= 60)?;
     Some(
-        RULE.finding(setting.place(), format!("a replica that replays {delay} late may become the primary"))
+        RULE.finding(setting.place(), format!("a replica that replays {delay:#} late may become the primary"))
             .because("it must replay all that WAL before it takes writes, and until then it serves old data")
             .fix("tag this member with `nofailover`, `nosync` and `noloadbalance`, or remove the delay"),
     )

@@ -58,7 +58,7 @@ fn find_short_session_timeouts(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let Some((at, millis)) = short.filter(|(at, _)| seen.insert((at.file, at.start))) else { continue };
         let (name, time) = (section.name().escape_debug(), Duration::from_millis(millis));
         findings.push(
-            RULE.finding(Place::Span(at), format!("`{name}` closes a session that is quiet for {time}"))
+            RULE.finding(Place::Span(at), format!("`{name}` closes a session that is quiet for {time:#}"))
                 .because("a longer query fails, and an idle connection in a pool is dead when it is used")
                 .fix("write `timeout client 30m` and `timeout server 30m`"),
         );

@@ -74,11 +74,11 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
                 Place::Value(at.key("router").key("interval")),
                 format!("the router of `{}` probes too rarely", cluster.name),
             )
-            .label(format!("every {interval}"))
-            .also(Place::Value(at.key("failover").key("ttl")), format!("ttl {ttl}"))
-            .also(Place::Value(at.key("failover").key("loopWait")), format!("loopWait {wait}"))
+            .label(format!("every {interval:#}"))
+            .also(Place::Value(at.key("failover").key("ttl")), format!("ttl {ttl:#}"))
+            .also(Place::Value(at.key("failover").key("loopWait")), format!("loopWait {wait:#}"))
             .because(format!(
-                "two failed checks take up to {} (X-PT-17) > {ttl} − {wait} = {}: {follows} (R-PG-39)",
+                "two failed checks take up to {:#} (X-PT-17) > {ttl:#} − {wait:#} = {:#}: {follows} (R-PG-39)",
                 Duration::from_millis(needs),
                 Duration::from_millis(budget)
             ))
@@ -118,11 +118,11 @@ fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
                     section.name().escape_debug()
                 ),
             )
-            .label(format!("marked down after up to {}", shown(needs)))
+            .label(format!("marked down after up to {:#}", shown(needs)))
             .also(super::config_files::key_place(dcs, &["ttl"]), format!("ttl {ttl} s − loop_wait {wait} s"))
             .because(format!(
-                "inter {} + {fall} × {} for a check + {} × fastinter {} = {} > {ttl} s − {wait} s = {} (R-PG-39, \
-                 X-PT-17)",
+                "inter {:#} + {fall} × {:#} for a check + {} × fastinter {:#} = {:#} > {ttl} s − {wait} s = {:#} \
+                 (R-PG-39, X-PT-17)",
                 shown(inter),
                 shown(check),
                 fall.saturating_sub(1),

@@ -56,12 +56,12 @@ fn find_rto_below_patroni_minimum(blueprint: &Blueprint, findings: &mut Vec<Diag
         findings.push(
             RULE.finding(
                 Place::Value(rto.at),
-                format!("a failover of `{}` may take longer than {}", cluster.name, rto.time),
+                format!("a failover of `{}` may take longer than {:#}", cluster.name, rto.time),
             )
             .also(Place::Key(path!["postgres", cluster.name]), "Patroni runs it")
             .because(format!(
-                "the leader key lives up to 20 s, the shortest `ttl` that Patroni accepts, + {router} until the \
-                 router has seen two successful checks = {floor} (F-PT-01, X-PT-7)"
+                "the leader key lives up to 20 s, the shortest `ttl` that Patroni accepts, + {router:#} until the \
+                 router has seen two successful checks = {floor:#} (F-PT-01, X-PT-7)"
             ))
             .fix(format!(
                 "a failover with these settings takes {}: write a longer RTO under `scenarios: {{primary-loss: …}}` \

@@ -64,7 +64,7 @@ fn short_timeout_finding(redis: &Redis) -> Diagnostic {
     let at = path!["redis", redis.name, "nodeTimeout"];
     let timeout = redis.spec.node_timeout;
     RULE.finding(Place::Value(at), format!("healthy nodes of `{}` may fail over", redis.name))
-        .label(format!("a node counts as failed after {timeout}"))
+        .label(format!("a node counts as failed after {timeout:#}"))
         .because(
             "a fork, a slow command or network congestion can take that long, and a failover loses unreplicated \
              writes (F-RD-03, X-RD-4)",
@@ -90,7 +90,7 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
     let most = rto.value.millis().saturating_sub(rest.millis()) / timeouts;
     let least = Duration::from_millis(timeouts * MIN_TIMEOUT.millis() + rest.millis());
     let fix = if most < MIN_TIMEOUT.millis() {
-        format!("increase the RTO: with the shortest sensible timeout of 1s a failover takes up to {least}")
+        format!("increase the RTO: with the shortest sensible timeout of 1 s a failover takes up to {least:#}")
     } else {
         format!("write `nodeTimeout: {}` or less", Duration::from_millis(most / 100 * 100))
     };
@@ -98,17 +98,19 @@ fn check_against_rto(blueprint: &Blueprint, redis: &figures::SystemPart<'_, Redi
     Some(
         RULE.finding(
             Place::Value(at),
-            format!("a failover of `{}` may take {}, but its RTO is {}", redis.name, failover.worst(), rto.value),
+            format!("a failover of `{}` may take {:#}, but its RTO is {:#}", redis.name, failover.worst(), rto.value),
         )
-        .label(format!("{timeout} until a node counts as failed"))
-        .also(Place::Value(rto.at), format!("{} at most", rto.value))
+        .label(format!("{timeout:#} until a node counts as failed"))
+        .also(Place::Value(rto.at), format!("{:#} at most", rto.value))
         .because(if sentinel {
             format!(
-                "{timeout} + {rest} = {takes} until every sentinel reports the new primary; a split vote and the \
+                "{timeout:#} + {rest:#} = {takes:#} until every sentinel reports the new primary; a split vote and the \
                  clients add the rest (X-RD-7)"
             )
         } else {
-            format!("2 × {timeout} + {rest} = {takes} from the loss of a primary until clients write again (X-RD-2)")
+            format!(
+                "2 × {timeout:#} + {rest:#} = {takes:#} from the loss of a primary until clients write again (X-RD-2)"
+            )
         })
         .fix(fix),
     )

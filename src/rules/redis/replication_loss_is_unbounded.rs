@@ -74,20 +74,20 @@ fn find_unbounded_replication_loss(blueprint: &Blueprint, findings: &mut Vec<Dia
         let oldest = Duration::from_millis(followed.saturating_add(LAG.millis()));
         let at = path!["redis", redis.name, "minReplicasToWrite"];
         let fix = if rpo.value < LAG {
-            format!("write `minReplicasToWrite: 1`, which bounds the loss to {LAG}, and an RPO of {LAG} or more")
+            format!("write `minReplicasToWrite: 1`, which bounds the loss to {LAG:#}, and an RPO of {LAG:#} or more")
         } else {
-            format!("write `minReplicasToWrite: 1`: the loss is then at most {LAG}")
+            format!("write `minReplicasToWrite: 1`: the loss is then at most {LAG:#}")
         };
         findings.push(
             RULE.finding(
                 Place::Value(at.clone()),
-                format!("a failover of `{}` may lose more than {}", redis.name, rpo.value),
+                format!("a failover of `{}` may lose more than {:#}", redis.name, rpo.value),
             )
             .label("a primary without any replica keeps accepting writes")
-            .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
+            .also(Place::Value(rpo.at), format!("{:#} may be lost", rpo.value))
             .because(format!(
-                "a replica may take over with data that is {timeout} × (10 + 1) + 10s = {oldest} old; the assessed \
-                 loss is {} (F-RD-08, X-RD-4)",
+                "a replica may take over with data that is {timeout:#} × (10 + 1) + 10 s = {oldest:#} old; the \
+                 assessed loss is {} (F-RD-08, X-RD-4)",
                 loss.time
             ))
             .fix(fix)

@@ -64,16 +64,16 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
         findings.push(
             RULE.finding(
                 Place::Value(item.at.key("backup").key("snapshot")),
-                format!("{} of {kept} may be lost, but the RPO of `{}` is {}", loss.worst(), redis.name, rpo.value),
+                format!("{:#} of {kept} may be lost, but the RPO of `{}` is {:#}", loss.worst(), redis.name, rpo.value),
             )
-            .label(format!("up to {gap} between snapshots"))
-            .also(Place::Value(rpo.at), format!("{} may be lost", rpo.value))
+            .label(format!("up to {gap:#} between snapshots"))
+            .also(Place::Value(rpo.at), format!("{:#} may be lost", rpo.value))
             .because(format!(
                 "the data is not replicated to another region, so all writes since the last snapshot are lost with the \
-                 region: {gap} plus the duration of the next snapshot (X-PG-2)"
+                 region: {gap:#} plus the duration of the next snapshot (X-PG-2)"
             ))
             .fix(format!(
-                "take snapshots less than {} apart, or write an RPO for the loss of a region of {} or more",
+                "take snapshots less than {:#} apart, or write an RPO for the loss of a region of {:#} or more",
                 rpo.value,
                 loss.worst()
             )),

@@ -65,10 +65,11 @@ fn find_long_inner_timeouts(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                     Place::Value(at),
                     format!("`{}` still waits for `{}` after its callers have given up", service.name, need.reference),
                 )
-                .label(format!("{timeout} > {waits}"))
-                .also(Place::Value(place.clone()), format!("{by} waits {waits}, and no caller waits longer"))
+                .label(format!("{timeout:#} > {waits:#}"))
+                .also(Place::Value(place.clone()), format!("{by} waits {waits:#}, and no caller waits longer"))
                 .because(format!(
-                    "{timeout} - {waits} = {late} of wasted work; an outer timeout must cover the inner ones (X-IS-3)"
+                    "{timeout:#} - {waits:#} = {late:#} of wasted work; an outer timeout must cover the inner ones \
+                     (X-IS-3)"
                 ))
                 .fix(format!("write `timeout: {waits}` or less, or let the caller wait longer")),
             );
@@ -121,7 +122,7 @@ fn find_long_inner_timeouts_in_files(files: &View<'_>, findings: &mut Vec<Diagno
                 let name = route.name().escape_debug();
                 findings.push(
                     RULE.finding(inner_at, format!("`{name}` waits longer for its backend than for the whole request"))
-                        .label(format!("{inner} > {outer}"))
+                        .label(format!("{inner:#} > {outer:#}"))
                         .also(outer_at, "the limit for the whole request")
                         .because("an outer timeout must cover the inner ones, so the route is rejected (X-IS-3)")
                         .fix(format!("write `backendRequest: {outer}` or less")),

@@ -70,8 +70,8 @@ fn find_cut_off_retries_in_files(files: &View<'_>, findings: &mut Vec<Diagnostic
             .also(Place::Span(written.span), format!("{tries} tries"))
             .also(Place::Span(each.span), "the limit for each try")
             .because(format!(
-                "(1 + {retries}) × {per_try} = {} > {timeout}: the timeout expires before the last try can finish \
-                 (X-IS-2)",
+                "(1 + {retries}) × {per_try:#} = {:#} > {timeout:#}: the timeout expires before the last try can \
+                 finish (X-IS-2)",
                 Duration::from_millis(needed)
             ))
             .fix(format!(

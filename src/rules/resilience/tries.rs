@@ -45,9 +45,9 @@ impl TruncatedCall<'_> {
         // Whole seconds read better, where there are any.
         let fits = Duration::from_millis(if fits > 1000 { fits / 1000 * 1000 } else { fits.max(1) });
         rule.finding(Place::Value(self.path().key("perTry")), title)
-            .label(format!("{tries} tries of {each} take {}", self.total_time()))
-            .also(Place::Value(self.path().key("timeout")), format!("the call ends after {timeout}"))
-            .because(format!("(1 + {}) × {each} = {} > {timeout}: {consequence}", tries - 1, self.total_time()))
+            .label(format!("{tries} tries of {each:#} take {:#}", self.total_time()))
+            .also(Place::Value(self.path().key("timeout")), format!("the call ends after {timeout:#}"))
+            .because(format!("(1 + {}) × {each:#} = {:#} > {timeout:#}: {consequence}", tries - 1, self.total_time()))
             .fix(format!("write `perTry: {fits}` or less, fewer retries, or a longer timeout"))
     }
 

@@ -125,7 +125,7 @@ fn check_restore_decision(blueprint: &Blueprint) -> Option<Diagnostic> {
     let (rto, at) = declared?;
     Some(
         RULE.finding(Place::Value(at), "the time to decide on a restore is not set")
-            .label(format!("the RTO is {rto}"))
+            .label(format!("the RTO is {rto:#}"))
             .also(Place::Key(path!["operations", "decision", "restore"]), "not set")
             .because(
                 "a restore discards later writes, so someone must approve it; that decision is part of the recovery \

@@ -51,7 +51,7 @@ fn find_unbounded_external_outages(blueprint: &Blueprint, findings: &mut Vec<Dia
             if PROVIDER_REPAIR.to_term(blueprint, &need.reference).time.bound == Bound::Known {
                 continue;
             }
-            by.entry(&need.name).or_insert((&service.name, rto.to_string(), 0)).2 += 1;
+            by.entry(&need.name).or_insert((&service.name, rto.human(), 0)).2 += 1;
         }
     }
     for (name, (service, rto, count)) in by {

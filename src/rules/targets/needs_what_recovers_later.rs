@@ -56,10 +56,10 @@ fn find_slower_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic
                     format!("`{}` has a shorter RTO than its dependency `{}`", service.name, need.reference),
                 )
                 .label("a required dependency")
-                .also(Place::Value(own_path.clone()), format!("its own RTO: {own}"))
-                .also(Place::Value(place), format!("the RTO of `{}`: {later}", need.reference))
+                .also(Place::Value(own_path.clone()), format!("its own RTO: {own:#}"))
+                .also(Place::Value(place), format!("the RTO of `{}`: {later:#}", need.reference))
                 .because(format!(
-                    "the service must wait for its dependency, so recovery can take {later}, not {own} (R-TG-10)"
+                    "the service must wait for its dependency, so recovery can take {later:#}, not {own:#} (R-TG-10)"
                 ))
                 .fix("give both the same RTO, or add a `fallback`"),
             );

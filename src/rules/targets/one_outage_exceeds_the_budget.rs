@@ -99,10 +99,10 @@ fn check_rto(
     // In whole seconds, for people.
     let shown = Duration::from_secs(budget.millis() / 1000);
     Some(
-        RULE.finding(Place::Value(place), format!("one outage of {rto} breaks the availability of {availability}"))
-            .label(format!("the RTO is {rto}"))
-            .also(Place::Value(availability_path.clone()), format!("allows {shown} of downtime in {window}"))
-            .because(format!("the error budget is (100% − {availability}) × {window} = {shown} < {rto} (X-AV-6)"))
-            .fix(format!("set the RTO to {shown} or less, or lower the availability to allow {rto}")),
+        RULE.finding(Place::Value(place), format!("one outage of {rto:#} breaks the availability of {availability}"))
+            .label(format!("the RTO is {rto:#}"))
+            .also(Place::Value(availability_path.clone()), format!("allows {shown:#} of downtime in {window:#}"))
+            .because(format!("the error budget is (100% − {availability}) × {window:#} = {shown:#} < {rto:#} (X-AV-6)"))
+            .fix(format!("set the RTO to {shown:#} or less, or lower the availability to allow {rto:#}")),
     )
 }

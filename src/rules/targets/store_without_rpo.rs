@@ -53,7 +53,7 @@ fn find_stores_without_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         findings.push(
             RULE.finding(Place::Key(path![section, name]), format!("no RPO applies to {section}.{name}"))
                 .label("no limit on its data loss")
-                .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo}"))
+                .also(Place::Key(with.clone()), format!("this store has an RPO of {rpo:#}"))
                 .because(
                     "the store that loses the most data determines the system's RPO, and this store has no limit \
                      (X-GEN)",

@@ -17,7 +17,8 @@ fn worst_figure(sample: &Sample, name: &str, selects: impl Fn(&Cell<'_>) -> bool
 
 /// The outage that a runbook or a plan announces, in the form of `severity`.
 fn announced_outage(text: &str) -> Option<(usize, u64)> {
-    let found = Regex::new(r"(?im)^(?:- )?expected outage: (\w+)").unwrap().captures(text)?;
+    let found =
+        Regex::new(r"(?im)^(?:- )?expected outage: ((?: ?\d+ (?:days|h|min|s)\b)+|\w+)").unwrap().captures(text)?;
     Some(match &found[1] {
         "none" => (0, 0),
         "unknown" => (1, 0),
@@ -96,12 +97,7 @@ fn compare_what_ifs(tally: &mut Tally, sample: &'static Sample, shell: &Shell) {
 fn compare_findings(tally: &mut Tally, sample: &'static Sample) {
     let quote = Regex::new(r"the (?:data )?(outage|loss) of `(\S+)` in `(\S+)` may reach ([^,]+),").unwrap();
     for found in sample.findings.iter().filter_map(|finding| quote.captures(&finding.title)) {
-        let words: Vec<&str> = found[4].split(' ').collect();
-        let seconds = words.chunks(2).map(|part| {
-            let power = ["s", "min", "h"].iter().position(|unit| *unit == part[1]).unwrap();
-            part[0].parse::<f64>().unwrap() * 60_f64.powi(power as i32)
-        });
-        let quoted = (0, seconds.sum::<f64>().ceil() as u64);
+        let quoted = (0, found[4].parse::<Duration>().unwrap().secs());
         let cells = sample.cells().into_iter().filter(|cell| cell.item == &found[2] && cell.scenario == &found[3]);
         let mut figures = cells.map(|cell| &cell.row[&found[1]]).filter(|figure| !figure.is_null());
         tally.record("check", sample, figures.any(|figure| severity(figure) == quoted), || found[0].to_owned());

@@ -91,7 +91,7 @@ fn the_places_of_the_members_decide_a_zone_loss() {
 fn a_backup_that_expires_before_the_next_one_does_not_count() {
     let all = assess_store(&format!("backups: {{b: {{{HOURLY}, retention: 10m}}}}"));
     assert_eq!(verdicts(&all, "data-corruption", STORE), "fails fails");
-    assert_says(&all, "data-corruption", STORE, "expires after 10m");
+    assert_says(&all, "data-corruption", STORE, "expires after 10 min");
 }
 
 #[test]

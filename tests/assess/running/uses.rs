@@ -51,7 +51,9 @@ fn a_rendered_caller_gets_the_address_and_a_way_out() {
     for text in ["DATABASE_URL", "mysql://orders.data.svc/shop", "port: 3306", "metadata.name: data"] {
         assert!(objects.contains(text), "{text}");
     }
-    assert!(shell.read("out/runbooks/managed-stores-orders.md").contains("| backup nightly | in west | 1d | 40m |"));
+    assert!(
+        shell.read("out/runbooks/managed-stores-orders.md").contains("| backup nightly | in west | 24 h | 40 min |")
+    );
     assert!(shell.read("out/runbooks/region-east.md").contains("store.promote.orders"));
 }
 
@@ -122,7 +124,7 @@ fn every_picture_has_the_places_and_the_backup() {
     let shell = Shell::with_blueprint(SHOP);
     for (format, arrow) in [("mermaid", "-. backup .->"), ("dot", "style=dotted"), ("svg", "dasharray=\"2 2\"")] {
         let picture = shell.run(&format!("graph b.yaml --format {format}")).exits(0).prints(arrow);
-        picture.prints("stores.orders").prints("1 in east-b").prints("west: standby").prints("up to 1d old");
+        picture.prints("stores.orders").prints("1 in east-b").prints("west: standby").prints("up to 24 h old");
     }
 }
 

@@ -150,7 +150,7 @@ impl Resolver<'_> {
             }
             if probe.timeout.secs() >= probe.period.secs() {
                 let why =
-                    format!("its timeout of {} must be shorter than its period of {}", probe.timeout, probe.period);
+                    format!("its timeout of {:#} must be shorter than its period of {:#}", probe.timeout, probe.period);
                 self.report_google_limit(
                     at.key("timeout"),
                     "Cloud Run refuses this probe",
@@ -161,7 +161,7 @@ impl Resolver<'_> {
             let most = if name == "startup" { 240 } else { 3600 };
             for (field, time) in [("period", Some(probe.period)), ("initialDelay", probe.initial_delay)] {
                 if time.is_some_and(|time| time.secs() > most) {
-                    let why = format!("it allows {most}s for the {name} probe");
+                    let why = format!("it allows {most} s for the {name} probe");
                     self.report_google_limit(
                         at.key(field),
                         format!("`{field}` is too long for Cloud Run"),

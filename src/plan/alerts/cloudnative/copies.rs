@@ -269,7 +269,7 @@ fn backup_overdue_alert(cluster: &MonitoredCnpg<'_>, backup: &PostgresBackup) ->
     const NAME: &str = "PostgresFullBackupOverdue";
     let (limit, series) =
         (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST_BACKUP, 0, &[]));
-    let why = format!("1.5 x {}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
+    let why = format!("1.5 x {:#}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
     let metric = cluster.metric(LAST_BACKUP);
     cluster
         .alert(

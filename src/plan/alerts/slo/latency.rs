@@ -6,6 +6,7 @@ use super::{BURNS, Burn, Counter, RecordingRule, WHOLE, WINDOWS, format_factor, 
 use crate::blueprint::Service;
 use crate::blueprint::raw::{Latency, Severity};
 use crate::blueprint::units::exact_decimal;
+use crate::blueprint::units::humanize_duration;
 use crate::plan::alerts::batch::{SERVICE, ServiceBatch};
 use crate::plan::alerts::context::AlertContext;
 use crate::plan::alerts::model::{AlertRule, TestSeries};
@@ -104,11 +105,11 @@ fn burn_rate_alert(
     let threshold = exact_decimal(parts, WHOLE);
     let over = |window: &str| format!("{RATIO}{window}{{{}}} > {threshold}", record_matchers(context, batch));
     let description = format!(
-        "At least {} % of the requests took longer than {within} over the last {} and the last {}. The objective is \
+        "At least {} % of the requests took longer than {within:#} over the last {} and the last {}. The objective is \
          {share} within that time.",
         exact_decimal(parts, WHOLE / 100),
-        burn.long,
-        burn.short
+        humanize_duration(burn.long),
+        humanize_duration(burn.short)
     );
     let traffic = |slow| measure.traffic_series(&counter, batch, slow);
     AlertRule::new(name, burn.severity, format!("{}\nand\n{}", over(burn.long), over(burn.short)))

@@ -1,6 +1,7 @@
 //! The reasons against a promotion or a fence: their words, and which approvals answer them.
 
 use super::evidence::OldState;
+use crate::blueprint::units::Duration;
 use crate::env::clock::format_timestamp;
 use crate::recover::observed::{Sighting, SignOfLife};
 use crate::recover::report::format_millis;
@@ -72,7 +73,9 @@ pub(super) enum Remedy {
 
 fn loss_claims(copy: &str, least: u64) -> impl Iterator<Item = String> {
     let limits = (0..24).map(|doublings| LEAST_LOSS << doublings).filter(move |limit| *limit >= least);
-    let amounts = limits.map(|limit| format!("up to {}", format_millis(limit))).chain(["any amount".to_owned()]);
+    // Journals store the claim, so the amount keeps the spelling of a value.
+    let amounts =
+        limits.map(|limit| format!("up to {}", Duration::from_millis(limit))).chain(["any amount".to_owned()]);
     amounts.map(move |amount| format!("{copy} is within its RPO (you accept the loss of {amount} of writes)"))
 }
 
@@ -209,5 +212,14 @@ impl Objection {
             }
         }
         .to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_loss_that_was_approved_under_0_3_0_stays_approved() {
+        let stored = "west is within its RPO (you accept the loss of up to 1h4m of writes)";
+        assert!(super::loss_claims("west", 600_000).any(|claim| claim == stored));
     }
 }

@@ -17,7 +17,7 @@ const METRIC_WINDOW_MILLIS: u64 = 600_000;
 const NO_RPO: &str = "set objectives.rpo, so that hagen can judge that lag";
 
 pub(crate) fn copy_result(copy: &CopyProbe, seen: anyhow::Result<CheckResult>) -> ReadyResult {
-    let within = copy.rpo.map(|rpo| format!(" within its RPO of {rpo}")).unwrap_or_default();
+    let within = copy.rpo.map(|rpo| format!(" within its RPO of {rpo:#}")).unwrap_or_default();
     let seen = seen.unwrap_or_else(|why| CheckResult::Unknown(why.to_string()));
     ReadyTopic::Standby.judge(format!("{} follows its primary{within}", copy.name), seen)
 }
@@ -59,7 +59,7 @@ pub(crate) fn judge_standby(
             return Ok(match (age.map(Duration::from_secs), rpo) {
                 (_, None) => CheckResult::Unknown(format!("{seen}; {NO_RPO}")),
                 (None, Some(_)) => CheckResult::Unknown(format!("{seen}, and has replayed no commit since its start")),
-                (Some(age), Some(_)) => CheckResult::No(format!("{seen}, and its last commit is {age} old")),
+                (Some(age), Some(_)) => CheckResult::No(format!("{seen}, and its last commit is {age:#} old")),
             });
         }
         seconds_left -= 1;
@@ -120,7 +120,7 @@ pub(crate) fn judge_metric(
         ));
     };
     let lag = Duration::from_millis((value * 1000.0 / metric.units_per_second as f64) as u64);
-    let seen = format!("CloudWatch reports a lag of {lag}");
+    let seen = format!("CloudWatch reports a lag of {lag:#}");
     Ok(match rpo {
         _ if value < 0.0 => CheckResult::No("AWS reports that this copy does not replicate".to_owned()),
         None => CheckResult::Unknown(format!("{seen}; {NO_RPO}")),

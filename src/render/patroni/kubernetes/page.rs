@@ -147,7 +147,7 @@ fn describe_data_loss(site: &PatroniPodSite<'_>) -> String {
             "writes not yet streamed when this region was promoted; it accepts no writes before promotion".to_owned()
         }
         Replication::Asynchronous => format!(
-            "the writes of the last {}, plus up to {} that no replica had received (X-PT-10)",
+            "the writes of the last {:#}, plus up to {} that no replica had received (X-PT-10)",
             failover.ttl, failover.maximum_lag
         ),
         Replication::Synchronous => {
@@ -334,7 +334,7 @@ fn scenario_rpos(site: &PatroniPodSite<'_>) -> Vec<DataLossRow> {
     ];
     let other = |(scenario, what): (Scenario, &str)| {
         let rpo = site.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo?;
-        (Some(rpo) != site.cluster.targets.rpo).then(|| DataLossRow { what: what.to_owned(), gone: rpo.to_string() })
+        (Some(rpo) != site.cluster.targets.rpo).then(|| DataLossRow { what: what.to_owned(), gone: rpo.human() })
     };
     all.into_iter().filter_map(other).collect()
 }

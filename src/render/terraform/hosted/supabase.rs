@@ -50,7 +50,7 @@ pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
     if let Some(window) = window {
         root.add_note(format!(
             "The provider has no resource for point-in-time recovery. Turn that add-on on in the dashboard, for \
-             {window}."
+             {window:#}."
         ));
     }
     add_functions(blueprint, &id, root);

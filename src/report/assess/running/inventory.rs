@@ -70,7 +70,7 @@ fn describe_replication(store: &DeclaredStore, members: Option<u32>) -> String {
 fn describe_backup(name: &str, backup: &DeclaredBackup) -> String {
     match backup.max_age {
         _ if backup.unusable.is_some() => format!("{name} (unusable)"),
-        Some(age) => format!("{name} (≤ {age} old)"),
+        Some(age) => format!("{name} (≤ {age:#} old)"),
         None if backup.point_in_time => format!("{name} (point in time)"),
         None => format!("{name} (age unknown)"),
     }
@@ -79,7 +79,7 @@ fn describe_backup(name: &str, backup: &DeclaredBackup) -> String {
 /// The backup of each volume that keeps data, or `None` for a volume without one.
 fn volume_backups(blueprint: &Blueprint, service: &Service) -> Vec<Option<String>> {
     let volumes = pod_volumes(blueprint, service).into_iter().filter(|volume| !volume.claim.scratch);
-    volumes.map(|it| Some(format!("volume {} (≤ {} old)", it.name, it.claim.backup.as_ref()?.max_age?))).collect()
+    volumes.map(|it| Some(format!("volume {} (≤ {:#} old)", it.name, it.claim.backup.as_ref()?.max_age?))).collect()
 }
 
 fn join_backups(found: impl Iterator<Item = String>, otherwise: &str) -> String {

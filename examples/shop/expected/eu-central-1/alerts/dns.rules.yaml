@@ -18,7 +18,7 @@ groups:
           team: shop-team
         annotations:
           description: 'The probe uses the public name, as clients do. DNS, the certificate, the load balancer or a backend has failed, or blackbox_exporter is down.'
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/PublicEndpointDown
           summary: shop.example.com does not answer
           threshold: every probe failed for a minute

@@ -15,7 +15,7 @@ groups:
           team: shop-team
         annotations:
           description: 'kube-state-metrics is down or is not scraped. Alerts about nodes, pods and autoscalers cannot fire until it is back.'
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/KubeStateMetricsAbsent
           summary: "This region's Kubernetes metrics are missing"
           threshold: the metric is absent (R-AL-21)
@@ -66,7 +66,7 @@ groups:
           zone: eu-central-1a
         annotations:
           description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ZoneLost
           summary: Zone eu-central-1a has no ready node
           threshold: at least one node is ready in each declared zone
@@ -89,7 +89,7 @@ groups:
           zone: eu-central-1b
         annotations:
           description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ZoneLost
           summary: Zone eu-central-1b has no ready node
           threshold: at least one node is ready in each declared zone
@@ -112,7 +112,7 @@ groups:
           zone: eu-central-1c
         annotations:
           description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ZoneLost
           summary: Zone eu-central-1c has no ready node
           threshold: at least one node is ready in each declared zone
@@ -246,8 +246,8 @@ groups:
         annotations:
           description: 'Its runs fail, exceed their deadline or do not start, or the CronJob is gone. After a failover, it fires until the first run in this region.'
           runbook_url: https://runbooks.example.com/shop/JobOverdue
-          summary: The job nightly has not succeeded for 1d45m
-          threshold: '1d between two runs + the deadline of 45m'
+          summary: The job nightly has not succeeded for 24 h 45 min
+          threshold: '24 h between two runs + the deadline of 45 min'
   - name: kubernetes-services
     interval: '30s'
     rules:
@@ -270,7 +270,7 @@ groups:
           team: shop-team
         annotations:
           description: 'No pod is available, the Deployment was deleted, or its metrics are missing (KubeStateMetricsAbsent then fires too).'
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ServiceDown
           summary: '{{ $labels.service }} has no available pod'
           threshold: at least one pod is available

@@ -47,7 +47,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: "The alerts of this region are not delivered. Only the dead-man's switch reports this externally."
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/AlertmanagerMissing
               summary: 'Prometheus has no Alertmanager, or is not scraped itself'
               threshold: at least one
@@ -75,7 +75,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: "The alerts of this region are not delivered. Only the dead-man's switch reports this externally."
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/AlertmanagerMissing
               summary: 'Prometheus has no Alertmanager, or is not scraped itself'
               threshold: at least one
@@ -128,7 +128,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: 'Prometheus cannot deliver to at least one of its Alertmanagers, or drops alerts.'
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/NotificationsFailing
               summary: Alerts do not reach an Alertmanager
               threshold: no error for five minutes
@@ -161,7 +161,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: Notifications through pagerduty fail and do not reach their recipients.
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ReceiverFailing
               summary: Alertmanager cannot reach a receiver
               threshold: no request fails for five minutes
@@ -192,7 +192,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: 'A rule of a;b fails, so its alert cannot fire. The usual cause is a join that matches two series.'
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/RuleEvaluationFailing
               summary: A group of rules cannot be evaluated
               threshold: no evaluation fails

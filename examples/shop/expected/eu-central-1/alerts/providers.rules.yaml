@@ -16,7 +16,7 @@ groups:
           team: shop-team
         annotations:
           description: 'The store is down or gone, its identifier is not shop, or the exporter fails. Its other alerts cannot fire.'
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
           summary: The provider publishes no metrics of postgres.main
           threshold: no value of CPUUtilization for 10m
@@ -47,7 +47,7 @@ groups:
           team: shop-team
         annotations:
           description: PostgreSQL stops when it is full.
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ProviderDiskFilling
           summary: The volume of postgres.main is nearly full
           threshold: less than 2 GiB is free
@@ -63,7 +63,7 @@ groups:
           team: shop-team
         annotations:
           description: 'The store is down or gone, its identifier is not shop-sessions, or the exporter fails. Its other alerts cannot fire.'
-          escalation: on-call (answers within 15m)
+          escalation: on-call (answers within 15 min)
           runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
           summary: The provider publishes no metrics of redis.sessions
           threshold: no value of EngineCPUUtilization for 10m

@@ -67,7 +67,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: PostgreSQL stops when it is full.
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ProviderDiskFilling
               summary: The volume of postgres.main is nearly full
               threshold: less than 2 GiB is free
@@ -96,7 +96,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: 'The store is down or gone, its identifier is not shop, or the exporter fails. Its other alerts cannot fire.'
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
               summary: The provider publishes no metrics of postgres.main
               threshold: no value of CPUUtilization for 10m
@@ -109,7 +109,7 @@ tests:
               team: shop-team
             exp_annotations:
               description: 'The store is down or gone, its identifier is not shop-sessions, or the exporter fails. Its other alerts cannot fire.'
-              escalation: on-call (answers within 15m)
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
               summary: The provider publishes no metrics of redis.sessions
               threshold: no value of EngineCPUUtilization for 10m

@@ -22,8 +22,8 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 1.44 % of the requests failed over the last 1h and the last 5m. At this rate the error budget of 30d is spent in 50 h. With fewer than 70 requests in 1h, one failure fires this alert, so check the traffic before you act.'
-              escalation: on-call (answers within 15m)
+              description: 'At least 1.44 % of the requests failed over the last 1 h and the last 5 min. At this rate the error budget of 30 days is spent in 50 h. With fewer than 70 requests in 1 h, one failure fires this alert, so check the traffic before you act.'
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn14x
               summary: api burns its error budget 14.4 times too fast
               threshold: '14.4 x (1 - 99.9%) = 0.0144 (X-PR-2, F-PR-06)'
@@ -66,7 +66,7 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 0.1 % of the requests failed over the last 3d and the last 6h. At this rate the error budget of 30d is spent at the end of the window. With fewer than 1000 requests in 3d, one failure fires this alert, so check the traffic before you act.'
+              description: 'At least 0.1 % of the requests failed over the last 3 days and the last 6 h. At this rate the error budget of 30 days is spent at the end of the window. With fewer than 1000 requests in 3 days, one failure fires this alert, so check the traffic before you act.'
               runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn1x
               summary: api burns its error budget 1 times too fast
               threshold: '1 x (1 - 99.9%) = 0.001 (X-PR-2, F-PR-06)'
@@ -109,7 +109,7 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 0.3 % of the requests failed over the last 1d and the last 2h. At this rate the error budget of 30d is spent in 240 h. With fewer than 334 requests in 1d, one failure fires this alert, so check the traffic before you act.'
+              description: 'At least 0.3 % of the requests failed over the last 24 h and the last 2 h. At this rate the error budget of 30 days is spent in 240 h. With fewer than 334 requests in 24 h, one failure fires this alert, so check the traffic before you act.'
               runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn3x
               summary: api burns its error budget 3 times too fast
               threshold: '3 x (1 - 99.9%) = 0.003 (X-PR-2, F-PR-06)'
@@ -152,8 +152,8 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 0.6 % of the requests failed over the last 6h and the last 30m. At this rate the error budget of 30d is spent in 120 h. With fewer than 167 requests in 6h, one failure fires this alert, so check the traffic before you act.'
-              escalation: on-call (answers within 15m)
+              description: 'At least 0.6 % of the requests failed over the last 6 h and the last 30 min. At this rate the error budget of 30 days is spent in 120 h. With fewer than 167 requests in 6 h, one failure fires this alert, so check the traffic before you act.'
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn6x
               summary: api burns its error budget 6 times too fast
               threshold: '6 x (1 - 99.9%) = 0.006 (X-PR-2, F-PR-06)'
@@ -226,8 +226,8 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 14.4 % of the requests took longer than 500ms over the last 1h and the last 5m. The objective is 99% within that time.'
-              escalation: on-call (answers within 15m)
+              description: 'At least 14.4 % of the requests took longer than 0.5 s over the last 1 h and the last 5 min. The objective is 99% within that time.'
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn14x
               summary: api burns its latency budget 14.4 times too fast
               threshold: '14.4 x (1 - 99%) = 0.144 (X-PR-2, F-PR-06)'
@@ -261,7 +261,7 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 1 % of the requests took longer than 500ms over the last 3d and the last 6h. The objective is 99% within that time.'
+              description: 'At least 1 % of the requests took longer than 0.5 s over the last 3 days and the last 6 h. The objective is 99% within that time.'
               runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn1x
               summary: api burns its latency budget 1 times too fast
               threshold: '1 x (1 - 99%) = 0.01 (X-PR-2, F-PR-06)'
@@ -295,7 +295,7 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 3 % of the requests took longer than 500ms over the last 1d and the last 2h. The objective is 99% within that time.'
+              description: 'At least 3 % of the requests took longer than 0.5 s over the last 24 h and the last 2 h. The objective is 99% within that time.'
               runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn3x
               summary: api burns its latency budget 3 times too fast
               threshold: '3 x (1 - 99%) = 0.03 (X-PR-2, F-PR-06)'
@@ -329,8 +329,8 @@ tests:
               system: shop
               team: shop-team
             exp_annotations:
-              description: 'At least 6 % of the requests took longer than 500ms over the last 6h and the last 30m. The objective is 99% within that time.'
-              escalation: on-call (answers within 15m)
+              description: 'At least 6 % of the requests took longer than 0.5 s over the last 6 h and the last 30 min. The objective is 99% within that time.'
+              escalation: on-call (answers within 15 min)
               runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn6x
               summary: api burns its latency budget 6 times too fast
               threshold: '6 x (1 - 99%) = 0.06 (X-PR-2, F-PR-06)'

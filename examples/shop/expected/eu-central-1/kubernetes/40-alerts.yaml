@@ -185,8 +185,8 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 1.44 % of the requests failed over the last 1h and the last 5m. At this rate the error budget of 30d is spent in 50 h. With fewer than 70 requests in 1h, one failure fires this alert, so check the traffic before you act.'
-            escalation: on-call (answers within 15m)
+            description: 'At least 1.44 % of the requests failed over the last 1 h and the last 5 min. At this rate the error budget of 30 days is spent in 50 h. With fewer than 70 requests in 1 h, one failure fires this alert, so check the traffic before you act.'
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn14x
             summary: '{{ $labels.service }} burns its error budget 14.4 times too fast'
             threshold: '14.4 x (1 - 99.9%) = 0.0144 (X-PR-2, F-PR-06)'
@@ -204,8 +204,8 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 0.6 % of the requests failed over the last 6h and the last 30m. At this rate the error budget of 30d is spent in 120 h. With fewer than 167 requests in 6h, one failure fires this alert, so check the traffic before you act.'
-            escalation: on-call (answers within 15m)
+            description: 'At least 0.6 % of the requests failed over the last 6 h and the last 30 min. At this rate the error budget of 30 days is spent in 120 h. With fewer than 167 requests in 6 h, one failure fires this alert, so check the traffic before you act.'
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn6x
             summary: '{{ $labels.service }} burns its error budget 6 times too fast'
             threshold: '6 x (1 - 99.9%) = 0.006 (X-PR-2, F-PR-06)'
@@ -223,7 +223,7 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 0.3 % of the requests failed over the last 1d and the last 2h. At this rate the error budget of 30d is spent in 240 h. With fewer than 334 requests in 1d, one failure fires this alert, so check the traffic before you act.'
+            description: 'At least 0.3 % of the requests failed over the last 24 h and the last 2 h. At this rate the error budget of 30 days is spent in 240 h. With fewer than 334 requests in 24 h, one failure fires this alert, so check the traffic before you act.'
             runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn3x
             summary: '{{ $labels.service }} burns its error budget 3 times too fast'
             threshold: '3 x (1 - 99.9%) = 0.003 (X-PR-2, F-PR-06)'
@@ -241,7 +241,7 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 0.1 % of the requests failed over the last 3d and the last 6h. At this rate the error budget of 30d is spent at the end of the window. With fewer than 1000 requests in 3d, one failure fires this alert, so check the traffic before you act.'
+            description: 'At least 0.1 % of the requests failed over the last 3 days and the last 6 h. At this rate the error budget of 30 days is spent at the end of the window. With fewer than 1000 requests in 3 days, one failure fires this alert, so check the traffic before you act.'
             runbook_url: https://runbooks.example.com/shop/ErrorBudgetBurn1x
             summary: '{{ $labels.service }} burns its error budget 1 times too fast'
             threshold: '1 x (1 - 99.9%) = 0.001 (X-PR-2, F-PR-06)'
@@ -412,8 +412,8 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 14.4 % of the requests took longer than 500ms over the last 1h and the last 5m. The objective is 99% within that time.'
-            escalation: on-call (answers within 15m)
+            description: 'At least 14.4 % of the requests took longer than 0.5 s over the last 1 h and the last 5 min. The objective is 99% within that time.'
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn14x
             summary: '{{ $labels.service }} burns its latency budget 14.4 times too fast'
             threshold: '14.4 x (1 - 99%) = 0.144 (X-PR-2, F-PR-06)'
@@ -431,8 +431,8 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 6 % of the requests took longer than 500ms over the last 6h and the last 30m. The objective is 99% within that time.'
-            escalation: on-call (answers within 15m)
+            description: 'At least 6 % of the requests took longer than 0.5 s over the last 6 h and the last 30 min. The objective is 99% within that time.'
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn6x
             summary: '{{ $labels.service }} burns its latency budget 6 times too fast'
             threshold: '6 x (1 - 99%) = 0.06 (X-PR-2, F-PR-06)'
@@ -450,7 +450,7 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 3 % of the requests took longer than 500ms over the last 1d and the last 2h. The objective is 99% within that time.'
+            description: 'At least 3 % of the requests took longer than 0.5 s over the last 24 h and the last 2 h. The objective is 99% within that time.'
             runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn3x
             summary: '{{ $labels.service }} burns its latency budget 3 times too fast'
             threshold: '3 x (1 - 99%) = 0.03 (X-PR-2, F-PR-06)'
@@ -468,7 +468,7 @@ spec:
             system: shop
             team: shop-team
           annotations:
-            description: 'At least 1 % of the requests took longer than 500ms over the last 3d and the last 6h. The objective is 99% within that time.'
+            description: 'At least 1 % of the requests took longer than 0.5 s over the last 3 days and the last 6 h. The objective is 99% within that time.'
             runbook_url: https://runbooks.example.com/shop/LatencyBudgetBurn1x
             summary: '{{ $labels.service }} burns its latency budget 1 times too fast'
             threshold: '1 x (1 - 99%) = 0.01 (X-PR-2, F-PR-06)'
@@ -528,7 +528,7 @@ spec:
             team: shop-team
           annotations:
             description: 'kube-state-metrics is down or is not scraped. Alerts about nodes, pods and autoscalers cannot fire until it is back.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/KubeStateMetricsAbsent
             summary: "This region's Kubernetes metrics are missing"
             threshold: the metric is absent (R-AL-21)
@@ -579,7 +579,7 @@ spec:
             zone: eu-central-1a
           annotations:
             description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ZoneLost
             summary: Zone eu-central-1a has no ready node
             threshold: at least one node is ready in each declared zone
@@ -602,7 +602,7 @@ spec:
             zone: eu-central-1b
           annotations:
             description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ZoneLost
             summary: Zone eu-central-1b has no ready node
             threshold: at least one node is ready in each declared zone
@@ -625,7 +625,7 @@ spec:
             zone: eu-central-1c
           annotations:
             description: The whole zone is lost or has no nodes left. The other zones carry the load. The loss of a second zone is not covered.
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ZoneLost
             summary: Zone eu-central-1c has no ready node
             threshold: at least one node is ready in each declared zone
@@ -759,8 +759,8 @@ spec:
           annotations:
             description: 'Its runs fail, exceed their deadline or do not start, or the CronJob is gone. After a failover, it fires until the first run in this region.'
             runbook_url: https://runbooks.example.com/shop/JobOverdue
-            summary: The job nightly has not succeeded for 1d45m
-            threshold: '1d between two runs + the deadline of 45m'
+            summary: The job nightly has not succeeded for 24 h 45 min
+            threshold: '24 h between two runs + the deadline of 45 min'
     - name: kubernetes-services
       interval: '30s'
       rules:
@@ -783,7 +783,7 @@ spec:
             team: shop-team
           annotations:
             description: 'No pod is available, the Deployment was deleted, or its metrics are missing (KubeStateMetricsAbsent then fires too).'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ServiceDown
             summary: '{{ $labels.service }} has no available pod'
             threshold: at least one pod is available
@@ -863,7 +863,7 @@ spec:
             team: shop-team
           annotations:
             description: 'The store is down or gone, its identifier is not shop, or the exporter fails. Its other alerts cannot fire.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
             summary: The provider publishes no metrics of postgres.main
             threshold: no value of CPUUtilization for 10m
@@ -894,7 +894,7 @@ spec:
             team: shop-team
           annotations:
             description: PostgreSQL stops when it is full.
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ProviderDiskFilling
             summary: The volume of postgres.main is nearly full
             threshold: less than 2 GiB is free
@@ -910,7 +910,7 @@ spec:
             team: shop-team
           annotations:
             description: 'The store is down or gone, its identifier is not shop-sessions, or the exporter fails. Its other alerts cannot fire.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ProviderStoreSilent
             summary: The provider publishes no metrics of redis.sessions
             threshold: no value of EngineCPUUtilization for 10m
@@ -963,7 +963,7 @@ spec:
             team: shop-team
           annotations:
             description: 'The probe uses the public name, as clients do. DNS, the certificate, the load balancer or a backend has failed, or blackbox_exporter is down.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/PublicEndpointDown
             summary: shop.example.com does not answer
             threshold: every probe failed for a minute
@@ -1033,7 +1033,7 @@ spec:
             team: shop-team
           annotations:
             description: 'A rule of {{ $labels.rule_group }} fails, so its alert cannot fire. The usual cause is a join that matches two series.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/RuleEvaluationFailing
             summary: A group of rules cannot be evaluated
             threshold: no evaluation fails
@@ -1051,7 +1051,7 @@ spec:
             team: shop-team
           annotations:
             description: "The alerts of this region are not delivered. Only the dead-man's switch reports this externally."
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/AlertmanagerMissing
             summary: 'Prometheus has no Alertmanager, or is not scraped itself'
             threshold: at least one
@@ -1069,7 +1069,7 @@ spec:
             team: shop-team
           annotations:
             description: 'Prometheus cannot deliver to at least one of its Alertmanagers, or drops alerts.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/NotificationsFailing
             summary: Alerts do not reach an Alertmanager
             threshold: no error for five minutes
@@ -1084,7 +1084,7 @@ spec:
             team: shop-team
           annotations:
             description: 'Notifications through {{ $labels.integration }} fail and do not reach their recipients.'
-            escalation: on-call (answers within 15m)
+            escalation: on-call (answers within 15 min)
             runbook_url: https://runbooks.example.com/shop/ReceiverFailing
             summary: Alertmanager cannot reach a receiver
             threshold: no request fails for five minutes

@@ -2,7 +2,7 @@
 # A critical alert goes to the pager of on-call and the chat channel #shop-incidents.
 # A warning goes to the chat channel #shop-incidents.
 # Alertmanager supports neither acknowledgements nor phone calls. Critical alerts list the escalation order in an annotation.
-# Watchdog is sent to an external monitor every 1m, which raises an alarm when it stops: from eu-central-1 to the address in /etc/alertmanager/secrets/dead-man/url. Do not share an address: one sender would hide the silence of another.
+# Watchdog is sent to an external monitor every 60 s, which raises an alarm when it stops: from eu-central-1 to the address in /etc/alertmanager/secrets/dead-man/url. Do not share an address: one sender would hide the silence of another.
 
 route:
   receiver: nobody
