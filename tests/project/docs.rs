@@ -92,13 +92,13 @@ fn the_documented_settings_are_in_the_rendered_files() {
 }
 
 #[test]
-fn the_readme_links_to_every_page() {
-    let readme = read("README.md");
+fn the_index_links_to_every_page() {
+    assert!(read("README.md").contains("](docs/README.md)"));
+    let index = read("docs/README.md");
     for entry in std::fs::read_dir(path("docs")).unwrap() {
-        let file = entry.unwrap().path();
-        if file.extension().is_some_and(|extension| extension == "md") {
-            let link = format!("](docs/{})", file.file_name().unwrap().to_string_lossy());
-            assert!(readme.contains(&link), "the README lacks {link}");
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        if name.ends_with(".md") && name != "README.md" {
+            assert!(index.contains(&format!("]({name})")), "the index lacks {name}");
         }
     }
 }

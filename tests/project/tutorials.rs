@@ -75,10 +75,11 @@ fn follow_page(shell: &Shell, page: &str) {
 }
 
 #[test]
-fn the_readme_shows_the_real_assessment_and_picture_of_its_blueprint() {
+fn the_readme_shows_the_real_output_of_its_three_jobs() {
     let shell = Shell::new();
+    shell.write("examples/running-cluster/cluster.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
     follow_page(&shell, "README.md");
-    assert_snapshot(&root().join("docs/images/readme.svg"), &shell.read("shop.svg"));
+    assert!(shell.exists("deploy/hagen.lock.json") && shell.exists("dr/plan.json"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-# What hagen knows of operators, backup tools, storage drivers and engines. docs/catalog.md explains the fields.
+# What hagen knows of operators, backup tools, storage drivers and engines. README.md explains the fields.
 operators:
   pxc.percona.com/PerconaXtraDBCluster:
     source: percona/percona-xtradb-cluster-operator@b3b0b10a7

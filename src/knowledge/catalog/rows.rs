@@ -1,4 +1,4 @@
-//! The rows of the catalog. `docs/catalog.md` explains each field.
+//! The rows of the catalog. `README.md` explains each field.
 
 use std::collections::BTreeMap;
 
