@@ -38,7 +38,7 @@ class Postgres:
     def shell(self, host, command):
         return self.machines.run(host, f"{(self.west if host == WEST else self.page).blocks[0]}\nhere {host}\n{command}")
 
-    def install(self, tree, option="--no-start"):
+    def install(self, tree, option="--no-start", west_first=False):
         """From archives, as ansible/README.md describes. The client's machine is the workstation."""
         self.read(tree)
         self.machines.run("client", f"""
@@ -46,9 +46,15 @@ class Postgres:
             {tree}/global/machines/secrets.sh --no-vault --authority /etc/hagen-tls ~/secrets
             rm -rf {BACKUPS}/archives; {tree}/global/machines/pack.sh ~/secrets {BACKUPS}/archives""")
         settings = " ".join(f"{name.upper()}={value}" for name, value in REPOSITORY.items())
-        each([*EAST, WEST], lambda host: self.machines.run(host, f"""
-            cd; rm -rf {host}; tar -xzf {BACKUPS}/archives/{host}.tar.gz
-            {settings} {host}/install.sh {option}"""))
+
+        def install_on(host):
+            if host != WEST and west_first:
+                wait("the west has tried three times to copy the east", 600,
+                     lambda: int(self.machines.run(WEST, "systemctl show --value -p NRestarts hagen-main-patroni")) >= 3)
+            self.machines.run(host, f"""
+                cd; rm -rf {host}; tar -xzf {BACKUPS}/archives/{host}.tar.gz
+                {settings} {host}/install.sh {option}""")
+        each([*EAST, WEST], install_on)
 
     def members(self, host):
         address = self.machines.addresses[host]
@@ -72,7 +78,7 @@ class Postgres:
 
     def form(self):
         self.machines.run(EAST[0], f"chown -R postgres {BACKUPS}")
-        self.install(self.out, "")
+        self.install(self.out, "", west_first=True)
         leader = self.healthy()[0]
         self.healthy(WEST)
         # One thing of each kind that a major upgrade must carry over.

@@ -445,6 +445,9 @@ patroni_member() {
     if [[ $(not_reloaded "$1" "$2") == */patroni.yml* ]]; then
         note 'a reload does not apply bootstrap.dcs of patroni.yml. hagen diff BLUEPRINT --live patroni shows what patronictl edit-config must change'
     fi
+    # In a standby region, an empty member ends and restarts until the primary region lets it copy.
+    local tries=1
+    if [ ! -e "$5/PG_VERSION" ] && grep -qs '^ *standby_cluster:' "${2%% *}"; then tries=$limit; fi
     # A stopped member that has data may be a fenced primary.
     holds_data=$5/PG_VERSION serving "$@"
     "$wanted" || return 0
