@@ -90,10 +90,11 @@ impl Comparison {
 
     /// Whether nothing that is rendered is deployed, and nothing shows why: a new system, or another one.
     pub fn is_elsewhere(&self) -> bool {
-        !self.is_first
-            && self.same == 0
-            && !self.differences.is_empty()
-            && self.differences.iter().all(|d| d.what == ChangeKind::Missing)
+        !self.is_first && self.is_all_new()
+    }
+
+    pub(crate) fn is_all_new(&self) -> bool {
+        self.same == 0 && !self.differences.is_empty() && self.differences.iter().all(|d| d.what == ChangeKind::Missing)
     }
 
     fn add(&mut self, other: Self) {

@@ -53,6 +53,8 @@ fn the_first_pull_request_adds_everything() {
         shell.run_in("ha", &format!("diff blueprint.yaml --against {source}")).exits(1).prints("+ Deployment shop/api");
     }
     shell.run_in("ha", GATE).exits(0).prints("everything is new");
+    let comment = shell.run_in("ha", &format!("{GATE} --fail-on-regression --format markdown")).exits(0).out;
+    assert!(comment.starts_with("### hagen diff: may merge: everything is new, so no change"), "{comment}");
     shell.run_in("ha", &format!("{GATE}:uot")).exits(2);
     // A tree that is never committed would pass every change as new.
     shell.write(".gitignore", "out/\n");

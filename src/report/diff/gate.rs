@@ -46,6 +46,10 @@ impl GateResults<'_> {
         if !objections.is_empty() {
             return Some(format!("do not merge: {}", objections.join("; ")));
         }
+        // A pipeline that renders its tree and never commits it gets here with every change.
+        if report.comparison.is_all_new() {
+            return Some("may merge: everything is new, so no change to a deployed system was judged".to_owned());
+        }
         let mut reasons = Vec::from_iter(report.max.map(|max| format!("no risk is above {}", max.name())));
         if report.comparison.differences.iter().any(|difference| difference.is_accepted()) {
             reasons.push("the unrated changes are accepted".to_owned());
