@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::pod_volumes::{PodVolume, VolumeOrigin, pod_volumes_in};
+use super::pod_volumes::{PodVolume, pod_volumes_in};
 use super::running_pods::{RunningPods, may_lie_in};
 use crate::blueprint::pod_fields::PodFields;
 use crate::blueprint::raw::{SpreadMode, WorkloadKind, anti_affinity_mode};
@@ -185,7 +185,7 @@ impl PodProfile {
 
     /// Whether a volume may keep a pod in the zone in which it started.
     pub(crate) fn stays_in_zone(&self) -> bool {
-        self.volumes.iter().any(|it| it.origin != VolumeOrigin::NodeDisk && it.worst_scope() <= VolumeScope::Zone)
+        self.volumes.iter().any(|it| !it.origin.is_local() && it.worst_scope() <= VolumeScope::Zone)
     }
 
     /// The reason why Kubernetes does not replace a pod of a lost node by itself.

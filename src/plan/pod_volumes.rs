@@ -29,6 +29,18 @@ pub(crate) enum VolumeOrigin {
     Inline,
     /// The disk of whichever node runs the pod. The scheduler does not know of it.
     NodeDisk,
+    /// The container's own file system or an `emptyDir`. Its name is in no manifest.
+    Ephemeral,
+}
+
+impl VolumeOrigin {
+    /// Whether a pod on another node starts without it.
+    pub(crate) const fn is_local(self) -> bool {
+        match self {
+            Self::NodeDisk | Self::Ephemeral => true,
+            Self::Claim | Self::Template | Self::Inline => false,
+        }
+    }
 }
 
 /// A volume, with what the blueprint states and what the pod shows.
@@ -94,7 +106,7 @@ fn runs_database(service: &Service, rest: &Adopted) -> bool {
 
 /// The data of a store that mounts no persistent volume.
 fn container_data(name: &str, service: &Service) -> MountedVolume {
-    (own_claim_name(name, &service.name), VolumeOrigin::NodeDisk, Some(VolumeScope::Node), None)
+    (own_claim_name(name, &service.name), VolumeOrigin::Ephemeral, Some(VolumeScope::Node), None)
 }
 
 fn written_volumes(service: &Service, rest: PodFields<'_>) -> Vec<MountedVolume> {
@@ -167,12 +179,12 @@ pub(super) fn pod_volumes_in(blueprint: &Blueprint, service: &Service, region: &
         mounted.push(container_data("data", service));
     }
     let is_ephemeral = store.is_some_and(|it| it.volume == Some(MemberVolume::Pod));
-    if is_ephemeral && mounted.iter().all(|(_, origin, ..)| *origin != VolumeOrigin::NodeDisk) {
+    if is_ephemeral && mounted.iter().all(|(_, origin, ..)| !origin.is_local()) {
         // Its claims miss the data directory, and one of them may be called `data`.
         mounted.push(container_data("ephemeral", service));
     }
     let all = mounted.into_iter().map(complete);
-    all.filter(|volume| !(volume.origin == VolumeOrigin::NodeDisk && volume.claim.scratch)).collect()
+    all.filter(|volume| !(volume.origin.is_local() && volume.claim.scratch)).collect()
 }
 
 /// Reports the entries of `claims` that nothing mounts.

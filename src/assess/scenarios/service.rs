@@ -26,7 +26,6 @@ use crate::blueprint::units::Duration;
 use crate::blueprint::{Region, Service};
 use crate::path;
 use crate::plan::pod_profile::PodProfile;
-use crate::plan::pod_volumes::VolumeOrigin;
 use crate::plan::running_pods::RunningPods;
 use crate::plan::{edge, workloads};
 
@@ -192,9 +191,7 @@ fn rescheduling_effect(pods: &ServicePart<'_>, site: PodSite<'_>) -> Effect {
     let holder = describe_holder(pods, site, all - left, all);
     let mut volumes = VolumeRecovery::new(pods, &profile.volumes, fault);
     // Data on a node's own disk is the surprise, so its reason stays.
-    if let Some(holder) =
-        holder.as_ref().filter(|_| profile.volumes.iter().all(|it| it.origin != VolumeOrigin::NodeDisk))
-    {
+    if let Some(holder) = holder.as_ref().filter(|_| profile.volumes.iter().all(|it| !it.origin.is_local())) {
         name_holder(&mut volumes, holder);
     }
     let has_no_node = region.spec.nodes.is_some_and(|nodes| u64::from(nodes.count) <= site.lost_nodes);

@@ -6,7 +6,6 @@ use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::survival::placement::PodSite;
 use crate::assess::survival::volumes::volume_requirement;
 use crate::plan::pod_profile::{PodDomain, PodProfile};
-use crate::plan::pod_volumes::VolumeOrigin;
 
 pub(super) struct PodObstacle {
     /// The pods that run in the end if room suffices.
@@ -39,7 +38,7 @@ pub(super) fn find_obstacle(
         };
         PodObstacle { running: CountRange::new(left.least.max(limit), most.min(pods)), reason: need.reason }
     };
-    let claims = profile.volumes.iter().filter(|volume| volume.origin != VolumeOrigin::NodeDisk);
+    let claims = profile.volumes.iter().filter(|volume| !volume.origin.is_local());
     let volumes = claims.map(|volume| volume_requirement(volume, fault)).filter(Requirement::is_unmet);
     let occupied = (profile.is_exclusive(PodDomain::Zone) && site.lost_nodes > 0).then(|| PodObstacle {
         running: CountRange::new(left.least.max(zones.saturating_sub(site.lost_nodes)), pods),

@@ -12,7 +12,6 @@ use crate::assess::survival::readiness::down_requirement;
 use crate::assess::survival::replacements::PlacedCluster;
 use crate::assess::survival::volumes::volume_requirement;
 use crate::blueprint::Blueprint;
-use crate::plan::pod_volumes::VolumeOrigin;
 use crate::plan::running_pods::{RunningPods, may_lie_in};
 use crate::plan::workloads::ScheduledWorkload;
 
@@ -57,7 +56,7 @@ pub(super) fn apply_places(
         let left = CountRange::new(least, if site.is_exact() { least } else { all.min(outside.count() as u64) });
         let mut limits = Vec::new();
         if let Some(fault) = site.fault().filter(|_| left.least < all) {
-            let claims = profile.volumes.iter().filter(|volume| volume.origin != VolumeOrigin::NodeDisk);
+            let claims = profile.volumes.iter().filter(|volume| !volume.origin.is_local());
             limits.extend(claims.map(|volume| PodLimit { pods: 0, need: volume_requirement(volume, fault) }));
             limits.extend(site.limits());
             let new = cluster.limits(&service.name, LostPlaces { zones: &zones, nodes: &nodes }, all - left.least);

@@ -8,7 +8,7 @@ use crate::blueprint::raw::{SpreadMode, WorkloadKind};
 use crate::blueprint::volume_claims::{VolumeAccess, VolumeScope};
 use crate::blueprint::{Blueprint, Service};
 use crate::path;
-use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
+use crate::plan::pod_volumes::PodVolume;
 use crate::plan::running_pods::may_lie_in;
 
 impl<'a> PodSite<'a> {
@@ -60,8 +60,7 @@ impl<'a> PodSite<'a> {
             (false, 1) => format!("one {kind} may hold"),
             (false, _) => format!("{count} {kind}s may hold"),
         };
-        let is_lost =
-            |it: &&PodVolume| it.origin != VolumeOrigin::NodeDisk && it.claim.scope.is_some_and(|scope| scope <= reach);
+        let is_lost = |it: &&PodVolume| !it.origin.is_local() && it.claim.scope.is_some_and(|scope| scope <= reach);
         let volume = self.profile.volumes.iter().filter(is_lost).max_by_key(|volume| volume.is_common());
         let is_short = all < u64::from(service.spec.replicas.min) && self.profile.places.is_some();
         let pod = if is_short { "ready pod" } else { "pod" };

@@ -7,7 +7,6 @@ use crate::blueprint::Region;
 use crate::blueprint::volume_claims::VolumeScope;
 use crate::path;
 use crate::plan::pod_profile::{DomainRule, DomainRuleKind, NodeSubset, PodDomain, PodProfile};
-use crate::plan::pod_volumes::VolumeOrigin;
 
 /// A workload in a region that has lost some zones and some single nodes.
 #[derive(Clone, Copy)]
@@ -90,7 +89,7 @@ impl<'a> PodSite<'a> {
 
     /// A zonal volume outlives its node, but it needs another one in its zone.
     fn volume_node_requirement(self) -> Option<Requirement> {
-        let mut claims = self.profile.volumes.iter().filter(|volume| volume.origin != VolumeOrigin::NodeDisk);
+        let mut claims = self.profile.volumes.iter().filter(|volume| !volume.origin.is_local());
         let volume = claims.find(|volume| volume.claim.scope == Some(VolumeScope::Zone))?;
         self.live_zones().any(|zone| self.may_empty(zone)).then(|| {
             Placement.lost(

@@ -16,7 +16,7 @@ use crate::blueprint::pod_place::PodPlace;
 use crate::blueprint::volume_claims::VolumeScope;
 use crate::kubernetes::node_selection::NodeSelection;
 use crate::path;
-use crate::plan::pod_volumes::{VolumeOrigin, pod_volumes};
+use crate::plan::pod_volumes::pod_volumes;
 use crate::plan::running_pods::may_lie_in;
 
 /// Millicores, MiB and pods.
@@ -262,7 +262,7 @@ fn nodes_near_volumes<'n>(
     lost: LostPlaces<'_>,
     mut nodes: Vec<&'n ObservedNode>,
 ) -> Result<Vec<&'n ObservedNode>, Box<Requirement>> {
-    for volume in workload.profile.volumes.iter().filter(|volume| volume.origin != VolumeOrigin::NodeDisk) {
+    for volume in workload.profile.volumes.iter().filter(|volume| !volume.origin.is_local()) {
         let of_pods = workload.places.iter().filter(|pod| lost.takes_pod(pod)).filter_map(|pod| pod.zone.as_deref());
         let mut zones: Vec<&str> = match volume.claim.scope {
             Some(VolumeScope::Zone) => Vec::from_iter(of_pods.collect::<BTreeSet<_>>()),

@@ -26,6 +26,7 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
         VolumeOrigin::Claim | VolumeOrigin::Template => format!("the claim `{name}`"),
         VolumeOrigin::Inline => format!("the volume `{name}`"),
         VolumeOrigin::NodeDisk => format!("the directory `{name}` on the node's disk"),
+        VolumeOrigin::Ephemeral => "the data in the pod's ephemeral storage".to_owned(),
     };
     let fix = format!("back it up and write `{backup}`, or write `scratch: true` there if it may start empty");
     let (reach, place) = match fault {
