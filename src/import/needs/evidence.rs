@@ -1,6 +1,6 @@
 //! The calls of one workload, each with the place that shows it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::parties::PartyId;
 use crate::import::origins::Origin;
@@ -42,6 +42,8 @@ impl CallEvidence {
 #[derive(Default)]
 pub(super) struct FoundCalls {
     pub callees: BTreeMap<PartyId, CallEvidence>,
+    /// Those callees whose address looks like that of a store.
+    pub called_as_store: BTreeSet<PartyId>,
     /// The entries of `adopted.unread`, by host or object. A key may come from a Secret, so none is printed.
     pub unread: BTreeMap<String, String>,
     /// The callees in other namespaces, by their key under `needs`.
@@ -71,6 +73,7 @@ impl FoundCalls {
 
     pub(super) fn merge(&mut self, other: &Self) {
         other.callees.iter().for_each(|(callee, evidence)| self.add_callee(*callee, evidence));
+        self.called_as_store.extend(&other.called_as_store);
         add_missing(&mut self.unread, &other.unread);
         add_missing(&mut self.remote, &other.remote);
         add_missing(&mut self.unseen, &other.unseen);

@@ -14,10 +14,11 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::draft::Draft;
-use super::objects::NamespaceObjects;
+use super::objects::{NamespaceObjects, str_or_empty};
 use super::rest::{JsonFields, insert_nonempty};
 use super::stores::unseen::UnseenStores;
 use crate::blueprint::ItemRef;
+use crate::knowledge::engines::KnownEngine;
 use crate::path;
 use crate::scan::stores::servers::ServerPod;
 use directory::HostDirectory;
@@ -109,6 +110,24 @@ fn settle_unseen(directory: &HostDirectory<'_>, party: &Party<'_>, found: &mut F
     }
 }
 
+/// Lists the workloads that are called like a store, but that hagen would judge as stateless.
+fn flag_unknown_engines(directory: &HostDirectory<'_>, calls: &mut [FoundCalls]) {
+    let called = BTreeSet::from_iter(calls.iter().flat_map(|found| &found.called_as_store).copied());
+    for id in called {
+        let party = &directory.parties.all[id];
+        let Some(workload) = party.workload else { continue };
+        let image = str_or_empty(&workload.pod["containers"][0]["image"]);
+        // Memcached keeps nothing, so the catalog has no row for it.
+        let is_known = party.store.is_some() || KnownEngine::from_image(image).is_some() || image.contains("memcached");
+        let has_volume = workload.pod_in(directory.objects).lasting_volumes().count() > 0;
+        // A pooler or a proxy names the store behind it.
+        if !is_known && !has_volume && calls[id].is_empty() {
+            let text = "it is called like a store and has no volume; add its image to `engines` with `--catalog`";
+            calls[id].unread.insert(party.name.to_owned(), text.to_owned());
+        }
+    }
+}
+
 fn find_needs<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<'a>]) -> Vec<WorkloadNeeds> {
     let parties = directory.parties;
     let mut calls = find_calls(directory, cluster);
@@ -121,6 +140,7 @@ fn find_needs<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
     for (party, found) in parties.all.iter().zip(&mut calls) {
         settle_unseen(directory, party, found);
     }
+    flag_unknown_engines(directory, &mut calls);
     all.into_iter().zip(calls).collect()
 }
 

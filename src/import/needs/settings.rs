@@ -110,7 +110,12 @@ impl<'a> SettingsReader<'a> {
                 continue;
             }
             match self.directory.resolve(&mention) {
-                Ok(callees) => callees.iter().for_each(|callee| found.add_callee(*callee, evidence)),
+                Ok(callees) => {
+                    callees.iter().for_each(|callee| found.add_callee(*callee, evidence));
+                    if mention.is_store && mention.is_certain {
+                        found.called_as_store.extend(callees.iter());
+                    }
+                }
                 Err(end) => {
                     let host = if is_secret { String::new() } else { format!("{}, ", mention.host) };
                     let text = format!("{} names {host}{}", evidence.describe(), end.describe());

@@ -116,6 +116,28 @@ fn sqlite_needs_a_volume_and_traces_need_nothing() {
 }
 
 #[test]
+fn an_unknown_image_that_is_called_like_a_store_is_not_judged() {
+    for (url, image, upstream, is_listed) in [
+        ("mongodb://orders:80", "ledger:1", "none", true),
+        ("http://orders:80", "ledger:1", "none", false),
+        ("orders:11211", "memcached:1", "none", false),
+        ("postgres://orders:80", "pooler:1", "orders-rw.data:5432", false),
+    ] {
+        let callee = caller("shop", "orders", "MODE", upstream).replace("web:1", image);
+        let dump = caller("shop", "web", "ORDERS", url) + &callee + CLUSTER;
+        let listed = assess_dump(&with_dump(&dump), "")["unreadReferences"].to_string();
+        assert_eq!(listed.contains("called like a store"), is_listed, "{url}: {listed}");
+    }
+}
+
+#[test]
+fn a_database_without_a_volume_gets_no_invented_directory() {
+    let shell = with_dump(&caller("shop", "db", "MODE", "full").replace("web:1", "postgres:17"));
+    let findings = assess_dump(&shell, TARGETS)["running"]["findings"].to_string();
+    assert!(findings.contains("ephemeral storage is lost") && !findings.contains("`data-db`"), "{findings}");
+}
+
+#[test]
 fn pinned_members_and_a_lost_control_plane_fail() {
     let pinned = CLUSTER.replace("affinity: {", "affinity: {nodeSelector: {kubernetes.io/hostname: n1}, ");
     assert_eq!(standing(&assess_dump(&with_dump(&pinned), TARGETS), "node-loss"), "fails");
