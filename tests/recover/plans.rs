@@ -141,6 +141,15 @@ fn a_wrong_request_says_what_to_change_and_writes_nothing() {
 }
 
 #[test]
+fn replacing_the_plan_of_another_recovery_warns() {
+    let shell = two_regions();
+    for (lost, warns) in [("east", false), ("east", false), ("west", true)] {
+        let notes = shell.run(&format!("recover plan b.yaml --lost {lost} -o dr")).exits(0).err;
+        assert_eq!(notes.contains("replaced the plan of another recovery"), warns, "{notes}");
+    }
+}
+
+#[test]
 fn a_third_region_gets_its_slot_before_the_promotion_and_follows_afterwards() {
     let shell = two_regions();
     shell.edit(

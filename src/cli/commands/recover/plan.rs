@@ -133,7 +133,11 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         procedure,
     };
     check_replaceable(&args.output, &saved)?;
+    let replaces_other = directory::read_plan(&args.output).is_ok_and(|former| former.run_id() != saved.run_id());
     save_plan(&args.output, &mut saved, &plan_sources, &overlays, blueprint, &blueprints)?;
+    if replaces_other {
+        output.note(&format!("warning: This replaced the plan of another recovery in {}.", args.output.display()));
+    }
     // Another plan may have the step, so this is not an error.
     let timed = constants::all_overrides(blueprint).filter_map(|(key, _)| key.strip_prefix(constants::STEP));
     for id in timed.filter(|id| intent.restore.is_none() && saved.procedure.step(id).is_none()) {
