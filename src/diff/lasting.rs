@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Change, ChangeKind, Difference, Risk, RiskRating};
+use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::blueprint::names::env_prefix;
 use crate::blueprint::{Blueprint, NeedTarget};
 use crate::document::url::UrlParts;
@@ -36,10 +36,9 @@ pub(super) fn rate_lasting_effects(
             difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());
         }
         variables.rate_other_stores(difference);
-        let is_stateful = difference.subject.starts_with("StatefulSet ");
         for change in difference.changes.iter_mut().filter(|change| is_routine(change)) {
-            if let Some(rating) = rate_major_version(change, is_stateful) {
-                change.graded = rating;
+            if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
+                change.graded = versions.rating();
             }
         }
     }
@@ -57,13 +56,45 @@ fn major_version(image: &str, is_store: bool) -> Option<u32> {
     major.parse().ok().filter(|major| *major <= MAX_MAJOR_VERSION)
 }
 
-fn rate_major_version(change: &Change, is_stateful: bool) -> Option<RiskRating> {
-    let before = change.before.as_ref()?.as_str().filter(|_| change.at.ends_with(".image"))?;
-    let is_store = is_stateful || KnownEngine::from_image(before).is_some();
-    let old = major_version(before, is_store)?;
-    let new = major_version(change.after.as_ref()?.as_str()?, is_store)?;
-    let doubt = "hagen cannot tell whether its data and callers are compatible";
-    (old != new).then(|| RiskRating::unrated(format!("the image goes from major version {old} to {new}; {doubt}")))
+/// The major versions of an image, where they differ.
+struct MajorVersions {
+    deployed: u32,
+    rendered: u32,
+    is_store: bool,
+}
+
+impl MajorVersions {
+    fn from_change(subject: &str, change: &Change) -> Option<Self> {
+        let before = change.before.as_ref()?.as_str().filter(|_| change.at.ends_with(".image"))?;
+        let is_store = subject.starts_with("StatefulSet ") || KnownEngine::from_image(before).is_some();
+        let deployed = major_version(before, is_store)?;
+        let rendered = major_version(change.after.as_ref()?.as_str()?, is_store)?;
+        (deployed != rendered).then_some(Self { deployed, rendered, is_store })
+    }
+
+    fn rating(&self) -> RiskRating {
+        let doubt = "hagen cannot tell whether its data and callers are compatible";
+        RiskRating::unrated(format!(
+            "the image goes from major version {} to {}; {doubt}",
+            self.deployed, self.rendered
+        ))
+    }
+}
+
+impl Comparison {
+    /// Rates the newer image of a service as any release, for a caller that leaves it running. An older one stays
+    /// unrated, because it may not read today's data.
+    #[cfg_attr(not(feature = "live"), allow(dead_code, reason = "only `recover ready` asks"))]
+    pub(crate) fn keep_newer_images(&mut self) {
+        for Difference { subject, changes, .. } in &mut self.differences {
+            for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
+                let Some(versions) = MajorVersions::from_change(subject, change) else { continue };
+                if !versions.is_store && versions.deployed > versions.rendered {
+                    change.graded = RiskRating::new(Risk::RollingRestart, "a newer release runs");
+                }
+            }
+        }
+    }
 }
 
 /// The variables through which services find their stores.
@@ -143,6 +174,43 @@ impl StoreVariables {
                 let why = "the pods are pointed at another store, and hagen cannot tell whether it holds the same data";
                 change.graded = RiskRating::unrated(why);
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_newer_image_of_a_service_is_kept() {
+        for (subject, deployed, rendered, is_kept) in [
+            ("Deployment shop/api", "api:2.0.0", "api:1.0.0", true),
+            ("Deployment shop/api", "api:1.0.0", "api:2.0.0", false),
+            ("Deployment shop/db", "postgres:17", "postgres:16", false),
+            ("StatefulSet shop/ledger", "ledger:2.0", "ledger:1.0", false),
+        ] {
+            let change = Change {
+                at: "spec.template.spec.containers[main].image".to_owned(),
+                what: ChangeKind::Changed,
+                before: Some(deployed.into()),
+                after: Some(rendered.into()),
+                owner: None,
+                graded: RiskRating::unrated("another major version"),
+            };
+            let difference = Difference {
+                region: None,
+                artifact: String::new(),
+                subject: subject.to_owned(),
+                what: ChangeKind::Changed,
+                changes: vec![change],
+                origin: None,
+                moved_from: None,
+                hunks: Vec::new(),
+            };
+            let mut comparison = Comparison { differences: vec![difference], ..Comparison::default() };
+            comparison.keep_newer_images();
+            assert_eq!(!comparison.differences[0].exceeds(Risk::RollingRestart), is_kept, "{deployed}");
         }
     }
 }

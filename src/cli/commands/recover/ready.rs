@@ -173,6 +173,7 @@ fn compare_region(
         let options = Options { unmanaged: false, budget: 100 };
         let mut comparison = diff::compare(blueprint, &set, &selection, &state, None, options);
         comparison.accept_unrated(&args.accept_unrated);
+        comparison.keep_newer_images();
         let unread: Vec<String> =
             errors.iter().map(|error| Masks::default().text(&format!("{}: {}", error.source, error.why))).collect();
         results = tree::judge_tree(name, &comparison, &unread, args.max_risk);
