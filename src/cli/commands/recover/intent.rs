@@ -40,7 +40,7 @@ pub(crate) fn from_args(args: &Plan, blueprint: &Blueprint) -> Result<Intent, Fa
         (None, Some(to)) if to == primary => {
             return refuse(
                 format!("{to} is primary already"),
-                "to move back, also name the overlay of the last move: overlays/moved.yaml",
+                "to move back, also name the last plan's overlay: overlays/moved.yaml, or serving.yaml after a loss",
             );
         }
         (None, Some(to)) => {
