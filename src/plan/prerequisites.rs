@@ -484,9 +484,9 @@ fn destination_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
                  (R-BK-07)"
             ));
         }
-        let mut text = format!("The store {name}, set up so that {}.", wants.join("; "));
+        let mut text = format!("The backup destination {name}, set up so that {}.", wants.join("; "));
         if in_terraform.contains_key(&format!("backup.{name}")) {
-            text = format!("The store {name}, which the Terraform files create.");
+            text = format!("The backup destination {name}, which the Terraform files create.");
         }
         (!wants.is_empty()).then(|| (path!["backup", name.as_str()], region_names(blueprint, |_| true), text))
     };

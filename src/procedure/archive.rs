@@ -25,7 +25,7 @@ pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatab
     let mut step = RecoveryStep::new(id, format!("Make {} skip WAL archives that do not answer", here.title()))
         .at_site(here.site)
         .note(
-            "PostgreSQL would wait about 20 minutes for an archive that is gone. If all archives answer, these \
+            "PostgreSQL would wait about 20 min for an archive that is gone. If all archives answer, these \
              commands change nothing and print nothing.",
         )
         .with_action(StepAction::Warn(archives.choose_command()))

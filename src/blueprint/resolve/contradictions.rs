@@ -126,7 +126,7 @@ impl Resolver<'_> {
                     format!("an availability of {availability} allows no failure at all"),
                 )
                 .because("no system can meet this target, and burn-rate alerts need an error budget")
-                .fix("use a lower target: `99.95%` allows 22 minutes of outage in 30 days"),
+                .fix("use a lower target: `99.95%` allows 22 min of outage in 30 days"),
             );
         }
         if rto.is_some_and(|rto| rto.millis() == 0) {

@@ -152,7 +152,7 @@ impl Resolver<'_> {
         if !is_replicated && !self.is_dropped(&at.key("replicateTo")) {
             self.reject_if_written(at, "replicateWithin", time.is_some(), "`replicateTo` is not set");
         } else if time.is_some_and(|time| time != REPLICATION_TIME) {
-            let (title, why) = ("the provider does not sell this time", "S3 and Cloud Storage promise only 15 minutes");
+            let (title, why) = ("the provider does not sell this time", "S3 and Cloud Storage promise only 15 min");
             self.report_bucket_error(at.key("replicateWithin"), title, why, "write `15m`, or leave it out");
         }
     }

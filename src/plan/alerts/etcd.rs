@@ -122,10 +122,10 @@ fn leader_changes_alert(name: &str, scope: &MetricScope) -> AlertRule {
         .for_minutes(5)
         .annotations(
             format!("The etcd of PostgreSQL {name} changes its leader too often"),
-            "The leader changed more than three times in 15 minutes, because of a slow disk or a bad network. Patroni \
+            "The leader changed more than three times in 15 min, because of a slow disk or a bad network. Patroni \
              can lose its leader key at each change.",
         )
-        .threshold_reason("3 in 15 minutes")
+        .threshold_reason("3 in 15 min")
         .test_fires("a change every other minute", series(Values::Grows("0.5".to_owned())), MetricLabels::new())
         .test_silent("none", series(Values::Constant("1".to_owned())))
 }

@@ -105,7 +105,7 @@ fn node_not_ready() -> AlertRule {
             "{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost \
              node has the status `unknown`, not `false` (R-AL-22).",
         )
-        .threshold_reason("a node that restarts is back within 5 minutes")
+        .threshold_reason("a node that restarts is back within 5 min")
         .test_fires("it is lost", node_series("node-1", "zone-a", 0), labels(&[("node", "node-1")]))
         .test_silent("it is ready", node_series("node-1", "zone-a", 1))
 }
@@ -182,7 +182,7 @@ fn pod_not_ready(scope: &MetricScope) -> AlertRule {
             "A running pod is not ready",
             "{{ $labels.pod }} receives no traffic. This alert ignores the finished pods of jobs (R-AL-07).",
         )
-        .threshold_reason("a start takes less than 10 minutes")
+        .threshold_reason("a start takes less than 10 min")
         .test_fires("it is not ready", with(1), fires)
         .test_silent("a finished job's pod", with(0))
 }
@@ -201,7 +201,7 @@ fn restart_loop_alert(scope: &MetricScope) -> AlertRule {
             "{{ $labels.container }} in {{ $labels.pod }} crashes, runs out of memory or fails its liveness probe. \
              Read its last log with kubectl logs --previous.",
         )
-        .threshold_reason("more than 3 restarts in 30 minutes")
+        .threshold_reason("more than 3 restarts in 30 min")
         .test_fires("it restarts every minute", vec![counter_series(scope.series(METRIC, 0, &own), 1)], fires)
         .test_silent("it restarted long ago", vec![constant_series(scope.series(METRIC, 0, &own), 9)])
 }
@@ -228,7 +228,7 @@ fn statefulset_alert(scope: &MetricScope) -> AlertRule {
             "{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to \
              its volume and zone.",
         )
-        .threshold_reason("a start takes less than 10 minutes")
+        .threshold_reason("a start takes less than 10 min")
         .test_fires("one of three is missing", with(2), fires)
         .test_silent("all are ready", with(3))
 }
@@ -265,7 +265,7 @@ fn disruption_budget_alert(scope: &MetricScope) -> AlertRule {
         "A PodDisruptionBudget allows no evictions",
         "{{ $labels.poddisruptionbudget }} blocks node drains indefinitely. One of its pods is already missing.",
     )
-    .threshold_reason("a drained pod is back within 15 minutes")
+    .threshold_reason("a drained pod is back within 15 min")
     .test_fires("no room", with(0), fires)
     .test_silent("one eviction is allowed", with(1))
 }

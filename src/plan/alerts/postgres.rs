@@ -283,7 +283,7 @@ fn state_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
                 format!("Automatic failover of PostgreSQL {name} is switched off"),
                 "Patroni is paused. If the primary fails, no standby takes over until you run patronictl resume.",
             )
-            .threshold_reason("maintenance of up to 15 minutes needs no alert")
+            .threshold_reason("maintenance of up to 15 min needs no alert")
             .test_fires("paused", cluster.patroni_series("patroni_is_paused", &[1]), cluster.scope_label())
             .test_silent("not paused", cluster.patroni_series("patroni_is_paused", &[0])),
     ];
@@ -344,7 +344,7 @@ fn timeline_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
             .alert("PostgresFailoverHappened", Severity::Info, over)
             .annotations(
                 format!("PostgreSQL {name} has a new leader"),
-                "A failover or switchover happened in the last 15 minutes. Find and record the cause.",
+                "A failover or switchover happened in the last 15 min. Find and record the cause.",
             )
             .threshold_reason("the timeline rose")
             .test_fires("the timeline rises", failover, cluster.scope_label())

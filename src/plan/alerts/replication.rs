@@ -167,7 +167,7 @@ fn slot_alerts(cluster: &MonitoredPatroni<'_>) -> [AlertRule; 2] {
                 "Slot {{ $labels.slot_name }} of the primary retains WAL for a standby that is not connected. The \
                  disk fills up to the slot's limit. After that, you must clone the standby again.",
             )
-            .threshold_reason("a standby that restarts is back within 15 minutes")
+            .threshold_reason("a standby that restarts is back within 15 min")
             .test_fires("its standby is gone", with(0), fires())
             .test_silent("it is read", with(1)),
         cluster

@@ -38,13 +38,13 @@ macro_rules! kinds {
 
 kinds! {
     FAST_BURN = alert_timing::FAST_BURN, Critical,
-        "Requests fail at 14.4 times the allowed rate, over 1 hour and over 5 minutes.",
+        "Requests fail at 14.4 times the allowed rate, over 1 h and over 5 min.",
         "Users get errors now. Look for a release or a region that explains them.";
     BURN = AlertTiming::new("ErrorBudgetBurn6x", 5), Critical,
-        "Requests fail at 6 times the allowed rate, over 6 hours and over 30 minutes.",
+        "Requests fail at 6 times the allowed rate, over 6 h and over 30 min.",
         "Some users have had errors for hours.";
     SLOW_BURN = AlertTiming::new("ErrorBudgetBurn3x", 15), Warning,
-        "Requests fail at 3 times the allowed rate, over 1 day and over 2 hours.",
+        "Requests fail at 3 times the allowed rate, over 1 day and over 2 h.",
         "The objective will be missed unless somebody removes the cause.";
     ENDPOINT = alert_timing::PUBLIC_ENDPOINT_DOWN, Critical,
         "An uptime check fails from at least two places.",
@@ -53,7 +53,7 @@ kinds! {
         "The certificate of a host has less than 14 days left.",
         "Google renews it earlier than that, so the renewal fails. Check that DNS points only to the load balancer.";
     REGION = alert_timing::REGION_DOWN, Critical,
-        "A region has reported no instance of a service for 5 minutes, although some must always run.",
+        "A region has reported no instance of a service for 5 min, although some must always run.",
         "The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a \
          deleted service.";
     UNREADY = AlertTiming::new("RegionUnready", 2), Critical,
@@ -67,7 +67,7 @@ kinds! {
         "A service runs at least 90% of its maximum of instances in a region.",
         "At the maximum, Cloud Run answers further requests with status 429.";
     REDIS_DOWN = AlertTiming::new("RedisDown", 2), Critical,
-        "A Memorystore instance has reported nothing for 5 minutes.",
+        "A Memorystore instance has reported nothing for 5 min.",
         "A failover is shorter than that, so the instance or its region is lost.";
     REDIS_MEMORY = AlertTiming::new("RedisMemoryHigh", 10), Warning,
         "A Memorystore instance uses more than 80% of its system memory.",

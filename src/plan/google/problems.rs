@@ -40,7 +40,7 @@ pub(crate) fn check_monitoring(blueprint: &Blueprint) -> Vec<Diagnostic> {
             problems.push(
                 Diagnostic::error("BP471", Place::Value(at.key("for")), format!("`{name}` cannot wait this long"))
                     .because(
-                        "an alert on logs fires at once, and one on metrics may look back only 25 hours with its \
+                        "an alert on logs fires at once, and one on metrics may look back only 25 h with its \
                          window",
                     )
                     .fix(if *reads_logs { "leave `for` out" } else { "write `1h` or less" }),

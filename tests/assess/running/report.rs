@@ -82,7 +82,7 @@ fn a_workload_gets_no_credit_for_probes_or_alerts_that_it_lacks() {
     assert_eq!(finding["items"], json!(["services.worker"]));
     assert_eq!(finding["objects"][0]["field"], "spec.template.spec.containers[0].livenessProbe");
     assert!(!all["scenarios"].to_string().contains("\"id\":\"alert\""));
-    shell.run(JUDGE).prints("bad deployment: holds if a");
+    shell.run(JUDGE).prints("bad deployment: holds on condition a");
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn failover_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
             "{{ $labels.pod }} was a standby a moment ago. If nobody planned a switchover or an update, find out what \
              happened to the old primary.",
         )
-        .threshold_reason("a member became the primary in the last 15 minutes")
+        .threshold_reason("a member became the primary in the last 15 min")
         .test_fires("a standby was promoted", promoted, cluster.pod_label(1))
         .test_silent("the roles stay", cluster.member_series(IN_RECOVERY, &[0, 1]))
 }
@@ -210,7 +210,7 @@ fn operator_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
             "The databases keep running, but none fails over and no scheduled backup starts. If both run, check \
              platform.cloudnativePg.namespace, and that kube-state-metrics sees that namespace.",
         )
-        .threshold_reason("each of their Deployments has a pod; Kubernetes replaces a lost one within 10 minutes")
+        .threshold_reason("each of their Deployments has a pod; Kubernetes replaces a lost one within 10 min")
         .test_fires("the plugin has no pod", with(0), labels(&[("deployment", "barman-cloud")]))
         .test_silent("it runs", with(1))
         .fires_without_series(scope.equality_labels())

@@ -115,8 +115,7 @@ pub(crate) fn judge_metric(
     let answer = executor.output(&metric.query.clone().with_args(&period))?;
     let Some(value) = answer.parse::<f64>().ok().filter(|value| value.is_finite()) else {
         return Ok(CheckResult::Unknown(
-            "CloudWatch has no lag data for the last 10 minutes; check the store's `instance` in the blueprint"
-                .to_owned(),
+            "CloudWatch has no lag data for the last 10 min; check the store's `instance` in the blueprint".to_owned(),
         ));
     };
     let lag = Duration::from_millis((value * 1000.0 / metric.units_per_second as f64) as u64);

@@ -207,7 +207,7 @@ impl<'a> StoreBoard<'a> {
 
     fn describe_scenario(&self, scenario: &Scenario) -> String {
         match scenario.standing() {
-            Standing::HoldsIf => format!("holds if {}", self.labels_of(&Vec::from_iter(scenario.figures()))),
+            Standing::HoldsIf => format!("holds on condition {}", self.labels_of(&Vec::from_iter(scenario.figures()))),
             standing => words::verdict_label(standing, false).to_owned(),
         }
     }

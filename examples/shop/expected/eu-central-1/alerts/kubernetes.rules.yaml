@@ -46,7 +46,7 @@ groups:
           description: '{{ $labels.node }} is not ready or is unreachable. Its pods move when their toleration expires. A lost node has the status `unknown`, not `false` (R-AL-22).'
           runbook_url: https://runbooks.example.com/shop/NodeNotReady
           summary: A node is not ready
-          threshold: a node that restarts is back within 5 minutes
+          threshold: a node that restarts is back within 5 min
       - alert: ZoneLost
         expr: |-
           (sum(
@@ -146,7 +146,7 @@ groups:
           description: '{{ $labels.pod }} receives no traffic. This alert ignores the finished pods of jobs (R-AL-07).'
           runbook_url: https://runbooks.example.com/shop/PodNotReady
           summary: A running pod is not ready
-          threshold: a start takes less than 10 minutes
+          threshold: a start takes less than 10 min
       - alert: ContainerRestartLoop
         expr: 'max by (namespace, pod, container) (increase(kube_pod_container_status_restarts_total{namespace="shop"}[30m])) > 3'
         for: '5m'
@@ -160,7 +160,7 @@ groups:
           description: '{{ $labels.container }} in {{ $labels.pod }} crashes, runs out of memory or fails its liveness probe. Read its last log with kubectl logs --previous.'
           runbook_url: https://runbooks.example.com/shop/ContainerRestartLoop
           summary: A container restarts again and again
-          threshold: more than 3 restarts in 30 minutes
+          threshold: more than 3 restarts in 30 min
       - alert: StatefulSetReplicasMissing
         expr: |-
           max by (namespace, statefulset) (kube_statefulset_replicas{namespace="shop"})
@@ -178,7 +178,7 @@ groups:
           description: '{{ $labels.statefulset }} is missing a pod. The pod is a member or node of a data store, and is bound to its volume and zone.'
           runbook_url: https://runbooks.example.com/shop/StatefulSetReplicasMissing
           summary: A StatefulSet has too few ready pods
-          threshold: a start takes less than 10 minutes
+          threshold: a start takes less than 10 min
       - alert: DisruptionBudgetExhausted
         expr: |-
           max by (namespace, poddisruptionbudget) (kube_poddisruptionbudget_status_pod_disruptions_allowed{namespace="shop"}) == 0
@@ -195,7 +195,7 @@ groups:
           description: '{{ $labels.poddisruptionbudget }} blocks node drains indefinitely. One of its pods is already missing.'
           runbook_url: https://runbooks.example.com/shop/DisruptionBudgetExhausted
           summary: A PodDisruptionBudget allows no evictions
-          threshold: a drained pod is back within 15 minutes
+          threshold: a drained pod is back within 15 min
       - alert: AutoscalerAtMaximum
         expr: |-
           max by (namespace, horizontalpodautoscaler) (kube_horizontalpodautoscaler_status_desired_replicas{namespace="shop"})

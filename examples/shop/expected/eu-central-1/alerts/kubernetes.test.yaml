@@ -91,7 +91,7 @@ tests:
               description: 'a in a-1 crashes, runs out of memory or fails its liveness probe. Read its last log with kubectl logs --previous.'
               runbook_url: https://runbooks.example.com/shop/ContainerRestartLoop
               summary: A container restarts again and again
-              threshold: more than 3 restarts in 30 minutes
+              threshold: more than 3 restarts in 30 min
   - name: 'ContainerRestartLoop: it restarted long ago'
     interval: '1m'
     input_series:
@@ -124,7 +124,7 @@ tests:
               description: a blocks node drains indefinitely. One of its pods is already missing.
               runbook_url: https://runbooks.example.com/shop/DisruptionBudgetExhausted
               summary: A PodDisruptionBudget allows no evictions
-              threshold: a drained pod is back within 15 minutes
+              threshold: a drained pod is back within 15 min
   - name: 'DisruptionBudgetExhausted: one eviction is allowed'
     interval: '1m'
     input_series:
@@ -270,7 +270,7 @@ tests:
               description: 'node-1 is not ready or is unreachable. Its pods move when their toleration expires. A lost node has the status `unknown`, not `false` (R-AL-22).'
               runbook_url: https://runbooks.example.com/shop/NodeNotReady
               summary: A node is not ready
-              threshold: a node that restarts is back within 5 minutes
+              threshold: a node that restarts is back within 5 min
   - name: 'NodeNotReady: it is ready'
     interval: '1m'
     input_series:
@@ -334,7 +334,7 @@ tests:
               description: a-1 receives no traffic. This alert ignores the finished pods of jobs (R-AL-07).
               runbook_url: https://runbooks.example.com/shop/PodNotReady
               summary: A running pod is not ready
-              threshold: a start takes less than 10 minutes
+              threshold: a start takes less than 10 min
   - name: "PodNotReady: a finished job's pod"
     interval: '1m'
     input_series:
@@ -515,7 +515,7 @@ tests:
               description: 'a is missing a pod. The pod is a member or node of a data store, and is bound to its volume and zone.'
               runbook_url: https://runbooks.example.com/shop/StatefulSetReplicasMissing
               summary: A StatefulSet has too few ready pods
-              threshold: a start takes less than 10 minutes
+              threshold: a start takes less than 10 min
   - name: 'StatefulSetReplicasMissing: all are ready'
     interval: '1m'
     input_series:

@@ -166,7 +166,7 @@ resource "google_monitoring_alert_policy" "ErrorBudgetBurn14x_relay" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "Requests fail at 14.4 times the allowed rate, over 1 hour and over 5 minutes. Users get errors now. Look for a release or a region that explains them."
+    content   = "Requests fail at 14.4 times the allowed rate, over 1 h and over 5 min. Users get errors now. Look for a release or a region that explains them."
 
     links {
       display_name = "Runbook"
@@ -197,7 +197,7 @@ resource "google_monitoring_alert_policy" "ErrorBudgetBurn6x_relay" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "Requests fail at 6 times the allowed rate, over 6 hours and over 30 minutes. Some users have had errors for hours."
+    content   = "Requests fail at 6 times the allowed rate, over 6 h and over 30 min. Some users have had errors for hours."
 
     links {
       display_name = "Runbook"
@@ -228,7 +228,7 @@ resource "google_monitoring_alert_policy" "ErrorBudgetBurn3x_relay" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "Requests fail at 3 times the allowed rate, over 1 day and over 2 hours. The objective will be missed unless somebody removes the cause."
+    content   = "Requests fail at 3 times the allowed rate, over 1 day and over 2 h. The objective will be missed unless somebody removes the cause."
 
     links {
       display_name = "Runbook"
@@ -259,7 +259,7 @@ resource "google_monitoring_alert_policy" "RegionDown_relay_in_us-central1" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "A region has reported no instance of a service for 5 minutes, although some must always run. The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a deleted service."
+    content   = "A region has reported no instance of a service for 5 min, although some must always run. The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a deleted service."
 
     links {
       display_name = "Runbook"
@@ -290,7 +290,7 @@ resource "google_monitoring_alert_policy" "RegionDown_relay_in_europe-west1" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "A region has reported no instance of a service for 5 minutes, although some must always run. The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a deleted service."
+    content   = "A region has reported no instance of a service for 5 min, although some must always run. The region is lost, or the service was deleted or cannot start there. The load balancer does not notice a deleted service."
 
     links {
       display_name = "Runbook"
@@ -352,7 +352,7 @@ resource "google_monitoring_alert_policy" "RedisDown_bus_in_us-central1" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "A Memorystore instance has reported nothing for 5 minutes. A failover is shorter than that, so the instance or its region is lost."
+    content   = "A Memorystore instance has reported nothing for 5 min. A failover is shorter than that, so the instance or its region is lost."
 
     links {
       display_name = "Runbook"
@@ -383,7 +383,7 @@ resource "google_monitoring_alert_policy" "RedisDown_bus_in_europe-west1" {
 
   documentation {
     mime_type = "text/markdown"
-    content   = "A Memorystore instance has reported nothing for 5 minutes. A failover is shorter than that, so the instance or its region is lost."
+    content   = "A Memorystore instance has reported nothing for 5 min. A failover is shorter than that, so the instance or its region is lost."
 
     links {
       display_name = "Runbook"
