@@ -110,6 +110,20 @@ fn members_without_places_follow_their_spread() {
 }
 
 #[test]
+fn members_that_may_share_a_node_may_also_lose_the_lag() {
+    for (replication, expected) in [
+        ("runBy: zalando, replication: async", "fails"),
+        ("runBy: zalando, replication: sync", "holds"),
+        ("runBy: cloudnative-pg, replication: sync", "fails"),
+        ("runBy: cloudnative-pg, replication: sync, syncStandbys: 2", "holds"),
+    ] {
+        let spread = "spread: {nodes: unconstrained, zones: unconstrained}";
+        let all = assess_store(&format!("{replication}, members: 3, volume: zone, lag: 3h, {spread}"));
+        assert_eq!(row(&all, "node-loss", "rows", STORE)["loss"]["verdict"], expected, "{replication}");
+    }
+}
+
+#[test]
 fn whatever_runs_a_store_brings_its_formula() {
     for (runner, id, worst) in [
         ("cloudnative-pg", "operator-lease", 17.0),

@@ -102,11 +102,28 @@ impl StoreFault<'_> {
         let choices = StoreHit::choices(store, group, hit);
         let effects = choices.iter().map(|hit| {
             let fault = StoreFault { store, hit, group, members: group.after(store, hit), pods };
-            fault.with_proxies(fault.member_effect())
+            fault.with_failover_loss(fault.with_proxies(fault.member_effect()))
         });
         let worst = effects.reduce(Effect::or_worse).unwrap_or_default();
         // The worst node need not be the one that fails.
         Effect { is_certain: worst.is_certain && matches!(hit, Hit::Zones(_)), ..worst }
+    }
+
+    /// Members that are lost together may return with all their data. Under another placement the fault takes only the
+    /// primary and the standbys that confirm its writes, and a member that lags takes over.
+    fn with_failover_loss(&self, effect: Effect) -> Effect {
+        let fewest = sync_standbys(self.store) * self.faults() + 1;
+        let smaller = StoreFault { members: self.group.after_at_most(self.store, self.hit, fewest), ..*self };
+        if smaller.members.lost == self.members.lost || smaller.may_refuse_promotion() {
+            return effect;
+        }
+        let lag = smaller.member_effect().loss.filter(|lag| !lag.time.is_none());
+        match (effect.loss, lag) {
+            (Some(own), Some(lag)) if own.time.bound != Bound::Unbounded => {
+                Effect { loss: Some(own.in_parallel(lag)), ..effect }
+            }
+            (loss, _) => Effect { loss, ..effect },
+        }
     }
 
     fn with_proxies(&self, mut effect: Effect) -> Effect {
@@ -157,12 +174,22 @@ impl StoreFault<'_> {
         store.system.placed_cluster().control_plane_need(self.hit.lost_places()).filter(|_| !elects_alone)
     }
 
-    /// The members that are lost at one moment. Two faults have a failover in between.
-    fn lost_at_once(&self) -> usize {
-        self.members.lost.div_ceil(match self.hit.hit {
+    /// The faults that follow each other, with a failover in between.
+    fn faults(&self) -> usize {
+        match self.hit.hit {
             Hit::Primaries(count) | Hit::Nodes(count) => count.max(1),
             Hit::Zones(_) => 1,
-        })
+        }
+    }
+
+    /// The members that are lost at one moment.
+    fn lost_at_once(&self) -> usize {
+        self.members.lost.div_ceil(self.faults())
+    }
+
+    /// Whether Patroni may have no synchronous standby left to promote.
+    fn may_refuse_promotion(&self) -> bool {
+        self.store.uses_patroni() && (1..self.lost_at_once()).contains(&sync_standbys(self.store))
     }
 
     fn with_survivors(&self) -> Effect {
@@ -245,8 +272,7 @@ impl StoreFault<'_> {
 
     fn election_doubts(&self) -> Vec<Requirement> {
         let (store, members) = (self.store, &self.members);
-        let may_refuse = store.uses_patroni() && (1..self.lost_at_once()).contains(&sync_standbys(store));
-        let refusal = may_refuse.then(|| {
+        let refusal = self.may_refuse_promotion().then(|| {
             let reason = format!("{}, and Patroni promotes only a synchronous standby", members.clause);
             Standby.unknown(&members.at, reason, SPREAD_FIX)
         });

@@ -158,6 +158,11 @@ impl<'a> MemberGroup<'a> {
     }
 
     pub(super) fn after(&self, store: &StorePart<'_>, hit: &StoreHit<'_>) -> GroupLoss {
+        self.after_at_most(store, hit, usize::MAX)
+    }
+
+    /// Under a placement in which the fault takes no more than `limit`, as far as the known places allow that.
+    pub(super) fn after_at_most(&self, store: &StorePart<'_>, hit: &StoreHit<'_>, limit: usize) -> GroupLoss {
         let placed = Vec::from_iter(self.places.iter().filter_map(|place| hit.takes(place)));
         let (known, open) = (placed.iter().filter(|is_lost| **is_lost).count(), self.running - placed.len());
         let (most, doubt) = match hit.hit {
@@ -166,7 +171,7 @@ impl<'a> MemberGroup<'a> {
             _ if self.workloads.is_empty() => self.most_by_spread(store, hit),
             _ => (self.most_pods(store, hit.hit), None),
         };
-        let lost = most.clamp(known, known + open);
+        let lost = most.min(limit).clamp(known, known + open);
         let (left, is_exact, noun) = (self.running - lost, lost == known, self.noun);
         let ready = if self.running < self.size { "ready " } else { "" };
         let share = describe_share(lost as u64, self.running as u64, &format!("{ready}{noun}"));
