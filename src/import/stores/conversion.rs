@@ -46,6 +46,11 @@ impl<'a> StoreConversion<'a> {
         if let (None, Some((_, field, advice))) = (vendor_field(store, "spread"), vendor_field(store, "members")) {
             own.advise("spread", field, advice);
         }
+        // The vendor's rule gives each member a zone of its own, so a fourth member might find none.
+        let needs_rule = zones == Some(SpreadRule::Unconstrained) && own.spec.members.is_some_and(|count| count <= 3);
+        if let Some((_, field, advice)) = vendor_field(store, "spread").filter(|_| needs_rule) {
+            own.advise("spread.zones", field, advice);
+        }
         if let Some((_, field, advice)) = vendor_field(store, "replication") {
             own.advise("lag", field, advice);
         }

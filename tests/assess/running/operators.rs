@@ -70,6 +70,15 @@ fn a_pinned_store_lies_in_its_zone() {
 }
 
 #[test]
+fn members_that_may_share_a_zone_get_the_operators_own_setting() {
+    let judge = |dump: &str| with_dump(dump).run("assess --from dump.yaml --rto 30m --rpo 5m");
+    judge(&cluster("")).prints("set topologyKey: topology.kubernetes.io/zone").lacks("run three members");
+    judge(&cluster("").replace("instances: 3", "instances: 4")).lacks("set topologyKey");
+    let apart = ", affinity: {topologyKey: topology.kubernetes.io/zone, podAntiAffinityType: required}";
+    judge(&cluster(apart)).lacks("[FAILS] Zone loss");
+}
+
+#[test]
 fn an_unseen_operator_is_assumed_once() {
     let report = with_dump(&[cluster(""), caller("db-rw")].concat()).run("assess --from dump.yaml --verbose");
     report.prints("CloudNativePG operator survives").lacks("CloudNativePG's operator");
