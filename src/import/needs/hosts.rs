@@ -10,6 +10,8 @@ use crate::scan::stores::hosting::connection_names;
 const WEB_SCHEMES: &str = "http https ws wss grpc grpcs tcp";
 /// The word after these schemes is a bucket or a path.
 const HOSTLESS_SCHEMES: &str = "s3 s3a gs azure file unix sqlite sqlite3 classpath spiffe";
+/// The values of `auth-host`, with which initdb chooses how clients log in.
+const AUTH_METHODS: &str = "trust reject md5 password scram-sha-256 ident";
 const STORE_PORTS: [u16; 22] = [
     1433, 1521, 2181, 2379, 3306, 4222, 5432, 5672, 5984, 6333, 6379, 6432, 7687, 7700, 8983, 9042, 9092, 9200, 11211,
     26257, 26379, 27017,
@@ -200,7 +202,9 @@ impl<'a> HostScanner<'a> {
         let is_path = scheme.is_none() && port.is_none() && word.before.ends_with('/');
         let is_hostless = port.is_none() && scheme.is_some_and(|scheme| lists_word(HOSTLESS_SCHEMES, scheme));
         let is_number = host.bytes().all(|b| b.is_ascii_digit());
-        if self.meaning == KeyMeaning::Uncalled || is_path || is_hostless || is_number || host.contains('_') {
+        let is_auth_method = self.key.ends_with("auth-host") && lists_word(AUTH_METHODS, host);
+        let is_other_value = is_path || is_hostless || is_number || is_auth_method;
+        if self.meaning == KeyMeaning::Uncalled || is_other_value || host.contains('_') {
             return None;
         }
         let is_qualified = is_srv || host.ends_with(".svc") || host.contains(".svc.");
