@@ -136,6 +136,15 @@ fn an_unread_part_is_listed_and_keeps_the_headline_from_green() {
 }
 
 #[test]
+fn the_shared_row_counts_the_workloads_that_fail() {
+    let pod = "{metadata: {labels: {app: docs}}, spec: {containers: [{name: main, image: example.com/docs}]}}";
+    let spec = format!("{{selector: {{matchLabels: {{app: docs}}}}, template: {pod}}}");
+    let alone = format!("{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: docs}}, spec: {spec}}}");
+    with_dump(CHART).run(JUDGE).lacks("FAILS (");
+    with_dump(&format!("{CHART}---\n{alone}\n")).run(JUDGE).prints("FAILS (2 of 3)");
+}
+
+#[test]
 fn many_workloads_give_a_short_report() {
     let copy = |at: usize| {
         ["shop-postgresql", "db", "web", "worker"]

@@ -48,6 +48,15 @@ fn merge_rows<'a: 'r, 'r>(parts: impl Iterator<Item = &'r ScenarioRows<'a>>) -> 
     all
 }
 
+/// For a cell of several items that does not hold: how many of them it is about, if all others hold.
+fn affected_share(parts: &[&ScenarioRows<'_>], scenario: &str) -> Option<String> {
+    let standings = parts.iter().map(|rows| rows.get(scenario).into_iter().flatten().map(|row| row.standing()).max());
+    let affected = Vec::from_iter(standings.flatten().filter(|it| !matches!(it, Standing::Holds | Standing::HoldsIf)));
+    let worst = affected.iter().max().filter(|worst| **worst != Standing::NoTarget)?;
+    let is_share = affected.len() < parts.len() && affected.iter().all(|standing| standing == worst);
+    is_share.then(|| format!(" ({} of {})", affected.len(), parts.len()))
+}
+
 fn condition_label(index: usize) -> String {
     ('a'..='z').nth(index).map_or_else(|| (index + 1).to_string(), String::from)
 }
@@ -130,13 +139,15 @@ impl<'a> StoreBoard<'a> {
         &self,
         name: &str,
         subject: Option<&DataSubject>,
-        rows: &ScenarioRows<'_>,
+        parts: &[&ScenarioRows<'_>],
         has_times: bool,
     ) -> Vec<String> {
+        let rows = merge_rows(parts.iter().copied());
         let mut cells = vec![name.to_owned(), subject.map_or("-", |subject| &subject.copies).to_owned()];
-        cells.extend(
-            self.columns.iter().map(|(id, _)| self.describe_rows(rows.get(id).map_or(&[], Vec::as_slice), has_times)),
-        );
+        for (id, _) in &self.columns {
+            let verdict = self.describe_rows(rows.get(id).map_or(&[], Vec::as_slice), has_times);
+            cells.push(verdict + &affected_share(parts, id).unwrap_or_default());
+        }
         cells.push(subject.map_or("-", |subject| &subject.last_backup).to_owned());
         cells
     }
@@ -151,15 +162,15 @@ impl<'a> StoreBoard<'a> {
         let count = if is_complete || self.stores.len() <= MAX_STORES + 1 { self.stores.len() } else { MAX_STORES };
         let (named, rest) = self.stores.split_at(count);
         let mut lines = Vec::from_iter(
-            named.iter().map(|(subject, rows)| self.table_row(&subject.name, Some(subject), rows, has_times)),
+            named.iter().map(|(subject, rows)| self.table_row(&subject.name, Some(subject), &[rows], has_times)),
         );
         if !rest.is_empty() {
-            let rows = merge_rows(rest.iter().map(|(_, rows)| rows));
-            lines.push(self.table_row(&format!("{} more stores", rest.len()), None, &rows, has_times));
+            let parts = Vec::from_iter(rest.iter().map(|(_, rows)| rows));
+            lines.push(self.table_row(&format!("{} more stores", rest.len()), None, &parts, has_times));
         }
         if !self.stateless.is_empty() {
             let name = words::count_noun(self.stateless.len(), "workload");
-            lines.push(self.table_row(&name, None, &merge_rows(self.stateless.iter()), has_times));
+            lines.push(self.table_row(&name, None, &Vec::from_iter(&self.stateless), has_times));
         }
         let titles = self.columns.iter().map(|(_, title)| *title);
         let head =
