@@ -2,7 +2,7 @@
 # The masked variable HAGEN_TOKEN allows the comment, and HAGEN_PUSH_TOKEN allows the push. README.md beside this file has the rest.
 include:
   - project: GROUP/hagen
-    ref: v0.4.0
+    ref: v0.5.0
     file: examples/ci/templates/hagen.yml
     inputs:
       releases: https://github.com/OWNER/hagen/releases/download

@@ -117,3 +117,29 @@ fn the_check_of_paths_keeps_its_first_name() {
     files.insert(outside.path.clone(), outside);
     assert!(hagen::write::paths::check(&files).is_err());
 }
+
+/// The sample is the built-in catalog of that release, which uses every field that a user's catalog could.
+#[test]
+fn a_catalog_of_an_earlier_version_is_read() {
+    let shell = Shell::new();
+    shell.write("cluster.yaml", include_str!("../../examples/running-cluster/cluster.yaml"));
+    for catalog in fixture(&data_path("catalogs")) {
+        shell.write("catalog.yaml", &std::fs::read_to_string(catalog).unwrap());
+        let assess = "assess --from cluster.yaml --rto 30m --rpo 5m --catalog catalog.yaml";
+        shell.run(assess).exits(1).prints("From your catalog");
+    }
+}
+
+/// The samples are the `recovery-targets.json` of the blueprint `one-service`.
+#[test]
+fn the_gate_compares_with_the_recovery_targets_of_an_earlier_version() {
+    let blueprint = std::fs::read_to_string(data_path("blueprints/one-service.yaml")).unwrap();
+    for targets in fixture(&data_path("targets")) {
+        let shell = Shell::with_blueprint(&blueprint).render();
+        shell.write("out/recovery-targets.json", &std::fs::read_to_string(targets).unwrap());
+        let gate = "diff b.yaml --against out --fail-on-regression --max-risk data-loss --format markdown";
+        shell.run(gate).lacks("now fails").lacks("has no readable");
+        shell.edit("b.yaml", "zones: [zone-a, zone-b, zone-c]", "zones: [zone-a]");
+        shell.run(gate).exits(1).prints("services.web");
+    }
+}

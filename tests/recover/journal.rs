@@ -49,3 +49,14 @@ fn a_half_done_recovery_of_a_release_has_a_status_and_a_report() {
         night.run(&format!("report {version}")).prints("the provider confirms it");
     }
 }
+
+#[test]
+fn a_restore_of_0_4_0_has_a_status_and_a_report() {
+    let night = Outage::new();
+    for name in ["plan.json", "journal.jsonl"] {
+        let sample = format!("{}/tests/released/recoveries/0.4.0/{name}", env!("CARGO_MANIFEST_DIR"));
+        night.0.write(&format!("stored/{name}"), &std::fs::read_to_string(sample).unwrap());
+    }
+    night.run("status stored").exits(1).prints("restore.replace");
+    night.run("report stored").prints("in the archive home");
+}
