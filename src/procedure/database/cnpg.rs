@@ -164,12 +164,17 @@ impl CnpgDatabase<'_> {
     /// The advice and the command for discarding a returning region's old Cluster.
     pub(crate) fn start_over(self) -> (String, CommandCall) {
         let description = format!(
-            "The old Cluster {} holds the writes that never left the region. Save them, or set its volumes to Retain. \
-             Then delete it, which deletes the volumes:",
+            "The old Cluster {} holds the writes that never left the region. This command sets its volumes to Retain, \
+             and only then deletes it:",
             self.0.cluster.object()
         );
         // Only a new ScheduledBackup backs up at once.
         let schedule = format!("scheduledbackups.postgresql.cnpg.io/{}", self.0.cluster.object());
-        (description, self.0.site.kubectl(&["delete", &self.resource(), &schedule, "--ignore-not-found"]))
+        let kubectl = |words: &[&str]| self.0.site.kubectl(words).shell_line();
+        let list = kubectl(&["get", "pvc", &self.volume_selector(), "--output=jsonpath={.items[*].spec.volumeName}"]);
+        let retain = kubectl(&["patch", "pv", r#"--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#]);
+        let delete = kubectl(&["delete", &self.resource(), &schedule, "--ignore-not-found"]);
+        let script = format!("volumes=$({list}); for volume in $volumes; do {retain} $volume; done; {delete}");
+        (description, CommandCall::new(&["sh", "-ec", &script]))
     }
 }

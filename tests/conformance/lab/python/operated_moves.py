@@ -1,6 +1,7 @@
 """The parts of `hagen recover` on CloudNativePG. Each takes the person on call."""
 import time
 
+import restoring
 from derived import Scenario, Stall
 from on_call import expect
 from operated import has_every_row, no_difference, start
@@ -99,8 +100,11 @@ def east_returns(me):
     me.plan("--lost east --as east")
     me.approve("new.name")
     text = me.run("--take-over", says="FAILED  new.ready")
+    old = restoring.volumes(me)
     me.type(next(line for line in text.splitlines() if f"delete clusters.postgresql.cnpg.io/{POSTGRES}" in line))
-    wait("the old volumes are gone", PATIENCE, lambda: not me.east.kubectl("get", "pvc", "--output=name"))
+    wait("the old PVCs are gone", PATIENCE, lambda: not me.east.kubectl("get", "pvc", "--output=name"))
+    policies = me.east.kubectl("get", "pv", *old, "--output=jsonpath={..persistentVolumeReclaimPolicy}").split()
+    expect(policies == ["Retain"] * len(old) != [], "their volumes are retained", policies)
     finish(me, me.east)
     expect(me.west.backups()[f"{POSTGRES}-e2"] == "completed", "the new archive of west has a backup", me.west.backups())
 
