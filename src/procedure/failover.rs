@@ -6,7 +6,7 @@ use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, Mode, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::{StepId, StepKind};
-use super::{clients, declared, edge, fencing, gitops, own, restore, takeover, traffic};
+use super::{clients, declared, edge, fencing, gitops, own, restore, takeover, traffic, volumes};
 use crate::assess::region as times;
 use crate::blueprint::raw::{DnsFailover, OwnPhase};
 use crate::blueprint::{PostgresRole, PostgresRuntime, names};
@@ -23,6 +23,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         add_database_steps(script, &lost, &site);
         restore::in_survivor(script, &lost, &site);
         declared::add_takeovers(script);
+        volumes::add_steps(script, &site);
         own::add_promotions(script);
         takeover::redirect_clients(script, &site);
         // If health checks have already moved the clients, the smoke tests do not block.

@@ -38,6 +38,7 @@ mod script;
 mod serverless;
 mod takeover;
 mod traffic;
+mod volumes;
 mod waves;
 mod workloads;
 
@@ -53,6 +54,7 @@ pub(crate) use script::Inputs;
 use script::ProcedureBuilder;
 use site::RecoverySite;
 use step::{Mark, Mode, RecoveryStep};
+use step_id::StepKind;
 
 /// A whole recovery.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -173,7 +175,14 @@ impl Procedure {
             Some(first) => (first, Estimate::up_to(0, "the run itself stops the writes")),
             None => (0, self.notice.clone()),
         };
-        Some((before, steps.get(first..=last)?.to_vec()))
+        let mut steps = steps.get(first..=last)?.to_vec();
+
+        // People restore the volumes side by side, so only the slowest one adds to the outage.
+        let is_volume = |step: &RecoveryStep| step.id.kind() == Some(StepKind::VolumeRestore);
+        let volumes = steps.iter().copied().filter(|step| is_volume(step));
+        let slowest = volumes.max_by_key(|step| step.expected.seconds.unwrap_or(u64::MAX)).map(|step| &step.id);
+        steps.retain(|step| !is_volume(step) || Some(&step.id) == slowest);
+        Some((before, steps))
     }
 
     pub(crate) fn title(&self) -> String {

@@ -8,7 +8,7 @@ use super::script::ProcedureBuilder;
 use super::site::{RecoverySite, SiteRole};
 use super::step::{Mark, RecoveryStep, RepeatPolicy, StepAction};
 use super::step_id::StepKind;
-use super::{clients, declared, gitops, own, takeover, traffic};
+use super::{clients, declared, gitops, own, takeover, traffic, volumes};
 use crate::assess::region as times;
 use crate::blueprint::raw::OwnPhase;
 use crate::blueprint::{PostgresRuntime, names};
@@ -102,6 +102,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     }
     super::managed::promote_other_stores(script, &site);
     declared::add_takeovers(script);
+    volumes::add_steps(script, &site);
     own::add_promotions(script);
     takeover::redirect_clients(script, &site);
     for &(old, _) in pairs.iter().filter(|(old, _)| !old.cluster.uses_cnpg()) {

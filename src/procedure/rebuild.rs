@@ -10,7 +10,7 @@ use super::site::{RecoverySite, SiteRole, jsonpath_per_item};
 use super::step::{Mark, Phase, RecoveryStep};
 use super::step_id::StepKind;
 use super::waves::{self, check_secrets, storage_classes};
-use super::{declared, fencing, own, restore, takeover};
+use super::{declared, fencing, own, restore, takeover, volumes};
 use crate::assess::constants::{BLUEPRINT_REVIEW, OPERATOR_INSTALL, SECRET_CREATION};
 use crate::assess::region as times;
 use crate::blueprint::raw::{CrossRegionMode, OwnPhase};
@@ -82,6 +82,7 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     own::add_steps(script, OwnPhase::Rebuild);
     if primary.is_none() {
         declared::add_takeovers(script);
+        volumes::add_steps(script, &site);
         own::add_promotions(script);
     }
     for store in blueprint.redis.iter().filter(|store| runs_store(model, "redis", &store.name)) {

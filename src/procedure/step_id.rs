@@ -152,6 +152,7 @@ step_kinds! {
     SwitchOff = "switch.off",
     SwitchOn = "switch.on",
     Tell = "tell",
+    VolumeRestore = "volume.restore",
     Watch = "watch",
 }
 

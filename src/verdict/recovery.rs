@@ -96,6 +96,7 @@ fn step_work(blueprint: &Blueprint, id: &StepId) -> Vec<StepWork> {
         }
         K::RedisPromote | K::RedisForm => data(ItemRef::Redis(name)),
         K::StorePromote | K::StoreRestore | K::StoreEmpty | K::StoreLost => data(ItemRef::Store(name)),
+        K::VolumeRestore => vec![StepWork::RestoresVolumes],
         K::BrokerMove => data(ItemRef::Broker(name)),
         K::SvcSize | K::SvcStart | K::RunReady | K::RunSize => vec![StepWork::StartsServices],
         K::RunCreate => vec![StepWork::StartsServices, StepWork::AppliesTerraform],

@@ -19,6 +19,7 @@ mod restore;
 #[cfg(unix)]
 mod runs;
 mod stopped;
+mod volumes;
 
 use serde_json::Value;
 

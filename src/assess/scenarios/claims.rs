@@ -7,7 +7,7 @@ use crate::assess::derivation::{Derivation, Term};
 use crate::assess::people::Alarm;
 use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::assess::survival::declared::{CopySearch, StoreCopy};
-use crate::assess::survival::volumes::{VolumeFault, volume_backup_requirement, volume_requirement};
+use crate::assess::survival::volumes::{VolumeFault, is_restored, volume_backup_requirement, volume_requirement};
 use crate::assess::time::Time;
 use crate::blueprint::Service;
 use crate::path;
@@ -52,7 +52,7 @@ impl VolumeRecovery {
                     "X-K8-16",
                 )
                 .require_input(&volume.field_path("backup").key("maxAge"), backup.max_age);
-                if !kept.is_unmet() {
+                if is_restored(volume, fault) {
                     all.restore = Some(pods.constant_term(constant::VOLUME_RESTORE));
                 }
                 need = kept;

@@ -69,7 +69,8 @@ pub(super) fn add_volumes(
         outage = outage.in_parallel(recovery.serves.clone());
     }
     let store = system.blueprint.store_of_service(&service.name).map(|(name, _)| ItemRef::Store(name).to_string());
-    if store.is_some_and(|item| recovery.find_step(&outage, &StepWork::ProvidesData(item)).is_some()) {
+    let mut works = store.map(StepWork::ProvidesData).into_iter().chain([StepWork::RestoresVolumes]);
+    if works.any(|work| recovery.find_step(&outage, &work).is_some()) {
         // That step of the procedure has the time already.
         after.restore = after.restore.map(|step| Term::new(step.id, "its data is back", Time::default(), step.source));
     }

@@ -39,6 +39,8 @@ pub(crate) enum StepWork {
     Decides,
     /// Promotes or restores the store with this reference.
     ProvidesData(String),
+    /// Restores the volumes of services and jobs.
+    RestoresVolumes,
     AppliesTerraform,
     DeploysCode,
     StartsServices,

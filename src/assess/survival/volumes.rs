@@ -2,7 +2,7 @@
 
 use super::lost_regions::LostRegions;
 use crate::assess::requirement::RecoveryResource::{Backup, Volume};
-use crate::assess::requirement::Requirement;
+use crate::assess::requirement::{Requirement, RequirementStatus};
 use crate::blueprint::volume_claims::VolumeScope;
 use crate::document::Path;
 use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
@@ -54,6 +54,16 @@ pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> 
         ),
         Some(_) | None => Volume.lost(&backup, format!("{subject} is lost with its {place}"), fix),
     }
+}
+
+/// Whether a fault certainly takes data with the volume.
+pub(crate) fn is_volume_lost(volume: &PodVolume, fault: VolumeFault<'_>) -> bool {
+    !volume.claim.scratch && volume_requirement(volume, fault).status == RequirementStatus::Lost
+}
+
+/// Whether a fault takes data with the volume, and leaves a backup of it.
+pub(crate) fn is_restored(volume: &PodVolume, fault: VolumeFault<'_>) -> bool {
+    is_volume_lost(volume, fault) && volume_backup_requirement(volume, fault).is_some_and(|backup| !backup.is_unmet())
 }
 
 pub(super) fn unlocated_backup(subject: &str, at: &Path) -> Requirement {
