@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
+use super::changes::ReversibleChanges;
 use super::journal::{JournalEvent, RecoveryJournal};
 use super::report::{format_millis, outage_began};
 use crate::plan::address::shell_word;
@@ -21,6 +22,45 @@ pub(crate) struct RecoveryStatus<'a> {
     pub runner: Option<String>,
     pub finished: bool,
     pub steps: Vec<StepStatus<'a>>,
+    /// What this attempt or an earlier one has changed, as long as `abort` can undo it.
+    pub changes: Option<ChangeStatus<'a>>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct ChangeStatus<'a> {
+    pub steps: Vec<ChangedStep<'a>>,
+    /// Whether `abort` has printed the commands that undo them.
+    pub aborted: bool,
+    /// The command that prints those commands.
+    pub abort: String,
+}
+
+#[derive(Serialize)]
+pub(crate) struct ChangedStep<'a> {
+    pub id: &'a str,
+    pub title: &'a str,
+}
+
+impl<'a> ChangeStatus<'a> {
+    fn new(changes: &ReversibleChanges<'a>, directory: &str) -> Option<Self> {
+        let steps = changes.steps.iter().map(|step| ChangedStep { id: &step.id, title: &step.title });
+        let abort = format!("hagen recover abort {}", shell_word(directory));
+        (!changes.steps.is_empty()).then(|| Self { steps: steps.collect(), aborted: changes.was_aborted, abort })
+    }
+
+    fn to_text(&self) -> String {
+        let mut text = if self.aborted {
+            "\nThese steps have changed the system. hagen has not checked whether you have undone them:\n".to_owned()
+        } else {
+            "\nThese steps have changed the system. Their changes stay until you finish the recovery or undo them:\n"
+                .to_owned()
+        };
+        for step in &self.steps {
+            let _ = writeln!(text, " {}  {}", step.id, step.title);
+        }
+        let _ = writeln!(text, "To print the commands that undo them, run: {}", self.abort);
+        text
+    }
 }
 
 #[derive(Serialize)]
@@ -51,8 +91,26 @@ pub(crate) fn approve_command(directory: &str, step: &RecoveryStep, checks: &[St
     format!("hagen recover approve {} {} --because \"REASON\"{evidence}", shell_word(directory), step.id)
 }
 
+/// The headline while no attempt is under way.
+fn describe_no_attempt(changes: &ReversibleChanges<'_>, directory: &str) -> String {
+    let run = format!("hagen recover run {}", shell_word(directory));
+    if changes.steps.is_empty() {
+        format!("not started; to start, run: {run}")
+    } else if changes.was_aborted {
+        format!("the last attempt was aborted; to start over, run: {run}")
+    } else {
+        format!("an earlier attempt has left changes in place; to start over, run: {run}")
+    }
+}
+
 impl<'a> RecoveryStatus<'a> {
-    pub(crate) fn new(procedure: &'a Procedure, journal: &'a RecoveryJournal, directory: &str, now: u64) -> Self {
+    pub(crate) fn new(
+        procedure: &'a Procedure,
+        journal: &'a RecoveryJournal,
+        changes: &ReversibleChanges<'a>,
+        directory: &str,
+        now: u64,
+    ) -> Self {
         let row = |step: &'a RecoveryStep| {
             let latest = journal.latest_entry(&step.id);
             let is_done = latest.is_some_and(|entry| matches!(entry.event, JournalEvent::Done | JournalEvent::Found));
@@ -78,9 +136,7 @@ impl<'a> RecoveryStatus<'a> {
         let current = open().find(|row| row.step.blocks).filter(is_free).or_else(|| open().next());
         let target = procedure.rto.map(|rto| format!(" (target {})", format_millis(rto * 1000))).unwrap_or_default();
         let headline = match (current, outage_began(procedure, journal)) {
-            _ if journal.0.is_empty() => {
-                format!("not started; to start, run: hagen recover run {}", shell_word(directory))
-            }
+            _ if !journal.has_event("", JournalEvent::Started) => describe_no_attempt(changes, directory),
             (None, _) => "all steps are done".to_owned(),
             (Some(row), None) => format!("phase {}", row.step.phase.name()),
             (Some(row), Some((began, start))) => {
@@ -93,7 +149,8 @@ impl<'a> RecoveryStatus<'a> {
             }
         };
         let headline = if journal.is_drill() { format!("DRILL, {headline}") } else { headline };
-        Self { headline, now: current.map(|row| row.id), runner: None, finished: current.is_none(), steps }
+        let changes = ChangeStatus::new(changes, directory);
+        Self { headline, now: current.map(|row| row.id), runner: None, finished: current.is_none(), steps, changes }
     }
 
     /// For people: first what matters now, then every step.
@@ -112,6 +169,7 @@ impl<'a> RecoveryStatus<'a> {
             let undo = if step.irreversible { ", cannot be undone" } else { "" };
             let _ = writeln!(text, " next {}  {} ({}{undo})", step.id, step.title, step.expected);
         }
+        text.extend(self.changes.as_ref().map(ChangeStatus::to_text));
         text.push('\n');
         let width = self.steps.iter().map(|row| row.id.len()).max().unwrap_or_default();
         for row in &self.steps {

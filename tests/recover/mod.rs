@@ -1,6 +1,8 @@
 //! `hagen recover`: the plans of all blueprints, and runs against a scripted world. The consumer `recover` uses real
 //! systems.
 
+#[cfg(unix)]
+mod abort;
 mod cnpg;
 #[cfg(unix)]
 mod decision;

@@ -42,6 +42,17 @@ impl Outage {
         std::fs::remove_file(self.0.path().join(name)).unwrap();
     }
 
+    /// Moves the journal so many hours into the past. Only the local copy is left.
+    pub(super) fn let_hours_pass(&self, hours: u64) {
+        let mut aged = String::new();
+        for mut entry in self.0.read("dr/journal.jsonl").lines().map(json) {
+            entry["at"] = (entry["at"].as_u64().unwrap() - hours * 3_600_000).into();
+            aged += &format!("{entry}\n");
+        }
+        self.0.write("dr/journal.jsonl", &aged);
+        self.remove("world/configmap");
+    }
+
     pub(super) fn changes(&self) -> String {
         self.0.read("world/changes")
     }

@@ -1,20 +1,19 @@
 //! Ends an attempt that has promoted nothing.
 
-use std::sync::Arc;
-
 use super::journal_store::JournalStore;
 use super::lease::{self, Denied};
-use crate::recover::journal::{JournalEvent, RecoveryJournal};
+use crate::recover::changes::ReversibleChanges;
+use crate::recover::journal::JournalEvent;
 
-/// Returns the journal of the attempt that has ended. The leases keep a run from promoting meanwhile.
-pub(crate) fn end_attempt(store: &JournalStore<'_>) -> Result<Arc<RecoveryJournal>, Denied> {
+/// Returns what is left to undo, also of earlier attempts. The leases keep a run from promoting meanwhile.
+pub(crate) fn end_attempt<'a>(store: &JournalStore<'a>) -> Result<ReversibleChanges<'a>, Denied> {
     lease::acquire_lease(store, false)?;
     let ended = record_end(store);
     lease::release_lease(store);
     ended
 }
 
-fn record_end(store: &JournalStore<'_>) -> Result<Arc<RecoveryJournal>, Denied> {
+fn record_end<'a>(store: &JournalStore<'a>) -> Result<ReversibleChanges<'a>, Denied> {
     store.pull().map_err(Denied::Unreachable)?;
     let journal = store.read_journal();
     if journal.is_final(store.saved) {
@@ -28,5 +27,5 @@ fn record_end(store: &JournalStore<'_>) -> Result<Arc<RecoveryJournal>, Denied> 
     store.log("", JournalEvent::Aborted, "").map_err(Denied::Unreachable)?;
     // The next holder of the leases must see the end. The caller reports a copy that cannot be written.
     let _ = store.sync();
-    Ok(journal)
+    Ok(ReversibleChanges::new(&store.local_entries(), store.saved))
 }

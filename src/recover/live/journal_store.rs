@@ -181,13 +181,19 @@ impl<'a> JournalStore<'a> {
         self.executor.output(&call.with_stdin(object.to_string()).with_timeout(10)).map(drop)
     }
 
-    /// The journal with what other people added. Nothing is written.
-    pub(crate) fn merged_journal(&self) -> anyhow::Result<RecoveryJournal> {
-        let mut all = self.refresh().local.entries.clone();
+    /// The entries of all attempts in the local copy.
+    pub(crate) fn local_entries(&self) -> BTreeSet<JournalEntry> {
+        self.refresh().local.entries.clone()
+    }
+
+    /// The same, with what other people have added to this recovery. Nothing is written.
+    pub(crate) fn merged_entries(&self) -> anyhow::Result<BTreeSet<JournalEntry>> {
+        let mut all = self.local_entries();
         if let Some(site) = self.lease_site() {
-            all.extend(journal::parse_entries(shared_text(&self.get_object(site, "configmap")?)));
+            let shared = journal::parse_entries(shared_text(&self.get_object(site, "configmap")?));
+            all.extend(shared.into_iter().filter(|entry| entry.run == self.run));
         }
-        Ok(RecoveryJournal::for_plan(all, self.saved, Some(self.host().now_millis())))
+        Ok(all)
     }
 
     /// Adds what other people wrote to the local copy.

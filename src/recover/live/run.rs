@@ -114,7 +114,7 @@ fn start_attempt(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Res
     if store.saved.procedure.intent.restore.is_some() {
         // A drill leaves the epoch as it is, so the next restore to the same target has the same id.
         if journal.has_event("", JournalEvent::Finished) && !journal.is_final(store.saved) {
-            store.log("", JournalEvent::Aborted, "")?;
+            store.log("", JournalEvent::Aborted, "the drill is finished")?;
             return Ok(store.log("", JournalEvent::Started, if options.is_drill { "drill" } else { "" })?);
         }
         let mut real = store.saved.procedure.steps.iter().filter(|step| step.mode == Mode::Incident);

@@ -1,9 +1,10 @@
 //! Reads the directory of a plan.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::cli::{Failure, paths};
-use crate::recover::journal::{self, JOURNAL, RecoveryJournal};
+use crate::recover::journal::{self, JOURNAL, JournalEntry, RecoveryJournal};
 use crate::recover::saved::{PLAN, SavedPlan};
 use crate::write;
 
@@ -13,10 +14,15 @@ pub(crate) fn read_plan(directory: &Path) -> Result<SavedPlan, Failure> {
     SavedPlan::parse(&bytes).map_err(|why| Failure::new(format!("{} is not a plan: {why}", file.display())).hint(hint))
 }
 
-/// Reads the local copy of the journal.
-pub(crate) fn read_journal(directory: &Path, saved: &SavedPlan, now: Option<u64>) -> RecoveryJournal {
+/// Reads the local copy of the journal, with all its attempts.
+pub(crate) fn read_entries(directory: &Path) -> BTreeSet<JournalEntry> {
     let bytes = std::fs::read(directory.join(JOURNAL)).unwrap_or_default();
-    RecoveryJournal::for_plan(journal::parse_entries(&String::from_utf8_lossy(&bytes)), saved, now)
+    journal::parse_entries(&String::from_utf8_lossy(&bytes))
+}
+
+/// Reads the current attempt from the local copy of the journal.
+pub(crate) fn read_journal(directory: &Path, saved: &SavedPlan, now: Option<u64>) -> RecoveryJournal {
+    RecoveryJournal::for_plan(read_entries(directory), saved, now)
 }
 
 /// The digest of a file, or of the visible files in a directory. Line ends do not count, because a checkout may change

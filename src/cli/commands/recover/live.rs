@@ -1,5 +1,6 @@
 //! `hagen recover run`, `approve`, `skip` and `abort`, and the live queries of `status` and `report`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
@@ -16,7 +17,7 @@ use crate::plan::address::shell_word;
 use crate::procedure::call::CommandCall;
 use crate::procedure::step::{Phase, RecoveryStep};
 use crate::procedure::step_id::StepKind;
-use crate::recover::journal::{JournalEntry, JournalEvent, RecoveryJournal};
+use crate::recover::journal::{JournalEntry, JournalEvent};
 use crate::recover::live::abort::end_attempt;
 use crate::recover::live::approval::{AnswerRefusal, prepare_answer};
 use crate::recover::live::journal_store::JournalStore;
@@ -159,7 +160,9 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
     let answer = prepare_answer(&book, step, event, because, args.evidence.as_deref());
     let answer = answer.map_err(|refusal| describe_refusal(refusal, id))?;
     let (verb, effect) = match id.kind() {
-        Some(StepKind::DecideReplace) => ("accept", "This stops the callers and discards those writes."),
+        Some(StepKind::DecideReplace) => {
+            ("accept", "This closes the database to all clients and discards those writes.")
+        }
         _ => ("overrule this check", "What follows cannot be undone."),
     };
     answer.checks.iter().for_each(|check| output.note(&format!("You {verb}: {check}")));
@@ -192,7 +195,7 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     let unreached = |why: anyhow::Error| Failure::new(why).hint("abort again when the surviving region answers");
     let _guard = guard.ok_or_else(|| busy("another hagen in this directory"))?;
     identify_keeper(&book).map_err(unreached)?;
-    let journal = end_attempt(&book).map_err(|denied| match denied {
+    let changes = end_attempt(&book).map_err(|denied| match denied {
         lease::Denied::Held(why) => Failure::new(why),
         lease::Denied::Unreachable(why) => unreached(why),
     })?;
@@ -200,23 +203,26 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
         output
             .note(&format!("The abort is recorded only on this computer, so tell everybody who has this plan: {why}"));
     }
+    if changes.steps.is_empty() {
+        output.note("The attempt has ended. It has changed nothing that needs to be undone.");
+        return Ok(ExitStatus::Ok);
+    }
+
     output.note("The attempt has ended. Unless somebody promoted a database by hand, these commands undo what it did:");
-    let acted = saved.procedure.steps.iter().filter(|step| {
-        journal.has_event(&step.id, JournalEvent::Acts) || journal.has_event(&step.id, JournalEvent::Fenced)
-    });
-    // The last step is undone first. A hold that several steps have set ends with the earliest of them.
-    let mut seen = std::collections::BTreeSet::new();
-    let mut lines: Vec<_> = acted.flat_map(|step| step.undo_commands().rev()).map(CommandCall::shell_line).collect();
-    lines.retain(|line| seen.insert(line.clone()));
-    lines.iter().rev().for_each(|line| output.print_result(&format!("{line}\n")));
+    for line in changes.undo_lines() {
+        output.print_result(&format!("{line}\n"));
+    }
     output.note(&format!("Run them in {}, in this order.", directory.display()));
     Ok(ExitStatus::Ok)
 }
 
-/// The journal with what others added, and who runs the recovery.
-pub(crate) fn shared_journal(directory: &Path, saved: &SavedPlan) -> anyhow::Result<(RecoveryJournal, Option<String>)> {
+/// The entries of the journal with what others added, and who runs the recovery.
+pub(crate) fn shared_entries(
+    directory: &Path,
+    saved: &SavedPlan,
+) -> anyhow::Result<(BTreeSet<JournalEntry>, Option<String>)> {
     let book = JournalStore::new(saved, &paths::normalize(directory));
-    Ok((book.merged_journal()?, lease::describe_runner(&book)))
+    Ok((book.merged_entries()?, lease::describe_runner(&book)))
 }
 
 /// Queries Prometheus for past drills.

@@ -1,5 +1,6 @@
 //! Stands in for `live.rs` in a build without the feature `live`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::anyhow;
@@ -7,7 +8,7 @@ use anyhow::anyhow;
 use crate::cli::args::recover::{Decide, Run};
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
-use crate::recover::journal::{JournalEvent, RecoveryJournal};
+use crate::recover::journal::{JournalEntry, JournalEvent};
 use crate::recover::saved::SavedPlan;
 
 pub(super) fn absent() -> Failure {
@@ -24,7 +25,7 @@ pub(crate) fn record_decision(_: &Decide, _: JournalEvent, _: &mut Console) -> R
     Err(absent())
 }
 
-pub(crate) fn shared_journal(_: &Path, _: &SavedPlan) -> anyhow::Result<(RecoveryJournal, Option<String>)> {
+pub(crate) fn shared_entries(_: &Path, _: &SavedPlan) -> anyhow::Result<(BTreeSet<JournalEntry>, Option<String>)> {
     Err(anyhow!(absent().message))
 }
 

@@ -20,6 +20,7 @@ use crate::procedure::apply::{FORMER, is_manifest};
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::Phase;
 use crate::procedure::{Inputs, Procedure, guided, hosted};
+use crate::recover::changes::ReversibleChanges;
 use crate::recover::journal::JournalEvent;
 use crate::recover::saved::{self, FORMAT, PLAN, SavedPlan};
 use crate::recover::stages::{self, Overlays};
@@ -180,8 +181,22 @@ fn check_replaceable(root: &Path, saved: &SavedPlan) -> Result<(), Failure> {
     let is_copy = |id: &str| former.procedure.step(id).is_some_and(|step| step.phase == Phase::Copy);
     let restored = |plan: &SavedPlan| plan.procedure.intent.restore.as_ref().map(|target| target.cluster.clone());
     let is_taken_over = |id: &str| is_copy(id) && restored(&former) == restored(saved);
-    let has_acted = journal.0.iter().any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step));
-    if has_acted && former.run_id() != saved.run_id() { taken("holds the journal of another recovery") } else { Ok(()) }
+    if former.run_id() == saved.run_id() {
+        return Ok(());
+    }
+
+    if journal.0.iter().any(|entry| entry.event == JournalEvent::Acts && !is_taken_over(&entry.step)) {
+        return taken("holds the journal of another recovery");
+    }
+
+    // An idle attempt has ended, but only its own plan has the commands that undo its changes.
+    let changes = ReversibleChanges::new(&directory::read_entries(root), &former);
+    if !changes.was_aborted && changes.steps.iter().any(|step| !is_taken_over(&step.id)) {
+        let named = root.display().to_string();
+        return Err(Failure::new(format!("{named} holds another recovery, whose changes are still in place"))
+            .hint(format!("name another directory, or first run `hagen recover abort {}`", shell_word(&named))));
+    }
+    Ok(())
 }
 
 /// The manifests from before the recovery, by their path in the plan. Steps apply what a stage changes in them.

@@ -9,7 +9,9 @@ use crate::cli::args::recover as args;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure};
 use crate::env::clock;
+use crate::recover::changes::ReversibleChanges;
 use crate::recover::history::RecoveryHistory;
+use crate::recover::journal::RecoveryJournal;
 use crate::recover::report::RecoveryReport;
 use crate::recover::status::RecoveryStatus;
 use crate::report::sanitize_message;
@@ -19,17 +21,15 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
     let mut last = Value::Null;
     loop {
         let (saved, now) = (directory::read_plan(&args.directory)?, clock::now_millis());
-        let (journal, runner) = live::shared_journal(&args.directory, &saved).unwrap_or_else(|why| {
-            (
-                directory::read_journal(&args.directory, &saved, Some(now)),
-                Some(format!("this is the local journal only: {why}")),
-            )
+        let (entries, runner) = live::shared_entries(&args.directory, &saved).unwrap_or_else(|why| {
+            (directory::read_entries(&args.directory), Some(format!("this is the local journal only: {why}")))
         });
-        let status = RecoveryStatus {
-            runner,
-            ..RecoveryStatus::new(&saved.procedure, &journal, &args.directory.display().to_string(), now)
-        };
-        let state = json!([status.steps, status.runner]);
+        let changes = ReversibleChanges::new(&entries, &saved);
+        let journal = RecoveryJournal::for_plan(entries, &saved, Some(now));
+        let named = args.directory.display().to_string();
+        let status =
+            RecoveryStatus { runner, ..RecoveryStatus::new(&saved.procedure, &journal, &changes, &named, now) };
+        let state = json!([status.steps, status.runner, status.changes]);
         if redraws || state != last {
             let text =
                 if args.format == "json" { json!(status).to_string() } else { sanitize_message(&status.to_text()) };

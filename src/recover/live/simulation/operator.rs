@@ -227,7 +227,7 @@ impl SimulatedOperator<'_> {
     /// Ends the attempt and runs the commands that go back, if hagen allows it.
     fn abort(&self) -> bool {
         let ended = self.start(HUNG, u64::MAX, |store| {
-            let journal = abort::end_attempt(store).ok()?;
+            let changes = abort::end_attempt(store).ok()?;
             let is_shared = store.sync().is_ok();
             {
                 let mut state = self.simulation.lock();
@@ -235,10 +235,8 @@ impl SimulatedOperator<'_> {
                 state.require(is_early, "aborted after a promotion");
                 state.oracle.record_abort(self.goal, is_shared);
             }
-            for step in store.saved.procedure.steps.iter().rev() {
-                if journal.first_entry(&step.id, &[JournalEvent::Acts, JournalEvent::Fenced]).is_some() {
-                    step.undo_commands().for_each(|call| drop(store.executor.output(call)));
-                }
+            for step in changes.steps.iter().rev() {
+                step.undo_commands().for_each(|call| drop(store.executor.output(call)));
             }
             Some(())
         });
