@@ -70,11 +70,13 @@ pub(crate) fn work_time(
         RestoreWork::Look => ("the archive is read", pod_start_time(1)),
         RestoreWork::Flush => ("the newest writes are archived", upload),
         RestoreWork::Copy => ("a copy starts beside production", pod_start_time(2)),
-        RestoreWork::Stop => ("the callers and the pool stop", pod_start_time(1).then(command_time(3))),
+        RestoreWork::Stop => ("the services stop, and the database closes", pod_start_time(1).then(command_time(3))),
         RestoreWork::Seal => ("the last writes are archived", upload.then(pod_start_time(1))),
         RestoreWork::Keep => ("the volumes are set to be kept", command_time(3)),
         RestoreWork::Replace => ("the members stop, and a new one starts", pod_start_time(3)),
-        RestoreWork::Pool => ("the pool starts and commits a write", pod_start_time(1).then(command_time(3))),
+        RestoreWork::Pool => {
+            ("the database opens, and the pool commits a write", pod_start_time(1).then(command_time(3)))
+        }
         RestoreWork::Open => ("the callers start", pod_start_time(1)),
         RestoreWork::Settle => ("a full backup is made, and the other members start", settle_time(cluster)),
     };
@@ -119,6 +121,7 @@ pub(crate) fn guided_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_b
     let people = RESTORE_FINISH
         .to_term(blueprint, &ItemRef::Postgres(&cluster.name).to_string())
         .with_description("people roll the bad release back, and confirm that");
-    let replaced = machine.then(time(RestoreWork::Pool)).in_parallel(people);
+    // The database opens only when the replacement and the people are both done.
+    let replaced = machine.in_parallel(people).then(time(RestoreWork::Pool));
     Some(proof.then(replaced).then(time(RestoreWork::Open)).requiring(undersized_volume(cluster)))
 }

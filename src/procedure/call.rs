@@ -1,5 +1,7 @@
 //! A command, and a check that judges what a command prints.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::plan::address::markdown_word;
@@ -210,6 +212,8 @@ pub(crate) enum Expect {
     },
     /// Every Deployment has rolled out, with at least the minimum of its autoscaler.
     Available,
+    /// Each of these workloads, written as `kind/name`, has so many available pods, or as many as it wants.
+    Serving(BTreeMap<String, u32>),
     /// The nodes of these pods lie in so many zones. The other command lists the nodes with their zones.
     Spread(usize),
     /// The StatefulSet or Cluster is silent, gone or stopped. One of a later epoch belongs to another recovery.

@@ -183,7 +183,11 @@ fn milestone_times(
 ) -> MilestoneTimes {
     let steps = || procedure.steps_of(journal.is_drill());
     let marked = || steps().filter(|step| step.mark.is_some_and(|mark| marks.contains(&mark)));
-    let last = marked().next_back();
+    // A restore goes on past a service that is down if somebody overrules its check. That is not the end of the outage.
+    let is_overruled = |step: &RecoveryStep| {
+        step.id.kind() == Some(StepKind::RestoreOpen) && journal.has_event(&step.id, JournalEvent::Approved)
+    };
+    let last = marked().next_back().filter(|step| !is_overruled(step));
     let end = last.and_then(|step| journal.completion_entry(&step.id)).map(|entry| entry.at);
     let range = outage_began(procedure, journal).map(|(at, _)| at).zip(end);
     let within = |picks: &dyn Fn(&&RecoveryStep) -> bool| {

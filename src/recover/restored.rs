@@ -32,6 +32,10 @@ pub(crate) struct RestoreFacts {
     /// The target that undoes the replacement.
     pub undo: Option<String>,
     pub kept_volumes: Vec<String>,
+    /// The clients whose sessions hagen ended when it closed the database, as `ROLE from ADDRESS`.
+    pub ended_sessions: Option<String>,
+    /// The CronJobs that were suspended before the restore, although the blueprint runs them.
+    pub still_suspended: Vec<String>,
     #[serde(skip)]
     is_latest: bool,
 }
@@ -57,6 +61,8 @@ impl RestoreFacts {
             stopped: fact("undo").or_else(|| fact("stopped")),
             undo: fact("undo"),
             kept_volumes: fact("volumes").unwrap_or_default().split_whitespace().map(str::to_owned).collect(),
+            ended_sessions: fact("endedSessions"),
+            still_suspended: fact("stillSuspended").unwrap_or_default().split_whitespace().map(str::to_owned).collect(),
             is_latest: target.at.is_none(),
         }
     }
@@ -72,7 +78,7 @@ impl RestoreFacts {
     }
 
     fn describe_discarded(&self) -> String {
-        let until = self.stopped.as_deref().unwrap_or("the callers stop");
+        let until = self.stopped.as_deref().unwrap_or("the database is closed");
         let is_archived = self.was_running && (self.undo.is_some() || !self.replaced);
         let own = match (self.is_latest, is_archived) {
             (false, _) => format!("every write after {} until {until}", self.target),
@@ -113,6 +119,13 @@ impl RestoreFacts {
                 None => "The archive may lack the last writes of what was replaced. Only kept volumes can have them."
                     .to_owned(),
             });
+        }
+        if let Some(clients) = &self.ended_sessions {
+            lines.push(format!("When hagen closed the database, it ended the sessions of {clients}."));
+        }
+        if !self.still_suspended.is_empty() {
+            let jobs = self.still_suspended.join(", ");
+            lines.push(format!("These were suspended before the restore, and hagen has not resumed them: {jobs}."));
         }
         if !self.kept_volumes.is_empty() {
             lines.push(format!("These volumes are kept until you delete them: {}.", self.kept_volumes.join(", ")));

@@ -1,13 +1,16 @@
-//! The script that the steps of a guided restore call. It lies in the plan, because it holds the target.
+//! The scripts that the steps of a restore call. They lie in the plan, because they hold its target and its archive.
+
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::patroni::dcs::{MONITORING, REWIND};
 use super::patroni::drill::Drill;
 use super::{Engine, TemplateError};
 use crate::assess::guided::is_replaceable;
 use crate::blueprint::cloudnative::{CLUSTER_LABEL, restored_name, server_name};
 use crate::blueprint::raw::ConsensusKind;
-use crate::blueprint::{Blueprint, Postgres, names};
+use crate::blueprint::{Blueprint, Postgres, Region, names};
 use crate::procedure::Procedure;
 use crate::procedure::apply::field_manager;
 use crate::procedure::guided::callers::DatabaseCallers;
@@ -17,6 +20,8 @@ use crate::procedure::intent::RecoveryStage;
 const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar:v0.15.0";
 /// So many earlier generations are searched for a target.
 const GENERATIONS: u32 = 20;
+/// The role, which does not exist, that marks the rules of a closed database in `pg_hba.conf`.
+const CLOSED_MARKER: &str = "closed_for_restore";
 
 #[derive(Serialize)]
 struct GuidedRestoreScript<'a> {
@@ -34,12 +39,47 @@ struct GuidedRestoreScript<'a> {
     target_seconds: u64,
     replaces: bool,
     callers: Vec<String>,
+    /// The blueprint's minimum of pods, for each of `callers` that should have pods.
+    minimums: BTreeMap<String, u32>,
+    /// The CronJobs among `callers` that the blueprint does not suspend.
+    running_schedules: Vec<String>,
+    closing: ClosingRules,
     /// The flag that selects the runs of the jobs that call the database.
     jobs: Option<String>,
     #[serde(flatten)]
     manager: ManagerObjects,
     #[serde(flatten)]
     drill: Drill,
+}
+
+/// The rules of `pg_hba.conf` that close a database to its clients.
+#[derive(Serialize)]
+struct ClosingRules {
+    marker: &'static str,
+    rules: Vec<String>,
+    /// The roles that may still log in, separated by commas.
+    own_roles: String,
+}
+
+impl ClosingRules {
+    fn new(cluster: &Postgres) -> Self {
+        // The database `all` does not include physical replication, so the standbys go on streaming.
+        let reject = format!("host all all,{CLOSED_MARKER} all reject");
+
+        if cluster.uses_cnpg() {
+            // The operator admits these roles before it reads the rules of the Cluster.
+            let own_roles = "streaming_replica,cnpg_pooler_pgbouncer".to_owned();
+            return Self { marker: CLOSED_MARKER, rules: vec![reject], own_roles };
+        }
+
+        let host = if cluster.spec.tls.is_some() { "hostssl" } else { "host" };
+        let rules = vec![
+            format!("{host} postgres {REWIND},{CLOSED_MARKER} all scram-sha-256"),
+            format!("{host} all {MONITORING},{CLOSED_MARKER} all scram-sha-256"),
+            reject,
+        ];
+        Self { marker: CLOSED_MARKER, rules, own_roles: format!("{REWIND},{MONITORING}") }
+    }
 }
 
 /// The objects that differ between CloudNativePG and Patroni.
@@ -65,6 +105,8 @@ struct CnpgRestore {
     /// The archives that may hold the target, the current one last.
     places: Vec<String>,
     next_place: String,
+    /// The generation of `place`.
+    generation: u32,
     manifest: String,
     manager: &'static str,
     sidecar: String,
@@ -98,9 +140,13 @@ pub(crate) fn render_script(
         replaces: is_replaceable(blueprint, cluster),
         jobs: (!callers.jobs.is_empty()).then_some(jobs),
         callers: [callers.schedules, callers.servers].concat(),
-        manager: match cluster.uses_cnpg() {
-            true => cnpg_objects(blueprint, cluster, generation),
-            false => patroni_objects(blueprint, cluster, generation),
+        minimums: callers.minimums,
+        running_schedules: callers.running_schedules,
+        closing: ClosingRules::new(cluster),
+        manager: if cluster.uses_cnpg() {
+            cnpg_objects(blueprint, cluster, generation, (RecoveryStage::Settled, blueprint.primary()))
+        } else {
+            patroni_objects(blueprint, cluster, generation)
         },
         drill: Drill::new(cluster),
     };
@@ -111,10 +157,16 @@ fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {
     Vec::from_iter(cluster.has_pool().then(|| format!("{kind}/{}", names::postgres_pool(&cluster.name))))
 }
 
-fn cnpg_objects(blueprint: &Blueprint, cluster: &Postgres, generation: u32) -> ManagerObjects {
+/// The archives are those of `blueprint`. The files are those of the stage and the region in which the script works.
+fn cnpg_objects(
+    blueprint: &Blueprint,
+    cluster: &Postgres,
+    generation: u32,
+    (stage, here): (RecoveryStage, &Region),
+) -> ManagerObjects {
     let object = cluster.object();
     let region = &cluster.primary_region;
-    let stage = RecoveryStage::Settled.name();
+    let stage = stage.name();
     let mut places = Vec::new();
     for earlier in generation.saturating_sub(GENERATIONS)..=generation {
         places.extend(blueprint.spec.lost_regions.keys().chain([region]).map(|name| server_name(name, earlier)));
@@ -126,13 +178,14 @@ fn cnpg_objects(blueprint: &Blueprint, cluster: &Postgres, generation: u32) -> M
         schedules: vec![format!("scheduledbackups.postgresql.cnpg.io/{object}")],
         place: server_name(region, generation),
         copy: restored_name(&cluster.name),
-        directory: format!("{stage}/{}", cluster.operator_directory(region)),
+        directory: format!("{stage}/{}", cluster.operator_directory(&here.name)),
         cnpg: Some(CnpgRestore {
             places,
             next_place: server_name(region, generation + 1),
-            manifest: format!("{stage}/{region}/kubernetes/{object}.yaml"),
+            generation,
+            manifest: format!("{stage}/{}/kubernetes/{object}.yaml", here.name),
             manager: field_manager(blueprint.spec.operations.gitops.as_ref()),
-            sidecar: blueprint.image_in(blueprint.primary(), SIDECAR),
+            sidecar: blueprint.image_in(here, SIDECAR),
         }),
         ..ManagerObjects::default()
     }

@@ -44,11 +44,55 @@ fn a_wrong_target_writes_nothing() {
 fn the_copy_and_the_decision_come_before_any_change() {
     let shell = Shell::with_blueprint(STARTER);
     shell.run(&format!("{PLAN} latest")).exits(0).lacks("MISSES");
-    let wanted = ["restore.copy", "decide.replace", "restore.seal", "restore.keep", "restore.replace", "decide.open"];
+    let wanted = [
+        "restore.copy",
+        "decide.replace",
+        "restore.seal",
+        "restore.keep",
+        "restore.replace",
+        "decide.open",
+        "restore.pool",
+    ];
     let mut ids = step_ids(&shell);
     ids.retain(|id| wanted.contains(&id.as_str()));
     assert_eq!(ids, wanted);
     shell.run("check b.yaml dr/overlays/settled.yaml --fail-on warning").exits(0);
+}
+
+#[test]
+fn the_outage_lasts_until_every_dependent_service_has_pods() {
+    let shell = Shell::with_blueprint(STARTER);
+    let services = "services:
+  front: {image: 'registry.example.com/front:1.0.0', port: 8080, replicas: {min: 2}, needs: {services.api: {}}}
+  other: {image: 'registry.example.com/other:1.0.0', port: 8080}
+";
+    shell.write("more.yaml", &format!("apiVersion: hagen.dev/v1\nkind: Overlay\n{services}"));
+    shell.run("recover plan b.yaml more.yaml --restore postgres.main -o dr --at latest").exits(0);
+    let plan = json(&shell.read("dr/plan.json"));
+    let steps = plan["procedure"]["steps"].as_array().unwrap();
+    let open = steps.iter().find(|step| step["id"] == "restore.open").unwrap();
+    assert_eq!(open["after"][1]["expect"]["serving"], json(r#"{"deployment/api": 3, "deployment/front": 2}"#));
+}
+
+#[test]
+fn a_service_whose_check_was_overruled_leaves_the_rto_open() {
+    let shell = Shell::new();
+    shell.write("dr/plan.json", include_str!("../released/recoveries/0.4.0/plan.json"));
+    let journal = include_str!("../released/recoveries/0.4.0/journal.jsonl");
+    let achieved_rto = |events: &[&str]| {
+        let mut entry = json(journal.lines().last().unwrap());
+        let mut text = journal.to_owned();
+        for event in events {
+            entry["at"] = (entry["at"].as_u64().unwrap() + 1000).into();
+            entry["step"] = "restore.open".into();
+            entry["event"] = (*event).into();
+            text += &format!("{entry}\n");
+        }
+        shell.write("dr/journal.jsonl", &text);
+        json(&shell.run("recover report dr --format json").out)["rto"]["achieved"].clone()
+    };
+    assert!(achieved_rto(&["done"]).is_u64());
+    assert!(achieved_rto(&["approved", "done"]).is_null());
 }
 
 #[test]

@@ -139,7 +139,10 @@ fn add_decision(steps: &mut RestoreSteps<'_, '_>) {
     ));
     let others = DatabaseCallers::find(blueprint, steps.here.cluster).others;
     if steps.replaces && !others.is_empty() {
-        step = step.note(format!("hagen cannot stop these callers, so stop them yourself: {}.", others.join(", ")));
+        step = step.note(format!(
+            "hagen cannot stop these clients: {}. The closed database rejects them until you approve decide.open.",
+            others.join(", ")
+        ));
     }
     let time = blueprint.spec.operations.decision.restore;
     let step = step.with_estimate(Estimate::from_field(time, &path!["operations", "decision", "restore"]));

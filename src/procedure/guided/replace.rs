@@ -1,7 +1,7 @@
 //! The later phases of a restore: the writes stop, and the database is replaced under its own name.
 
 use super::builder::{RestoreSteps, has_fact, is_database_gone, script_command};
-use super::callers::DatabaseCallers;
+use super::callers::dependent_workloads;
 use crate::assess::Estimate;
 use crate::assess::guided::{RestoreWork, needs_standby};
 use crate::blueprint::{Postgres, names};
@@ -58,17 +58,15 @@ fn check_no_clients() -> StepCheck {
 fn stop_writes(steps: &mut RestoreSteps<'_, '_>) {
     let may_keep = steps.here.site.kubectl(&["auth", "can-i", "patch", "persistentvolumes", "--all-namespaces"]);
     let stop = steps
-        .scripted(StepKind::RestoreStop, "stop", "Stop the callers, their jobs and the pool")
+        .scripted(StepKind::RestoreStop, "stop", "Stop the services and the pool, and close the database to clients")
         .before([may_keep
             .into_check(Expect::Succeeds, "you may set volumes to Retain")
             .required_in_dry_run()
             .overrulable()])
-        .after([has_fact("stopped", "they are scaled to 0"), check_no_clients()])
+        .after([has_fact("stopped", "they are scaled to 0 and the database is closed"), check_no_clients()])
         .with_undo(script_command(&["cancel"]))
         .with_mark(Mark::Stops)
-        .cause(
-            "Stop the clients that the blueprint does not list. Their next writes would be only on the kept volumes.",
-        );
+        .cause("A client that can still log in would write rows that only the kept volumes have.");
     steps.add_timed(RestoreWork::Stop, stop);
     let seal = steps
         .scripted(StepKind::RestoreSeal, "seal", "Archive the last writes, so that the replacement can be undone")
@@ -115,36 +113,52 @@ fn replace_database(steps: &mut RestoreSteps<'_, '_>) {
 
 fn admit_clients(steps: &mut RestoreSteps<'_, '_>) {
     let here = steps.here;
+    // The database stays closed until the decision, so the login can be tested only after it.
+    steps.script.add_step(opening_decision(steps));
+
     // The test comes from a member, which the NetworkPolicies admit only after a recovery.
     let policies = steps
         .script
         .stage_objects(here.site, RecoveryStage::Settled, Some(&steps.own_label()))
         .change_command(&["--skip-kind=Cluster"]);
     let mut pool = steps
-        .scripted(StepKind::RestorePool, "start-pool", "Log in as the services do")
-        .after([has_fact("pooled", "the pool is started"), here.accepts_clients(&here.site.region).check_once()])
+        .scripted(StepKind::RestorePool, "start-pool", "Open the database, and log in as the services do")
+        .after([
+            has_fact("pooled", "the database is open and the pool is started"),
+            here.accepts_clients(&here.site.region).check_once(),
+        ])
         .with_mark(Mark::Writes)
         .cause("A restore brings back the passwords of its time. Give the role the one that its Secret has now.");
     pool.actions.insert(0, StepAction::Run(policies));
     steps.add_timed(RestoreWork::Pool, pool);
-    steps.script.add_step(opening_decision(steps));
+
     let title = "Create the other objects that are missing";
     let others: Vec<String> = other_databases(steps).map(Postgres::object).collect();
     let labels = (!others.is_empty()).then(|| format!("{} notin ({})", names::INSTANCE, others.join(",")));
     steps.script.add_step(creation_step(steps, StepKind::SvcStart, title, labels.as_deref()));
-    let mut open = steps
-        .scripted(StepKind::RestoreOpen, "start-callers", "Start the callers and their jobs")
-        .after([has_fact("opened", "they have their former size")])
+
+    let open = steps
+        .scripted(StepKind::RestoreOpen, "start-callers", "Start the services and their jobs")
+        .after([has_fact("opened", "they are scaled up")])
+        .after(check_serving(steps))
         .with_mark(Mark::Serves)
-        .cause("A caller may need another store that is not back yet. Overrule its check then, and restore that next.");
-    for server in DatabaseCallers::find(here.blueprint, here.cluster).servers {
-        let status = here.site.kubectl(&["rollout", "status", &server, "--timeout=10s"]);
-        open.after.push(status.into_check(Expect::Succeeds, format!("{server} is ready")).check_once().overrulable());
-    }
+        .cause("Start each service that you have stopped yourself, and remove any pause of its autoscaler.")
+        .cause("If a service needs another datastore that is not back yet, overrule the check, and restore that next.");
     steps.add_timed(
         RestoreWork::Open,
         RecoveryStep { limit: POD_LIMIT, progress: here.site.diagnostic_commands(), ..open },
     );
+}
+
+/// `kubectl rollout status` also succeeds for a workload of 0 pods, so this counts the pods.
+fn check_serving(steps: &RestoreSteps<'_, '_>) -> Option<StepCheck> {
+    let workloads = dependent_workloads(steps.here.blueprint, steps.here.cluster);
+    if workloads.is_empty() {
+        return None;
+    }
+    let list = steps.here.site.kubectl(&["get", "deployments,statefulsets,horizontalpodautoscalers", "--output=json"]);
+    let description = "every service that depends on the database has its minimum of available pods";
+    Some(list.into_check(Expect::Serving(workloads), description).check_once().overrulable())
 }
 
 /// The databases that need a restore of their own if the namespace was deleted.
@@ -158,6 +172,7 @@ fn opening_decision(steps: &RestoreSteps<'_, '_>) -> RecoveryStep {
     let mut step = steps
         .script
         .manual_step(StepKind::DecideOpen, "Is the cause of the damage gone?")
+        .note("The database is closed to all clients until you approve.")
         .note("A bad release would repeat the damage. Undo it with kubectl rollout undo or set image; apply no tree.")
         .note("Undo it in the blueprint too, and plan again into this directory. Finished steps stay finished.")
         .note("The database has the schema of the restored time. You may approve while it is being replaced.")

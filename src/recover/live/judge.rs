@@ -192,6 +192,7 @@ pub(crate) fn evaluate_output(expect: &Expect, ran: &ProcessOutput, other: &str)
         },
         Expect::LowRisk { databases, demoted } => json(&|report| low_risk(report, databases, *demoted)),
         Expect::Available => json(&check_rollout),
+        Expect::Serving(minimums) => json(&|list| check_serving(list, minimums)),
         Expect::Members(wanted) => check_members(wanted, &answers::parse_members(out), &answers::parse_members(other)),
     }
 }
@@ -263,6 +264,46 @@ fn check_rollout(list: &Value) -> CheckResult {
     }
 }
 
+/// A workload that somebody has scaled to 0 does not serve. One that its autoscaler has scaled to 0 starts on demand.
+fn check_serving(list: &Value, minimums: &BTreeMap<String, u32>) -> CheckResult {
+    let reference = |kind: &Value, name: &Value| {
+        format!("{}/{}", kind.as_str().unwrap_or_default().to_lowercase(), name.as_str().unwrap_or_default())
+    };
+    let mut workloads = BTreeMap::new();
+    let mut on_demand = BTreeSet::new();
+    for item in array_or_empty(&list["items"]) {
+        if item["kind"] != "HorizontalPodAutoscaler" {
+            workloads.insert(reference(&item["kind"], &item["metadata"]["name"]), item);
+        } else if scales_from_zero(item) {
+            let target = &item["spec"]["scaleTargetRef"];
+            on_demand.insert(reference(&target["kind"], &target["name"]));
+        }
+    }
+
+    let mut faults = Vec::new();
+    for (name, minimum) in minimums {
+        let Some(workload) = workloads.get(name) else {
+            faults.push(format!("{name} does not exist"));
+            continue;
+        };
+        let replicas = workload["spec"]["replicas"].as_u64().unwrap_or(1);
+        let available = workload["status"]["availableReplicas"].as_u64().unwrap_or(0);
+        let wanted = replicas.min(u64::from(*minimum));
+        if replicas == 0 && !on_demand.contains(name) {
+            faults.push(format!("{name} is scaled to 0"));
+        } else if available < wanted {
+            faults.push(format!("{name} has {available} of {wanted} available pods"));
+        }
+    }
+    pass_if_empty("not serving", faults)
+}
+
+/// KEDA owns an autoscaler for each ScaledObject, and deletes it while the ScaledObject is paused.
+fn scales_from_zero(autoscaler: &Value) -> bool {
+    let owners = array_or_empty(&autoscaler["metadata"]["ownerReferences"]);
+    autoscaler["spec"]["minReplicas"] == 0 || owners.iter().any(|owner| owner["kind"] == "ScaledObject")
+}
+
 fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]) -> CheckResult {
     let writers = here.iter().filter(|member| member.writes).count();
     let counts = format!("members that answer: {}, of which writable: {writers}", here.len());
@@ -303,7 +344,32 @@ fn check_members(wanted: &Members, here: &[MemberStatus], there: &[MemberStatus]
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn a_service_serves_only_with_pods_or_with_an_autoscaler_that_starts_them() {
+        let deployment = |replicas: u32, available: u32| {
+            let status = json!({"availableReplicas": available});
+            json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"replicas": replicas}, "status": status})
+        };
+        let autoscaler = |owners: Value| {
+            let spec = json!({"minReplicas": 1, "scaleTargetRef": {"kind": "Deployment", "name": "web"}});
+            json!({"kind": "HorizontalPodAutoscaler", "metadata": {"ownerReferences": owners}, "spec": spec})
+        };
+        let check = |items: &[Value]| check_serving(&json!({"items": items}), &[("deployment/web".into(), 3)].into());
+        let fault = |text: &str| CheckResult::No(format!("not serving: deployment/web {text}"));
+
+        assert_eq!(check(&[deployment(10, 3)]), CheckResult::Yes);
+        assert_eq!(check(&[deployment(10, 2)]), fault("has 2 of 3 available pods"));
+        assert_eq!(check(&[]), fault("does not exist"));
+        assert_eq!(check(&[deployment(0, 0), autoscaler(json!([]))]), fault("is scaled to 0"));
+
+        let keda = autoscaler(json!([{"kind": "ScaledObject"}]));
+        assert_eq!(check(&[deployment(0, 0), keda.clone()]), CheckResult::Yes);
+        assert_eq!(check(&[deployment(1, 0), keda]), fault("has 0 of 1 available pods"));
+    }
 
     #[test]
     fn only_known_and_unplanned_risks_hold_up_a_stage() {

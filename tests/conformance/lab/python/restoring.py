@@ -1,16 +1,20 @@
 """`hagen recover plan --restore` in one region under Flux, with either manager. Each part takes the person on call."""
 import contextlib
+import csv
 import datetime
 import json
 import re
+import textwrap
 import urllib.parse
 import urllib.request
 
+import bystanders
 import operated
 import team
 from derived import Scenario, Stall
 from nodes import MERGE, is_ready
 from on_call import HEAD, expect
+from pods import LAB
 from postgres import Failure, ok, wait
 from regions import PATIENCE, POSTGRES, SERVICE, SYSTEM
 
@@ -94,6 +98,8 @@ def nothing_is_left_stopped(me):
     objects = json.loads(me.east.kubectl("get", kinds, "--output=json"))["items"]
     stopped = {one["metadata"]["name"] for one in objects if one["spec"].get("suspend") or one["spec"].get("replicas") == 0}
     expect(stopped <= {f"{POSTGRES}-look"} and not team.is_suspended(me.east), "the services, the backups and Flux run", stopped)
+    settings = me.east.kubectl("get", f"clusters.postgresql.cnpg.io/{POSTGRES}" if is_operated(me) else f"configmap/{POSTGRES}-config", "--output=yaml")
+    expect("closed_for_restore" not in settings + me.east.sql("TABLE pg_hba_file_rules"), "no rule closes the database")
     if is_operated(me):
         expect(me.east.kubectl("get", f"objectstore/{POSTGRES}", "--output=jsonpath={.spec.retentionPolicy}"), "old backups expire")
 
@@ -124,17 +130,21 @@ def copy(me):
     expect(len(me.writer.refused) == refused, "production has refused no write", me.writer.refused)
 
 
-def finish(me):
+def finish(me, before_opening=lambda: None):
     """From the approval of the replacement to the release of Flux. Returns the report."""
     me.approve("decide.replace", confirm="main")
     me.run("--until restore.stop", 0)
     me.writer.done.set()
     me.run(says="WAITS   decide.open")
+    expect(not any(name.startswith(f"{SERVICE}-") for name in me.east.nodes.pods), "the service waits for a person")
+    before_opening()
+    me.approve("decide.open")
+    text = me.run(says="open a pull request")
     policy = me.east.kubectl("get", f"networkpolicy/{POSTGRES}-pool", "--output=jsonpath={.spec.ingress[*].from}")
     expect('"app.kubernetes.io/component":"database"' in policy, "the pool's NetworkPolicy admits the test of the login", policy)
-    expect(not any(name.startswith(f"{SERVICE}-") for name in me.east.nodes.pods), "the service waits for a person")
-    me.approve("decide.open")
-    team.merge(me, me.run(says="open a pull request"))
+    available = me.east.kubectl("get", f"deployment/{SERVICE}", "--output=jsonpath={.status.availableReplicas}")
+    expect(int(available or 0) >= 3, "the service has its pods before Flux applies anything", available)
+    team.merge(me, text)
     me.run(status=0)
     team.sync(me, me.east)
     wait("all members run under Flux again", PATIENCE, me.east.whole)
@@ -148,11 +158,47 @@ def expect_kept(me, names, report):
     expect(states == {"Retain"} and names <= set(report["restore"]["keptVolumes"]), f"the {len(names)} old volumes are kept and reported", report["restore"])
 
 
+def expect_closed(me):
+    """The restored database runs, and nobody has approved to open it."""
+    client, refused = me.unlisted, len(me.unlisted.refused)
+    wait("the restored database rejects the unlisted client", PATIENCE, lambda: any("pg_hba.conf" in why for _, why in client.refused[refused:]))
+    expect(not numbers(me.east.sql, client), "the restored database has no row of that client")
+    me.unlisted_rows = acknowledged(client)
+    members = [pod for name, pod in me.east.nodes.pods.items() if re.fullmatch(rf"{POSTGRES}-\d+", name)]
+    me.during_replacement = min(pod["metadata"]["creationTimestamp"] for pod in members)
+
+
+def read_retained_volume(me):
+    """Pastes the blocks of the manual. Its first block only names the volume and the table."""
+    manual = (LAB.parents[2] / "docs/restore.md").read_text(encoding="utf-8")
+    section = re.search(r"^## Read a retained volume\n(.*?)^## ", manual, re.DOTALL | re.MULTILINE)[1]
+    names, *blocks = (textwrap.dedent(block) for block in re.findall(r"^ *```sh\n(.*?)^ *```", section, re.DOTALL | re.MULTILINE))
+    values = {"CONTEXT": me.east.context, "NAMESPACE": SYSTEM, "VOLUME": me.old_volume, "IMAGE": "postgresql:lab", "DATABASE": SYSTEM,
+              "TABLE": "written", "26": "26" if is_operated(me) else "999"}
+    me.type("set -e; cd ..\n" + re.sub("|".join(values), lambda word: values[word[0]], names) + "".join(blocks))
+    with (me.lab.scratch / "rows.csv").open(encoding="utf-8") as file:
+        found = {int(row["n"]) for row in csv.DictReader(file) if row["client"] == me.writer.title}
+    lost = acknowledged(me.writer) - found
+    expect(not lost, f"the retained volume has all {len(me.writer.rows)} acknowledged rows, also those that the restore discarded", lost)
+
+
+def time_in_the_gap(me):
+    expect_refusal(me, me.during_replacement, "when the next backup ended")
+
+
 def replace(me):
     old, stall = volumes(me), Stall()
     derived = Scenario([me.home / file for file in me.files], "data-corruption", "postgres.main")
     me.type("hagen recover approve dr decide.replace --because typo --confirm other", 2, "does not match")
-    report = finish(me)
+    claim = me.east.leader() if is_operated(me) else f"data-{me.east.leader()}"
+    me.old_volume = me.east.kubectl("get", f"pvc/{claim}", "--output=jsonpath={.spec.volumeName}")
+    # The runbook data-corruption.md begins with this.
+    me.east.kubectl("scale", f"deployment/{SERVICE}", "--replicas=0")
+    me.unlisted = bystanders.start_unlisted_client(me, is_operated(me))
+    report = finish(me, lambda: expect_closed(me))
+    wait("the unlisted client writes again", PATIENCE, lambda: acknowledged(me.unlisted) > me.unlisted_rows)
+    me.unlisted.done.set()
+    expect(f"{SYSTEM} from " in report["restore"]["endedSessions"], "the report names the session that hagen ended", report["restore"])
     found = numbers(me.east.sql, me.writer)
     expect(found == me.earlier, f"the database has the {len(found)} earlier rows, and none of the {len(acknowledged(me.writer) - found)} later ones")
     expect(me.east.sql("SELECT count(note) FROM keyless") == "1000", "the deleted rows and the column are back")
@@ -178,16 +224,20 @@ def undo_with_kills(me):
     me.kills = 0
     me.run(says="WAITS   decide.replace")
     me.approve("decide.replace", confirm="main")
-    me.run("--until restore.keep", 0)
-    me.east.sql("CREATE TABLE late AS SELECT 1")
-    late = datetime.datetime.now(datetime.UTC)
-    kill_during(me, lambda: not any(re.fullmatch(rf"{POSTGRES}-\d+", name) for name in me.east.nodes.pods))
-    report = finish(me)
+    with bystanders.keda(me.east):
+        me.run("--until restore.keep", 0)
+        me.east.sql("CREATE TABLE late AS SELECT 1")
+        late = datetime.datetime.now(datetime.UTC)
+        kill_during(me, lambda: not any(re.fullmatch(rf"{POSTGRES}-\d+", name) for name in me.east.nodes.pods))
+        report = finish(me)
+    expect(not bystanders.scaler_annotations(me.east), "KEDA is no longer paused", bystanders.scaler_annotations(me.east))
     ok(f"the run was killed {me.kills + 1} times")
     me.kills = None
     expect(datetime.datetime.fromisoformat(report["restore"]["undo"]) > late, "a write during a pause of the run can be undone too")
     lost = acknowledged(first) - numbers(me.east.sql, first)
     expect(not lost and not numbers(me.east.sql, me.writer), f"all {len(first.rows)} rows from before the first stop are back", lost)
+    lost = me.unlisted_rows - numbers(me.east.sql, me.unlisted)
+    expect(not lost, f"so are all {len(me.unlisted_rows)} rows that the unlisted client had written by then", lost)
     expect_kept(me, old, report)
 
 
@@ -212,10 +262,14 @@ def missing_file(name):
 def expect_refusal(me, moment, says):
     plan(me, moment, "wrong")
     me.run(says=says)
-    expect(not me.has("gitops.hold", "began"), f"the run stops before it changes production: {says}")
+    expect(not me.has("restore.copy", "began"), f"the run stops before the copy: {says}")
     me.type("bash wrong/steps/restore.sh stop", 1, "no copy has proved")
     nothing_is_left_stopped(me)
-    me.type("hagen recover abort wrong 2>/dev/null | (cd wrong && bash -e)")
+    abort(me)
+
+
+def abort(me):
+    me.type(f"hagen recover abort {me.directory} 2>/dev/null | (cd {me.directory} && bash -e)")
 
 
 def wrong_targets(me):
@@ -228,7 +282,33 @@ def wrong_targets(me):
     archive(me)
     with missing_file(segment):
         expect_refusal(me, "latest", "lacks the WAL file")
-        expect_refusal(me, moment, "does not reach")
+        expect_refusal(me, moment, "it lacks the WAL file after")
+    plan(me, moment, "expired")
+    me.run("--until restore.look", 0)
+    with missing_file(segment):
+        me.run(says="does not reach")
+    expect(not me.has("gitops.hold", "began"), "a file that goes missing later fails the copy, before production is changed")
+    nothing_is_left_stopped(me)
+    abort(me)
+
+
+def abort_next_morning(me):
+    """The person stops the services and closes the database, leaves, and gives up five hours later."""
+    plan(me, "latest", "night")
+    me.run(says="WAITS   decide.replace")
+    me.approve("decide.replace", confirm="main")
+    me.run("--until restore.seal", 0)
+    aged = [json.dumps({**entry, "at": entry["at"] - 5 * 3600 * 1000}) + "\n" for entry in me.journal()]
+    (me.home / "night/journal.jsonl").write_text("".join(aged), encoding="utf-8")
+    me.east.kubectl("delete", "configmap/hagen-recover")
+    text = me.type("hagen recover status night", 1, "has left changes in place")
+    changes = text.partition("have changed the system")[2].partition("To print the commands")[0]
+    expect(all(step in changes for step in ("restore.look", "gitops.hold", "restore.stop")), "status lists what the attempt has suspended", text)
+    abort(me)
+    nothing_is_left_stopped(me)
+    write_more(me)
+    rows = acknowledged(me.writer)
+    expect(rows <= numbers(me.east.sql, me.writer), "the client writes again, and has lost no row")
 
 
 def drill(me):
@@ -277,6 +357,10 @@ def expect_rows(me, rows):
 def flux_is_faster(me):
     rows = delete_namespace(me)
     flux_recreates(me)
+    if is_operated(me):
+        plan(me, datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"), "late")
+        me.run(says="or with latest")
+        expect(not me.has("restore.copy", "began"), "a time after the last archived commit is refused before the copy")
     plan(me, "latest", "first")
     me.run(says="ANOTHER DATABASE" if is_operated(me) else "WAITS   decide.replace")
     finish(me)
@@ -338,7 +422,7 @@ def leave_restore_field(me):
 
 
 TRIALS = {
-    "restore": (OVERLAY, [start, damage, copy, replace, undo_with_kills]),
+    "restore": (OVERLAY, [start, damage, copy, replace, read_retained_volume, time_in_the_gap, undo_with_kills]),
     "deleted": (OVERLAY, [start, flux_is_faster, delete_again]),
-    "refused": (OVERLAY, [start, wrong_targets, drill, start_afresh, leave_restore_field]),
+    "refused": (OVERLAY, [start, wrong_targets, drill, abort_next_morning, start_afresh, leave_restore_field]),
 }

@@ -356,9 +356,10 @@ checked() {
     choose
 }
 
+# A backup's line ends with the WAL file in which the backup ended.
 # A timeline's line has the time at which it began, its parent, and the first word of the reason.
 catalog() {
-    local pod info system repository archive name time
+    local pod info system repository archive name time timeline end segment
     pod=$(running) || pod=
     witness "$pod"
     info=$(backrest --output=json info) || refuse 'the repositories cannot be read'
@@ -368,7 +369,11 @@ catalog() {
     fi
     system=${info##*'"system-id":'}
     made <<< "$info" > "$work/made"
-    sort -n -k 5,5 "$work/made" | awk -v id="${system%%[!0-9]*}" '{ print "backup", $6, id, $5 }'
+    while read -r _ _ timeline end time name; do
+        segment=''
+        [ "$end" = - ] || printf -v segment '%s%08X%08X' "$timeline" $((16#${end%/*})) $((16#${end#*/} >> 24))
+        say "backup $name ${system%%[!0-9]*} $time $segment"
+    done < <(sort -n -k 5,5 "$work/made")
     say "begin $(grep -oE '"start":"[0-9A-F]{24}"' <<< "$info" | tail -n 1 | cut -d '"' -f 4)"
     while read -r repository archive; do
         backrest --repo="$repository" repo-ls --recurse "$archives/$archive" | sed -nE 's,.*/([0-9A-F]{24})-.*,wal \1,p'
