@@ -53,7 +53,8 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     for cluster in others {
         let here = script.database(cluster, &site);
         if primary.is_none() && restore::restores_itself(cluster) {
-            script.add_step(restore::restore_step(script, here, RecoveryStage::Joining).with_mark(Mark::Redundant));
+            restore::add_source_step(script, here);
+            script.add_step(restore::restore_step(script, here).with_mark(Mark::Redundant));
             continue;
         }
         let (region, name) = (&site.region, &cluster.name);

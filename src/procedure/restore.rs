@@ -1,6 +1,6 @@
 //! The steps that bring data stores into a region from their backups alone.
 
-use super::call::Expect;
+use super::call::{CommandCall, Expect, StepCheck};
 use super::database::SiteDatabase;
 use super::intent::{Intent, RecoveryStage};
 use super::script::ProcedureBuilder;
@@ -57,22 +57,66 @@ pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite
             .superseded_by([StepKind::PgClients]),
     );
     for cluster in clusters {
-        script.add_step(
-            restore_step(script, script.database(cluster, site), RecoveryStage::Alone)
-                .superseded_by([StepKind::PgClients]),
-        );
+        let here = script.database(cluster, site);
+        add_source_step(script, here);
+        script.add_step(restore_step(script, here).superseded_by([StepKind::PgClients]));
     }
     for store in stores {
         waves::add_redis_steps(script, site, store, RecoveryStage::Alone);
     }
 }
 
+/// The stage whose files restore a cluster at a site.
+pub(crate) fn restoring_stage(site: &RecoverySite) -> RecoveryStage {
+    if site.part == SiteRole::New { RecoveryStage::Joining } else { RecoveryStage::Alone }
+}
+
+/// The path in the plan of the script that lists the later archives of a cluster.
+pub(crate) fn successor_script(cluster: &Postgres) -> String {
+    format!("steps/later-archives-{}.sh", cluster.name)
+}
+
+/// Adds the step that refuses an archive which a later one has replaced.
+///
+/// The epoch cannot show that: a new region has none, and a surviving region may not have got the last overlay. Under
+/// Patroni no step is needed, because all regions share one path for each generation, and a member refuses to restore
+/// into a path that has data.
+pub(super) fn add_source_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
+    let cluster = here.cluster;
+    if !cluster.uses_cnpg() {
+        return;
+    }
+    let stage = restoring_stage(here.site);
+    let archive = cluster.server_name(&cluster.primary_region);
+
+    // The script reads the ObjectStore. The Cluster must not exist yet, or the operator would begin the restore.
+    let labels = waves::database_selector(cluster);
+    let objects = script.stage_objects(here.site, stage, Some(&labels));
+    let create_store = objects.creation_command(&stage.name()).with_args(&[waves::WITHOUT_PODS]);
+
+    let description = format!("no later archive has replaced {archive}, and the command prints nothing");
+    let list = CommandCall::new(&["bash", &successor_script(cluster)]).with_timeout(660);
+    let is_newest = list.into_check(Expect::Prints(String::new()), description).check_once().overrulable();
+
+    let title = format!("Check that {archive} is the newest archive of PostgreSQL {}", cluster.name);
+    let step = RecoveryStep::new(here.step_id(StepKind::RestoreSource), title)
+        .at_site(here.site)
+        .with_command(create_store)
+        // The script starts a Job, which a dry run must not do.
+        .after([StepCheck { writes: true, ..is_newest }])
+        .with_estimate(times::pod_start_time(1))
+        .superseded_by([here.step_id(StepKind::PgRestore)])
+        .cause(format!(
+            "If the command prints an archive, a restore or a recovery has moved the database there, and {archive} \
+             lacks every write since then. Plan again into a new directory, with the overlay of that recovery. \
+             Overrule this check only if the printed archive is left from a rehearsal."
+        ));
+    script.add_step(RecoveryStep { strict: true, ..step });
+}
+
 /// Starts the members of a cluster, which restore the newest backup and replay the whole archive.
-pub(super) fn restore_step(
-    script: &ProcedureBuilder<'_>,
-    here: SiteDatabase<'_>,
-    stage: RecoveryStage,
-) -> RecoveryStep {
+pub(super) fn restore_step(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> RecoveryStep {
+    let stage = restoring_stage(here.site);
     let lost = script
         .find_site(SiteRole::Lost)
         .filter(|_| !script.intent.rebuilds_in_place() || stage == RecoveryStage::Alone);

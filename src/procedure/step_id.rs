@@ -129,6 +129,7 @@ step_kinds! {
     RestoreReplace = RestoreWork::Replace.id(),
     RestoreSeal = RestoreWork::Seal.id(),
     RestoreSettle = RestoreWork::Settle.id(),
+    RestoreSource = "restore.source",
     RestoreStop = RestoreWork::Stop.id(),
     RestoreVerify = "restore.verify",
     RunAnswers = "run.answers",

@@ -15,6 +15,8 @@ use crate::plan::{Maker, RegionPlan, platform};
 
 /// The components that wait for a later wave than the first.
 const LATER: &str = "consensus,database,cache,router,pool,job,service";
+/// The flag of `hagen recover apply` that leaves out the objects of a database that would start pods.
+pub(super) const WITHOUT_PODS: &str = "--skip-kind=Cluster,Deployment,Pooler,ScheduledBackup,StatefulSet";
 
 /// The Secrets of one maker exist with all their keys. The command prints no value.
 pub(crate) fn check_secrets(site: &RecoverySite, model: &RegionPlan<'_>, maker: Maker) -> Option<StepCheck> {

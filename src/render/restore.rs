@@ -15,6 +15,8 @@ use crate::procedure::Procedure;
 use crate::procedure::apply::field_manager;
 use crate::procedure::guided::callers::DatabaseCallers;
 use crate::procedure::intent::RecoveryStage;
+use crate::procedure::restore::{restoring_stage, successor_script};
+use crate::procedure::step_id::StepKind;
 
 /// The image that reads an archive while no member shows which one the plugin uses.
 const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar:v0.15.0";
@@ -80,6 +82,17 @@ impl ClosingRules {
         ];
         Self { marker: CLOSED_MARKER, rules, own_roles: format!("{REWIND},{MONITORING}") }
     }
+}
+
+/// The script that lists the archives which have replaced the one that a recovery restores.
+#[derive(Serialize)]
+struct SuccessorScript<'a> {
+    cluster: &'a str,
+    object: String,
+    context: &'a str,
+    namespace: &'a str,
+    #[serde(flatten)]
+    manager: ManagerObjects,
 }
 
 /// The objects that differ between CloudNativePG and Patroni.
@@ -151,6 +164,34 @@ pub(crate) fn render_script(
         drill: Drill::new(cluster),
     };
     Some(engine.render("restore/restore.sh.tera", &context))
+}
+
+/// The scripts of the steps `restore.source`, by their path in the plan. `deployed` is the blueprint before the loss.
+pub(crate) fn render_successor_scripts(
+    engine: &Engine,
+    deployed: &Blueprint,
+    stages: &BTreeMap<RecoveryStage, Blueprint>,
+    procedure: &Procedure,
+) -> Result<Vec<(String, String)>, TemplateError> {
+    let mut scripts = Vec::new();
+    for step in procedure.steps.iter().filter(|step| step.id.kind() == Some(StepKind::RestoreSource)) {
+        // The steps of the only database do not name it.
+        let cluster = step.id.qualifier().map_or(deployed.postgres.first(), |name| deployed.postgres(name));
+        let site = procedure.sites.iter().find(|site| Some(site.key()) == step.site);
+        let Some((cluster, site)) = cluster.zip(site) else { continue };
+        let stage = restoring_stage(site);
+        let Some((backup, staged)) = cluster.spec.backup.as_ref().zip(stages.get(&stage)) else { continue };
+
+        let context = SuccessorScript {
+            cluster: &cluster.name,
+            object: cluster.object(),
+            context: &site.context,
+            namespace: &site.namespace,
+            manager: cnpg_objects(deployed, cluster, backup.generation, (stage, staged.primary())),
+        };
+        scripts.push((successor_script(cluster), engine.render("restore/successors.sh.tera", &context)?));
+    }
+    Ok(scripts)
 }
 
 fn pool_objects(cluster: &Postgres, kind: &str) -> Vec<String> {

@@ -28,6 +28,9 @@ fn status_lists_the_changes_of_an_idle_attempt_and_abort_undoes_them() {
     night.run("abort dr").exits(0).prints(UNFENCE);
     night.run("status dr").exits(1).prints("hagen has not checked whether you have undone them");
     night.run("abort dr").exits(0).prints(UNFENCE).lacks("warning");
+
+    night.0.write("world/epoch", "1");
+    night.run("abort dr").exits(0).prints("Another recovery has raised the epoch");
 }
 
 #[test]

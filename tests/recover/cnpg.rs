@@ -57,7 +57,11 @@ fn a_planned_move_hands_the_token_over_and_removes_it_afterwards() {
 fn a_cluster_without_a_copy_starts_from_the_archive_of_the_lost_region() {
     let (shell, ids) =
         plan_recovery("--lost east", "strategy: backup-and-restore\npostgres: {main: {crossRegion: null}}");
-    assert!(ids.contains("restore.ready restore.base pg.restore pg.clients"), "{ids}");
+    assert!(ids.contains("restore.ready restore.base restore.source pg.restore pg.clients"), "{ids}");
+    let script = shell.read("dr/steps/later-archives-main.sh");
+    assert!(script.contains("context=lab-west") && script.contains("place %s east"), "{script}");
+    assert!(script.contains("copy_file=alone/west/cloudnative-pg/main/restore.yaml"), "{script}");
+    assert!(shell.exists("dr/alone/west/cloudnative-pg/main/restore.yaml"));
     let west = shell.read("dr/alone/west/kubernetes/postgres-main.yaml");
     assert!(west.contains("recovery:") && west.contains("serverName: east") && west.contains("west-g1"), "{west}");
 }

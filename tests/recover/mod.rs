@@ -20,6 +20,8 @@ mod ready;
 mod restore;
 #[cfg(unix)]
 mod runs;
+#[cfg(unix)]
+mod stale;
 mod stopped;
 mod volumes;
 

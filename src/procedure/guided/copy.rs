@@ -87,12 +87,11 @@ fn prepare_namespace(steps: &mut RestoreSteps<'_, '_>) {
         false => format!("cronjob/{}", names::postgres_backup(&cluster.name, "look")),
     };
     let exists = site.kubectl(&["get", &reader, "--ignore-not-found", "--output=name"]);
-    let without_pods = "--skip-kind=Cluster,Deployment,Pooler,ScheduledBackup,StatefulSet";
     let base = RecoveryStep::new(StepKind::NewBase, "Create the namespace and the settings that are missing")
         .at_site(site)
         .unless(exists.into_check(Expect::PrintsSomething, "the command prints a name"))
         .with_command(steps.create_missing(FORMER, Some(&waves::base_selector())))
-        .with_command(steps.create_missing(FORMER, Some(&steps.own_label())).with_args(&[without_pods]));
+        .with_command(steps.create_missing(FORMER, Some(&steps.own_label())).with_args(&[waves::WITHOUT_PODS]));
     steps.script.add_step(base.with_estimate(usual));
 }
 

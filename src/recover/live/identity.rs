@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use super::executor::CheckResult;
 use super::journal_store::JournalStore;
-use crate::procedure::call::Expect;
+use crate::procedure::call::{Expect, Members};
 use crate::procedure::intent::RecoveryStage;
-use crate::procedure::site::{RecoverySite, SiteRole};
-use crate::recover::journal::RecoveryJournal;
+use crate::procedure::site::RecoverySite;
+use crate::procedure::step::StepAction;
+use crate::procedure::step_id::{StepId, StepKind};
+use crate::recover::journal::{JournalEvent, RecoveryJournal};
 
 /// The name under which the journal keeps the UID of a cluster.
 pub(crate) fn journal_key(site: &RecoverySite) -> String {
@@ -53,24 +55,82 @@ pub(crate) fn identify_cluster(store: &JournalStore<'_>, site: &RecoverySite) ->
     }
 }
 
-/// Whether the surviving region is at an epoch that this plan passes through.
+/// Whether the surviving region is at the epoch of the plan, or at a later one that this recovery has led it to.
 pub(crate) fn check_epoch(store: &JournalStore<'_>) -> CheckResult {
     let procedure = &store.saved.procedure;
-    let Some(site) = procedure.sites.iter().find(|site| site.part == SiteRole::Primary) else {
-        return CheckResult::Yes;
+    let Some(site) = store.lease_site() else { return CheckResult::Yes };
+    let epoch = match read_epoch(store, site) {
+        Ok(epoch) => epoch,
+        Err(why) => return CheckResult::Unknown(why),
     };
     let last = if procedure.intent.new.is_some() { RecoveryStage::Serving } else { RecoveryStage::Alone };
-    // A namespace that was deleted has lost its epoch.
-    let first = if procedure.intent.restore.is_some() { 0 } else { procedure.epoch };
-    match store
-        .executor
-        .run_check(&site.epoch_query().into_check(Expect::Epoch(first, last.epoch(procedure.epoch)), ""))
-    {
-        CheckResult::No(seen) => CheckResult::No(format!(
-            "the plan is stale: it starts from epoch {}, but in {} {seen}; plan again from the blueprint that is \
-             deployed",
-            procedure.epoch, site.region
-        )),
-        other => other,
+    let stale = format!(
+        "the plan is stale: it starts from epoch {}, but in {} it is at epoch {epoch}; plan again from the blueprint \
+         that is deployed, with the overlay of the last restore or recovery",
+        procedure.epoch, site.region
+    );
+
+    if epoch > last.epoch(procedure.epoch) {
+        return CheckResult::No(stale);
     }
+    // A namespace that was deleted has lost its epoch, and a restore reads the archive itself.
+    if epoch == procedure.epoch || procedure.intent.restore.is_some() {
+        return CheckResult::Yes;
+    }
+    if epoch < procedure.epoch {
+        // Planning from an older blueprint instead would restore an archive that has been replaced.
+        return CheckResult::No(format!(
+            "{region} is behind the plan: it is at epoch {epoch}, and the plan starts from epoch {}. If the plan's \
+             blueprint is the current one, apply its rendered output in {region} first. Otherwise the plan is stale; \
+             plan again from the blueprint that is deployed",
+            procedure.epoch,
+            region = site.region
+        ));
+    }
+
+    // The plan passes through this epoch, but so does every other recovery from the same blueprint. If one of those
+    // has raised it, the archive that this plan would restore may have been abandoned since.
+    match has_applied_stage(store) {
+        Ok(false) if awaits_restore(store) => CheckResult::No(format!(
+            "{stale}. This plan would restore an archive that may lack all writes since then. If you have raised the \
+             epoch yourself, with the commands of this plan, record that with `hagen recover skip` for the step {}",
+            StepId::from(StepKind::RestoreBase)
+        )),
+        Ok(_) => CheckResult::Yes,
+        Err(why) => CheckResult::Unknown(why.to_string()),
+    }
+}
+
+fn read_epoch(store: &JournalStore<'_>, site: &RecoverySite) -> Result<u32, String> {
+    let text = store.executor.output(&site.epoch_query()).map_err(|why| why.to_string())?;
+    if text.is_empty() {
+        return Ok(0);
+    }
+    text.parse().map_err(|_| format!("the epoch of the namespace in {} is not a number", site.region))
+}
+
+/// Whether any attempt at this recovery has applied a stage, or somebody has recorded that they did it by hand.
+fn has_applied_stage(store: &JournalStore<'_>) -> anyhow::Result<bool> {
+    let run = store.saved.run_id();
+    let applies = |id: &str| {
+        let actions = store.saved.procedure.step(id).map(|step| step.actions.as_slice()).unwrap_or_default();
+        actions.iter().any(|action| matches!(action, StepAction::Apply { .. }))
+    };
+    let entries = store.merged_entries()?;
+    let mut own = entries.iter().filter(|entry| entry.run == run);
+    Ok(own.any(|entry| matches!(entry.event, JournalEvent::Acts | JournalEvent::Skipped) && applies(&entry.step)))
+}
+
+/// Whether the plan restores a database that does not take writes in the surviving region yet.
+fn awaits_restore(store: &JournalStore<'_>) -> bool {
+    let restores = store.saved.procedure.steps.iter().filter(|step| step.id.kind() == Some(StepKind::PgRestore));
+    let checks = restores.flat_map(|step| &step.after);
+    let mut writers = checks.filter(|check| check.expect == Expect::Members(Members::OneWrites));
+    writers.any(|check| store.executor.run_check(check) != CheckResult::Yes)
+}
+
+/// Whether something else than this recovery has raised the epoch since the plan was made.
+pub(crate) fn is_overtaken(store: &JournalStore<'_>) -> bool {
+    let is_raised = |site| read_epoch(store, site).is_ok_and(|epoch| epoch > store.saved.procedure.epoch);
+    store.lease_site().is_some_and(is_raised) && !has_applied_stage(store).unwrap_or(false)
 }

@@ -212,6 +212,12 @@ pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus
     for line in changes.undo_lines() {
         output.print_result(&format!("{line}\n"));
     }
+    if identity::is_overtaken(&book) {
+        output.note(
+            "warning: Another recovery has raised the epoch since this plan was made. Check each command first: it \
+             may start a former primary, or open a database that the other recovery has closed.",
+        );
+    }
     output.note(&format!("Run them in {}, in this order.", directory.display()));
     Ok(ExitStatus::Ok)
 }

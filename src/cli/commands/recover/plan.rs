@@ -238,6 +238,8 @@ fn save_plan(
     if let Some(script) = restore::render_script(&engine, deployed, &saved.procedure, &saved.run_id()[..8]) {
         files.insert(guided::SCRIPT.to_owned(), script.map_err(|error| templates::render_failure(&[error]))?);
     }
+    let successors = restore::render_successor_scripts(&engine, deployed, stages, &saved.procedure);
+    files.extend(successors.map_err(|error| templates::render_failure(&[error]))?);
     let texts = plan_sources.texts.iter().chain(&plan_sources.corrections).map(|text| text.input.text.clone());
     files.extend(saved.inputs.iter().chain(&saved.corrections).cloned().zip(texts));
     files.extend(overlays.stages.iter().map(|(stage, text)| (format!("overlays/{}.yaml", stage.name()), text.clone())));
