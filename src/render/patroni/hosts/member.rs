@@ -138,7 +138,7 @@ fn local_parameters(site: &PatroniHostSite<'_>, member: &Member, pgbackrest: &st
     set("unix_socket_directories", member.run.clone());
     set("logging_collector", "on".to_owned());
     set("log_directory", member.log.clone());
-    set("log_filename", format!("postgresql-{}-%a.log", site.cluster.name));
+    set("log_filename", format!("{}%a.log", log_file_prefix(site)));
     set("log_rotation_age", "1d".to_owned());
     set("log_rotation_size", "0".to_owned());
     set("log_truncate_on_rotation", "on".to_owned());
@@ -147,6 +147,11 @@ fn local_parameters(site: &PatroniHostSite<'_>, member: &Member, pgbackrest: &st
         set("archive_command", dcs::archive_command(pgbackrest));
     }
     own.into()
+}
+
+/// The start of the names of PostgreSQL's log files. The day of the week follows it.
+pub(super) fn log_file_prefix(site: &PatroniHostSite<'_>) -> String {
+    format!("postgresql-{}-", site.cluster.name)
 }
 
 /// The password file with which a subscription logs in to the publisher.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::backup;
+use super::member::log_file_prefix;
 use super::output::HostOutput;
 use super::site::{PatroniHost, PatroniHostSite};
 use crate::assess::region::ARCHIVE_SILENCE;
@@ -43,6 +44,8 @@ struct HostRecoverScript {
     stanza: String,
     look: String,
     look_socket: String,
+    /// The path of PostgreSQL's log files, without the day of the week and the extension.
+    log_prefix: String,
     superuser: &'static str,
     patroni_unit: String,
     backup_unit: String,
@@ -129,6 +132,7 @@ fn recover_context(site: &PatroniHostSite<'_>, member: &Member) -> HostRecoverSc
         stanza: names::stanza(&site.cluster.name),
         look: backup::inspection_dir(member),
         look_socket: format!("{}/look-{}", member.run, site.cluster.name),
+        log_prefix: format!("{}/{}", member.log, log_file_prefix(site)),
         superuser: dcs::SUPERUSER,
         patroni_unit: site.unit_name(Program::Patroni),
         backup_unit: site.unit_name(Program::Backup(BackupType::Full)),

@@ -150,6 +150,7 @@ run=/run/postgresql
 port=5432
 look=/var/lib/postgresql/16/main-look
 look_socket=/run/postgresql/look-main
+log_prefix=/var/log/postgresql/postgresql-main-
 user=postgres
 
 actions='--list --look --end-look --replace --archive-now'
@@ -425,6 +426,15 @@ given_up() {
     say "given up: $place, timeline $("$bin/pg_controldata" -D "$place" | sed -n "s/^Latest checkpoint's TimeLineID: *//p"). To restore another time on it, or all of its archive with --latest, pass this number to --timeline"
 }
 
+# server_log FILE: prints the end of each log that PostgreSQL has written since FILE changed.
+# Patroni only says that the restore failed. PostgreSQL writes the reason to its own files.
+server_log() {
+    local log
+    for log in "$log_prefix"???.log; do
+        if [ "$log" -nt "$1" ]; then tail --verbose --lines=20 -- "$log"; fi
+    done
+}
+
 replace() {
     local saved patroni waited=0
     nobody_runs everywhere
@@ -456,7 +466,10 @@ replace() {
     patroni=$!
     trap 'kill "$patroni" 2>/dev/null || true; wait "$patroni" || true; rm -f -- "$temporary"' EXIT
     until [ "$(rest "$own_rest/primary")" = 200 ]; do
-        kill -0 "$patroni" 2>/dev/null || fail 'Patroni ended: its log is above. The old data is at the path after "moved away"'
+        if ! kill -0 "$patroni" 2>/dev/null; then
+            server_log "$temporary" >&2
+            fail 'Patroni ended: the logs are above. The old data is at the path after "moved away"'
+        fi
         sleep 2
         waited=$((waited + 2))
         [ $((waited % 60)) -ne 0 ] || say "restoring for $waited s" || true
