@@ -106,6 +106,13 @@ fn ordinary_edits_pass_the_gate() {
 }
 
 #[test]
+fn the_command_that_fetches_wal_is_added_without_a_restart() {
+    let shell = Shell::with_blueprint(HOSTS).render();
+    shell.edit("out/home/patroni/main/pg-1/pgbackrest.conf", "\ncmd=", "\n# cmd=");
+    assert_rating(&shell, "out", "pgbackrest.conf global.cmd reload");
+}
+
+#[test]
 fn comments_are_harmless_and_foreign_commands_hide_no_known_risk() {
     let shell = Shell::with_blueprint(HOSTS).render();
     for file in shell.files("out/home").iter().filter(|file| !file.ends_with(".json")) {

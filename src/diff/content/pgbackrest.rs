@@ -56,6 +56,7 @@ pub(super) fn rate_setting(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         }
         [_, member] if *member != "pg1" && edit.before.or(edit.after)?.is_object() => reload,
         [_, name] if is_listed(TUNING, name) => reload,
+        [_, "cmd"] => RiskRating::new(Risk::Reload, "the change applies to the next restore"),
         [_, name] if name.starts_with("tls-server-") && edit.is_added() => reload,
         [_, name] if name.starts_with("tls-server-") => {
             RiskRating::new(Risk::RollingRestart, "pgBackRest's server must restart, or backups cannot reach it")

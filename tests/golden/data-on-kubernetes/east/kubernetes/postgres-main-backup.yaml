@@ -127,6 +127,10 @@ data:
     repo2-bundle=y
     repo2-cipher-type=aes-256-cbc
     process-max=4
+    # `pgbackrest restore` makes PostgreSQL fetch WAL with this command. PostgreSQL would take a failed fetch for the end of the archive,
+    # and open the database without the later writes (F-PG-22). So a fetch that fails is repeated without the queue, which can miss a
+    # file where the timeline changes (F-PG-23). If that fails too, status 255 stops the restore. Status 1 means that there is no such file.
+    cmd=fetch() { pgbackrest --archive-timeout=10 "$@"; status=$?; if [ $status -gt 1 ]; then pgbackrest --no-archive-async "$@"; status=$?; fi; [ $status -le 1 ] || status=255; return $status; }; fetch
     lock-path=/tmp/pgbackrest
     spool-path=/tmp/spool
     log-level-console=info
