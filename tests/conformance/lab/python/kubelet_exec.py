@@ -12,6 +12,7 @@ import struct
 import threading
 import urllib.parse
 
+from bootstrapping import BOOTSTRAP
 from nodes import MERGE
 
 # RFC 6455 has this text in every handshake.
@@ -25,6 +26,10 @@ class Exec(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         url, kubelet = urllib.parse.urlsplit(self.path), self.server.kubelet
         pod, container = url.path.split("/")[-2:]
+        if url.path.startswith("/containerLogs/") and container == BOOTSTRAP:
+            options = dict(urllib.parse.parse_qsl(url.query))
+            self.send_log(kubelet.bootstraps[pod].log("previous" in options, int(options["tailLines"])).encode())
+            return
         if pod not in kubelet.processes:
             self.send_error(404)
             return
@@ -41,6 +46,12 @@ class Exec(http.server.BaseHTTPRequestHandler):
             self.wfile.write(struct.pack("!BBQ", 0x82, 127, len(data)) + data)
         self.wfile.write(struct.pack("!BBH", 0x88, 2, 1000))
         self.close_connection = True
+
+    def send_log(self, log):
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(log)))
+        self.end_headers()
+        self.wfile.write(log)
 
     def log_message(self, *_):
         """Keeps requests out of the test's output."""

@@ -16,6 +16,7 @@ import yaml
 
 import kubelet_exec
 import warm_barman
+from bootstrapping import BOOTSTRAP, Bootstrap, is_bootstrapping
 from nodes import Machines, Nodes
 from pods import LAB, OPENER, run
 from postgres import GO, wait
@@ -46,6 +47,10 @@ class OperatorMachines(Machines):
 
     warm = None
 
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.bootstraps = {}
+
     def image(self, pod, container):
         if not is_operated(pod):
             return []
@@ -70,7 +75,7 @@ class OperatorMachines(Machines):
         """A sidecar stays, and the next container waits for its socket. Nothing starts twice when only PostgreSQL's container does."""
         name = pod["metadata"]["name"]
         sidecar = self.processes.get(f"{name}:{SIDECAR}")
-        if sidecar and sidecar[0].poll() is None:
+        if container["name"] == BOOTSTRAP or sidecar and sidecar[0].poll() is None:
             return
         if container.get("restartPolicy") != "Always":
             super().initialize(pod, container)
@@ -85,6 +90,9 @@ class OperatorMachines(Machines):
 
     def spawn(self, pod, container):
         """Containers end in the order of `processes`. The sidecar must be last: it archives the last WAL."""
+        if container["name"] == BOOTSTRAP:
+            for earlier in pod["spec"]["initContainers"]:
+                self.initialize(pod, earlier)
         super().spawn(pod, container)
         key = f"{pod['metadata']['name']}:{SIDECAR}"
         if key in self.processes:
@@ -103,6 +111,26 @@ class OperatorNodes(Nodes):
             self.behind = True
         else:
             super().keep(name, pod, pods)
+
+    def has_passed_gate(self, name, pod, pods):
+        if not is_bootstrapping(pod):
+            return super().has_passed_gate(name, pod, pods)
+        bootstraps = self.kubelet.bootstraps
+        if name not in bootstraps or bootstraps[name].pod["metadata"]["uid"] != pod["metadata"]["uid"]:
+            bootstraps[name] = Bootstrap(self.kubelet, pod)
+        self.kubelet.write_hosts(pods.values())
+        bootstraps[name].advance()
+        return bootstraps[name].has_succeeded()
+
+    def answer(self, words, given):
+        """Of a pod that is still initializing, only the log of the init container can be had."""
+        name = next(word for word in words[1:] if not word.startswith("-")).rpartition("/")[2]
+        if words[0] == "logs" and f"--container={BOOTSTRAP}" in words:
+            lines = next((int(word.removeprefix("--tail=")) for word in words if word.startswith("--tail=")), 1000)
+            return [0, self.kubelet.bootstraps[name].log("--previous" in words, lines), ""]
+        if name in self.pods and is_bootstrapping(self.pods[name]):
+            return [1, "", f'Error from server (BadRequest): container "postgres" in pod "{name}" is waiting to start: PodInitializing\n']
+        return super().answer(words, given)
 
     def done(self, name, container, code):
         if f"{name}:{SIDECAR}" in self.kubelet.processes:

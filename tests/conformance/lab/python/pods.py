@@ -407,6 +407,8 @@ class Kubelet:
                 reference = source["secretKeyRef"]
                 data = self.api.get(f"/api/v1/namespaces/{pod['metadata']['namespace']}/secrets/{reference['name']}")["data"]
                 value = base64.b64decode(data[reference["key"]]).decode()
+            elif entry := re.fullmatch(r"metadata\.(\w+)\['(.*)'\]", source.get("fieldRef", {}).get("fieldPath", "")):
+                value = pod["metadata"].get(entry[1], {}).get(entry[2], "")
             elif "fieldRef" in source:
                 value = pod
                 for step in source["fieldRef"]["fieldPath"].split("."):
