@@ -6,6 +6,7 @@ use super::component::{Component, Kind, Peer, Traffic};
 use super::egress::{to_api_server, to_pushgateway, to_stores};
 use super::pods;
 use super::traffic::{PostgresTraffic, build_traffic, flow};
+use super::versions::OutsideProgram;
 use crate::blueprint::cloudnative::{self, METRICS_PORT, PORT, STATUS_PORT};
 use crate::blueprint::{Blueprint, Postgres, names};
 use crate::document::Path;
@@ -126,8 +127,9 @@ fn cnpg_regions(blueprint: &Blueprint, picks: impl Fn(&Postgres) -> bool) -> Vec
 pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<String>, String)> {
     let namespace = blueprint.operator_namespace();
     let operator = blueprint.cnpg_clusters().next().map(|cluster| {
+        let versions = OutsideProgram::CloudnativePg.versions().requirement();
         let text = format!(
-            "The CloudNativePG operator, 1.30 or newer, in the namespace {namespace}. No failover happens while it is \
+            "The CloudNativePG operator ({versions}) in the namespace {namespace}. No failover happens while it is \
              away: run two replicas in different zones, and set tolerationSeconds: 10 for \
              node.kubernetes.io/not-ready and node.kubernetes.io/unreachable. The default is 300 (F-CN-125)."
         );
@@ -135,8 +137,9 @@ pub(super) fn operator_prerequisites(blueprint: &Blueprint) -> Vec<(Path, Vec<St
     });
     let archives = |cluster: &Postgres| cluster.spec.backup.is_some();
     let plugin = blueprint.cnpg_clusters().find(|cluster| archives(cluster)).map(|cluster| {
+        let versions = OutsideProgram::BarmanPlugin.versions().requirement();
         let text = format!(
-            "The Barman Cloud plugin, 0.15 or newer, in the namespace {namespace}, and cert-manager for its \
+            "The Barman Cloud plugin ({versions}) in the namespace {namespace}, and cert-manager for its \
              certificates. No failover happens while its pod is away: give it the same tolerationSeconds: 10 as the \
              operator (F-CN-125)."
         );

@@ -20,6 +20,7 @@ pub(crate) mod egress;
 pub(crate) mod exports;
 pub(crate) mod google;
 pub(crate) mod hosted;
+pub(crate) mod outside_programs;
 pub(crate) mod paging;
 pub(crate) mod platform;
 pub(crate) mod pod_profile;
@@ -30,6 +31,7 @@ pub(crate) mod release;
 pub(crate) mod router;
 pub(crate) mod running_pods;
 pub(crate) mod targets;
+pub(crate) mod versions;
 pub(crate) mod workloads;
 
 mod block_needs;

@@ -232,6 +232,17 @@ fn named_endpoints<'a>(blueprint: &'a Blueprint, region: &'a Region) -> impl Ite
     all.filter(|(endpoint, _)| endpoint.parse::<IpAddr>().is_err())
 }
 
+pub(super) fn needs_external_dns(blueprint: &Blueprint) -> bool {
+    blueprint.regions.iter().any(|region| named_endpoints(blueprint, region).next().is_some())
+}
+
+pub(super) fn needs_aws_controller(blueprint: &Blueprint) -> bool {
+    let ingress = effective_ingress(blueprint);
+    let owns_gateway = ingress == Ingress::GatewayApi && blueprint.owns_istio_gateway();
+    let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
+    ingress == Ingress::Alb || (on_aws && (owns_gateway || needs_external_dns(blueprint)))
+}
+
 /// The AWS load balancer controller and external-dns.
 fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let alb = effective_ingress(blueprint) == Ingress::Alb;
@@ -242,7 +253,7 @@ fn load_balancer_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let aws = region_names(blueprint, |region| alb || region.spec.provider == raw::Provider::Aws);
     let on_aws = blueprint.regions.iter().any(|region| region.spec.provider == raw::Provider::Aws);
     let mut all = Vec::new();
-    if alb || on_aws && (gateway || !endpoints.is_empty()) {
+    if needs_aws_controller(blueprint) {
         let origin = of_endpoints.clone().filter(|_| !alb && !gateway).unwrap_or_else(|| path!["edge", "ingress"]);
         let text = "The AWS load balancer controller, which creates load balancers from annotations. Write the name \
                     of each one into regions.*.loadBalancer."

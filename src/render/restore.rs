@@ -11,6 +11,7 @@ use crate::assess::guided::is_replaceable;
 use crate::blueprint::cloudnative::{CLUSTER_LABEL, restored_name, server_name};
 use crate::blueprint::raw::ConsensusKind;
 use crate::blueprint::{Blueprint, Postgres, Region, names};
+use crate::plan::versions::OutsideProgram;
 use crate::procedure::Procedure;
 use crate::procedure::apply::field_manager;
 use crate::procedure::guided::callers::DatabaseCallers;
@@ -19,7 +20,7 @@ use crate::procedure::restore::{restoring_stage, successor_script};
 use crate::procedure::step_id::StepKind;
 
 /// The image that reads an archive while no member shows which one the plugin uses.
-const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar:v0.15.0";
+const SIDECAR: &str = "ghcr.io/cloudnative-pg/plugin-barman-cloud-sidecar";
 /// So many earlier generations are searched for a target.
 const GENERATIONS: u32 = 20;
 /// The role, which does not exist, that marks the rules of a closed database in `pg_hba.conf`.
@@ -226,7 +227,8 @@ fn cnpg_objects(
             generation,
             manifest: format!("{stage}/{}/kubernetes/{object}.yaml", here.name),
             manager: field_manager(blueprint.spec.operations.gitops.as_ref()),
-            sidecar: blueprint.image_in(here, SIDECAR),
+            sidecar: blueprint
+                .image_in(here, &format!("{SIDECAR}:v{}", OutsideProgram::BarmanPlugin.versions().tested)),
         }),
         ..ManagerObjects::default()
     }

@@ -61,7 +61,7 @@ TERRAFORM_DIR=$CACHE/terraform-$(fingerprint - <<< "$TERRAFORM_PACKAGES")
 # shellcheck disable=SC2034
 STANDINS_DIR=$CACHE/terraform-standins-$(fingerprint "$LAB"/terraform/*)
 # shellcheck disable=SC2034
-CNPG_DIR=$CACHE/cnpg-$CNPG_VERSION CNPG_BARMAN_DIR=$CACHE/cnpg-barman-$CNPG_BARMAN_VERSION
+CNPG_DIR=$CACHE/cnpg-$CNPG_VERSION CNPG_OLDEST_DIR=$CACHE/cnpg-$CNPG_OLDEST_VERSION CNPG_BARMAN_DIR=$CACHE/cnpg-barman-$CNPG_BARMAN_VERSION
 # shellcheck disable=SC2034
 BARMAN_VENV=$CACHE/barman-$(fingerprint "$LAB/barman.txt") PGBOUNCER_DIR=$CACHE/pgbouncer-$PGBOUNCER_SUITE
 # shellcheck disable=SC2034
@@ -69,7 +69,8 @@ MACHINE_DIR=$CACHE/machine-$(fingerprint "$LAB/machine-image") ANSIBLE_VENV=$CAC
 # tests/run names a run's parts in HAGEN_PARTS. The others are hidden, so a full cache behaves like a fresh one.
 for entry in controlplane:CONTROLPLANE_DIR kwok:KWOK_DIR crds:CRDS_DIR kubestate:KUBE_STATE_DIR flux:FLUX_DIR helm:HELM_DIR \
     promtool:PROMTOOL_DIR amtool:AMTOOL_DIR blackbox:BLACKBOX_DIR exporters:{EXPORTERS,PGBACKREST_EXPORTER}_DIR grafana:GRAFANA_DIR \
-    cnpg:{CNPG,CNPG_BARMAN}_DIR barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
+    cnpg:{CNPG,CNPG_BARMAN}_DIR cnpg_oldest:CNPG_OLDEST_DIR \
+    barman:BARMAN_VENV pgbouncer:PGBOUNCER_DIR valkey:VALKEY_DIR terraform:{TERRAFORM,STANDINS}_DIR \
     machine:MACHINE_DIR ansible:ANSIBLE_VENV conftest:CONFTEST_DIR pipelines:{ACTIONLINT_DIR,PIPELINES_VENV} network:NETWORK_VENV; do
     [[ -z ${HAGEN_PARTS:-} || " $HAGEN_PARTS " == *" ${entry%:*} "* ]] || printf -v "${entry#*:}" %s "/undeclared-part/${entry%:*}"
 done

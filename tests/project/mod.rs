@@ -7,3 +7,4 @@ mod lints;
 mod reference;
 mod released;
 mod tutorials;
+mod versions;

@@ -8,6 +8,8 @@ use super::secrets::{self, SecretKeyRow};
 use super::steps::{self, KubernetesSteps, PromotionSteps};
 use crate::blueprint::raw;
 use crate::path;
+use crate::plan::outside_programs::used_programs;
+use crate::plan::versions::{OutsideProgram, SupportedVersions};
 use crate::plan::{Plan, RegionPlan};
 use crate::render::{ArtifactKind, Family, File, Job, Jobs, Renderer};
 
@@ -23,6 +25,7 @@ struct RootReadme<'a> {
     /// Whether Terraform creates everything, on Cloud Run and Memorystore.
     serverless: bool,
     prerequisites: Vec<String>,
+    versions: Vec<&'static SupportedVersions>,
     secrets: Vec<SecretKeyRow>,
     /// Whether the Secrets differ from region to region.
     differ: bool,
@@ -90,6 +93,7 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         serverless,
         stopped: blueprint.stopped.iter().map(|region| region.name.as_str()).collect(),
         prerequisites: plan.prerequisites.iter().map(|prerequisite| prerequisite.text.clone()).collect(),
+        versions: version_rows(plan, jobs),
         differ: secrets.iter().any(|key| !key.is_needed_everywhere()),
         secrets,
         by_hand: regions
@@ -130,6 +134,20 @@ pub(crate) fn render_readme(plan: &Plan<'_>, renderer: Renderer<'_>, jobs: &mut 
         &context,
     );
     jobs.extend(docs.done());
+}
+
+/// The programs that the system runs on, and the tools that read some of the rendered directories.
+fn version_rows(plan: &Plan<'_>, jobs: &[Job]) -> Vec<&'static SupportedVersions> {
+    let tools = jobs.iter().filter_map(|job| match job.path.split('/').nth(1)? {
+        "terraform" => Some(OutsideProgram::Terraform),
+        "machines" => Some(OutsideProgram::Ansible),
+        "backups" => Some(OutsideProgram::Rclone),
+        "chaos" => Some(OutsideProgram::ChaosMesh),
+        _ => None,
+    });
+    let mut programs = used_programs(plan);
+    programs.extend(tools);
+    programs.into_iter().map(OutsideProgram::versions).collect()
 }
 
 fn root_modules<'a>(plan: &Plan<'_>, jobs: &'a [Job]) -> Vec<&'a str> {

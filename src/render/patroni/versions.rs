@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::blueprint::Postgres;
 use crate::blueprint::raw::{PoolMode, Replication};
 use crate::plan::archives::REGIONAL_STS_SINCE;
+use crate::plan::versions::OutsideProgram;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct MinVersion {
@@ -28,7 +29,8 @@ pub(crate) fn min_patroni(cluster: &Postgres) -> MinVersion {
         Replication::Quorum => "older versions silently treat quorum as asynchronous replication",
         _ => "older versions lack terms and metrics that the runbooks and alerts use",
     };
-    MinVersion { name: "Patroni", program: "patroni", argument: "--version", least: "4.0", because }
+    let least = OutsideProgram::Patroni.versions().oldest;
+    MinVersion { name: "Patroni", program: "patroni", argument: "--version", least, because }
 }
 
 const fn pgbackrest_since(least: &'static str, because: &'static str) -> MinVersion {
@@ -47,7 +49,7 @@ pub(crate) fn min_pgbackrest(cluster: &Postgres, serves: bool, of_repositories: 
     let base = if serves {
         pgbackrest_since("2.37", "older versions lack the TLS server that backups use to read a standby")
     } else {
-        pgbackrest_since("2.33", "older versions support only one repository")
+        pgbackrest_since(OutsideProgram::Pgbackrest.versions().oldest, "older versions support only one repository")
     };
     let all = of_repositories.into_iter().chain([base]);
     all.max_by_key(|needed| needed.least.split('.').map(|part| part.parse::<u32>().ok()).collect::<Vec<_>>())
@@ -55,19 +57,24 @@ pub(crate) fn min_pgbackrest(cluster: &Postgres, serves: bool, of_repositories: 
 
 pub(crate) fn min_haproxy() -> MinVersion {
     let because = "older versions cannot set when a silent connection counts as dead";
-    MinVersion { name: "HAProxy", program: "haproxy", argument: "-v", least: "2.3", because }
+    let least = OutsideProgram::Haproxy.versions().oldest;
+    MinVersion { name: "HAProxy", program: "haproxy", argument: "-v", least, because }
 }
 
 pub(crate) fn min_etcd() -> MinVersion {
     let because = "Patroni uses its v3 API";
-    MinVersion { name: "etcd", program: "etcd", argument: "--version", least: "3.4", because }
+    let least = OutsideProgram::Etcd.versions().oldest;
+    MinVersion { name: "etcd", program: "etcd", argument: "--version", least, because }
 }
 
 /// PgBouncer, where there is one.
 pub(crate) fn min_pgbouncer(cluster: &Postgres) -> Option<MinVersion> {
     let (least, because) = match prepared_statements(cluster) {
         Some(_) => ("1.21", "older versions do not start with the setting for prepared statements"),
-        None => ("1.13", "older versions do not start with the timeout for silent connections"),
+        None => (
+            OutsideProgram::Pgbouncer.versions().oldest,
+            "older versions do not start with the timeout for silent connections",
+        ),
     };
     let needed = MinVersion { name: "PgBouncer", program: "pgbouncer", argument: "--version", least, because };
     cluster.has_pool().then_some(needed)

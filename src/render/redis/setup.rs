@@ -6,6 +6,7 @@ use super::settings::{EXPORTER_FILE, SECRETS_FILE};
 use super::site::RedisSite;
 use crate::blueprint::placement::{Node, Sentinel};
 use crate::blueprint::raw::{DestinationKind, RedisBackup};
+use crate::plan::versions::OutsideProgram;
 use crate::plan::{Program, Unit};
 use crate::render::Family;
 use crate::render::setup::{
@@ -97,8 +98,8 @@ fn base_host_setup(site: &RedisSite<'_>, name: &str, address: Option<&str>, conf
         mode,
         enforced: true,
     };
-    let redis =
-        HostPackage::new("Redis", &["redis-server", "redis-tools"], PackageSource::Distribution, "7.0 or newer");
+    let versions = OutsideProgram::Redis.versions().requirement();
+    let redis = HostPackage::new("Redis", &["redis-server", "redis-tools"], PackageSource::Distribution, versions);
     let mut host = HostSetup {
         name: name.to_owned(),
         config: config.to_owned(),

@@ -4,17 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::guards;
 use crate::document::Path;
+use crate::plan::versions::OutsideProgram;
 use crate::render::hcl::{Expr, HclBlock};
 
-/// The first version with write-only arguments, which keep passwords out of the state.
-const TERRAFORM: &str = ">= 1.11";
-
-/// The prefix of resource types, the provider's source, and the versions whose schemas the files fit.
-const PROVIDERS: [(&str, &str, &str); 4] = [
-    ("aws", "hashicorp/aws", "~> 6.46"),
-    ("google", "hashicorp/google", "~> 7.33"),
-    ("supabase", "supabase/supabase", "~> 1.10"),
-    ("vercel", "vercel/vercel", "~> 5.10"),
+/// The prefix of resource types, the provider's source, and its row in the table of versions.
+const PROVIDERS: [(&str, &str, OutsideProgram); 4] = [
+    ("aws", "hashicorp/aws", OutsideProgram::TerraformAws),
+    ("google", "hashicorp/google", OutsideProgram::TerraformGoogle),
+    ("supabase", "supabase/supabase", OutsideProgram::TerraformSupabase),
+    ("vercel", "vercel/vercel", OutsideProgram::TerraformVercel),
 ];
 
 /// The directory of what belongs to no region.
@@ -139,10 +137,13 @@ impl Root {
     }
 
     /// The name, source and versions of each provider that it uses.
-    pub(super) fn providers(&self) -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
+    pub(super) fn providers(&self) -> impl Iterator<Item = (&'static str, &'static str, String)> {
         let typed = self.blocks().chain(&self.released).filter(|block| block.labels.len() == 2);
         let used: BTreeSet<&str> = typed.filter_map(|block| block.labels[0].split('_').next()).collect();
-        PROVIDERS.into_iter().filter(move |(name, ..)| used.contains(name))
+        PROVIDERS
+            .into_iter()
+            .filter(move |(name, ..)| used.contains(name))
+            .map(|(name, source, program)| (name, source, format!("~> {}", program.versions().oldest)))
     }
 
     fn with_guards(mut self) -> Self {
@@ -157,9 +158,10 @@ impl Root {
 
     fn with_versions(mut self) -> Self {
         let providers = self.providers().fold(HclBlock::new("required_providers"), |block, (name, source, version)| {
-            block.set(name, Expr::object([("source", source), ("version", version)]))
+            block.set(name, Expr::object([("source", source), ("version", version.as_str())]))
         });
-        let settings = HclBlock::new("terraform").set("required_version", TERRAFORM).nest(providers);
+        let required = format!(">= {}", OutsideProgram::Terraform.versions().oldest);
+        let settings = HclBlock::new("terraform").set("required_version", required.as_str()).nest(providers);
         let title = "The versions that these files fit. Add your backend and provider settings in a file of your own.";
         self.add_blocks("versions", title, &crate::path!["metadata"], [settings]);
         self

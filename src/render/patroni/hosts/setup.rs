@@ -7,6 +7,7 @@ use super::{backup, keepalived, member, procedures};
 use crate::blueprint::raw::SecretRef;
 use crate::blueprint::{BackupType, EtcdMember, Member, PostgresRole};
 use crate::plan::address::host_port;
+use crate::plan::versions::OutsideProgram;
 use crate::plan::{Program, Unit};
 use crate::render::Family;
 use crate::render::patroni::repository::needed_versions;
@@ -72,7 +73,7 @@ fn same_data_guard(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<Uni
 
 fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPackage> {
     let cluster = site.cluster;
-    let newer = |needed: versions::MinVersion| format!("{} or newer", needed.least);
+    let supported = |program: OutsideProgram| program.versions().requirement();
     let curl = HostPackage::new("curl", &["curl"], PackageSource::Distribution, "any");
     let optional =
         |program, project, versions| vec![HostPackage::new(program, &[], PackageSource::Optional(project), versions)];
@@ -80,13 +81,14 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
         Program::Etcd => {
             let names = ["etcd-server", "etcd-client"];
             vec![
-                HostPackage::new("etcd", &names, PackageSource::Distribution, newer(versions::min_etcd()))
+                HostPackage::new("etcd", &names, PackageSource::Distribution, supported(OutsideProgram::Etcd))
                     .with_unit("etcd"),
             ]
         }
         Program::Patroni => {
             let version = cluster.spec.version;
-            let (server, patroni) = (format!("postgresql-{version}"), newer(versions::min_patroni(cluster)));
+            let server = format!("postgresql-{version}");
+            let patroni = supported(OutsideProgram::Patroni);
             let mut all = vec![
                 HostPackage::new("PostgreSQL", &[&server], PackageSource::Postgresql, version.to_string())
                     .with_unit("postgresql"),
@@ -97,34 +99,51 @@ fn required_packages(site: &PatroniHostSite<'_>, program: Program) -> Vec<HostPa
             let pgbackrest =
                 versions::min_pgbackrest(cluster, backup::reads_standby(site), needed_versions(site.repositories("")));
             all.extend(pgbackrest.map(|required| {
-                HostPackage::new("pgBackRest", &["pgbackrest"], PackageSource::Postgresql, newer(required))
+                let range = OutsideProgram::Pgbackrest.versions().requirement_from(required.least);
+                HostPackage::new("pgBackRest", &["pgbackrest"], PackageSource::Postgresql, range)
             }));
             all
         }
         Program::Haproxy => {
-            let haproxy =
-                HostPackage::new("HAProxy", &["haproxy"], PackageSource::Distribution, newer(versions::min_haproxy()));
+            let haproxy = HostPackage::new(
+                "HAProxy",
+                &["haproxy"],
+                PackageSource::Distribution,
+                supported(OutsideProgram::Haproxy),
+            );
             vec![haproxy.with_unit("haproxy"), curl]
         }
         Program::Keepalived => {
             let names = ["keepalived", "iproute2"];
             vec![
-                HostPackage::new("keepalived", &names, PackageSource::Distribution, "2.2 or newer")
-                    .with_unit("keepalived"),
+                HostPackage::new(
+                    "keepalived",
+                    &names,
+                    PackageSource::Distribution,
+                    supported(OutsideProgram::Keepalived),
+                )
+                .with_unit("keepalived"),
             ]
         }
         Program::Pgbouncer => versions::min_pgbouncer(cluster)
             .map(|required| {
-                HostPackage::new("PgBouncer", &["pgbouncer"], PackageSource::Postgresql, newer(required))
-                    .with_unit("pgbouncer")
+                let range = OutsideProgram::Pgbouncer.versions().requirement_from(required.least);
+                HostPackage::new("PgBouncer", &["pgbouncer"], PackageSource::Postgresql, range).with_unit("pgbouncer")
             })
             .into_iter()
             .collect(),
         Program::PostgresExporter => {
-            optional(POSTGRES_EXPORTER, "prometheus-community/postgres_exporter", "0.16 or newer, but not 0.20.0")
+            let range = format!("{}; not 0.20.0", supported(OutsideProgram::PostgresExporter));
+            optional(POSTGRES_EXPORTER, "prometheus-community/postgres_exporter", range)
         }
-        Program::BackupExporter => optional(BACKUP_EXPORTER, "woblerr/pgbackrest_exporter", "0.23 or newer"),
-        Program::PoolExporter => optional(POOL_EXPORTER, "prometheus-community/pgbouncer_exporter", "any"),
+        Program::BackupExporter => {
+            optional(BACKUP_EXPORTER, "woblerr/pgbackrest_exporter", supported(OutsideProgram::PgbackrestExporter))
+        }
+        Program::PoolExporter => optional(
+            POOL_EXPORTER,
+            "prometheus-community/pgbouncer_exporter",
+            supported(OutsideProgram::PgbouncerExporter),
+        ),
         _ => Vec::new(),
     }
 }

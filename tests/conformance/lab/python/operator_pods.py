@@ -25,10 +25,16 @@ SIDECAR, PLUGIN = "plugin-barman-cloud", "barman-cloud.cloudnative-pg.io"
 APPLY = "application/apply-patch+yaml"
 
 
+def is_oldest():
+    """Whether the trial runs the oldest supported operator instead of the newest."""
+    return os.environ.get("HAGEN_OPERATOR") == "oldest"
+
+
 @functools.cache
 def installed():
     """The directories of the operator, the plugin, barman and PgBouncer."""
-    text = run("bash", "-c", '. "$0"; printf "%s\\n" "$CNPG_DIR" "$CNPG_BARMAN_DIR" "$BARMAN_VENV" "$PGBOUNCER_DIR"', LAB.parent / "lib.sh")
+    variable = "CNPG_OLDEST_DIR" if is_oldest() else "CNPG_DIR"
+    text = run("bash", "-c", '. "$0"; printf "%s\\n" "${!1}" "$CNPG_BARMAN_DIR" "$BARMAN_VENV" "$PGBOUNCER_DIR"', LAB.parent / "lib.sh", variable)
     return dict(zip(("operator", "plugin", "barman", "pgbouncer"), map(pathlib.Path, text.splitlines())))
 
 
@@ -146,6 +152,9 @@ def install(region, port):
     missing = [f"--filename={file}" for file in files if ".".join(reversed(file.stem.split("_"))) not in known]
     if missing:
         api.kubectl("create", "--validate=false", *missing)
+    if is_oldest():
+        # The cluster has started with the definitions of the newest version.
+        api.kubectl("replace", "--validate=false", f"--filename={where['operator'] / 'bases'}")
     wait(f"{region.name} has the operator's kinds", 180, lambda: api.kubectl("wait", "--for=condition=Established", "--timeout=10s", "crd", "--all"), startup=True)
     api.call("PATCH", "/api/v1/namespaces/cnpg-system?fieldManager=lab", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "cnpg-system"}}, APPLY)
     queries = yaml.load((where["operator"] / "default-monitoring.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader)
