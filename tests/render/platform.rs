@@ -200,7 +200,10 @@ fn roles_and_rules_follow_those_of_hagen() {
     assert_eq!(spec["affinity"]["podAntiAffinityType"], "required");
     let rules = json!(["hostnossl all all all reject", "hostssl all reports all scram-sha-256"]);
     assert_eq!(spec["postgresql"]["pg_hba"], rules);
-    assert_eq!(spec["bootstrap"]["initdb"]["postInitApplicationSQL"][2], "CREATE EXTENSION vector");
+    let statements = spec["bootstrap"]["initdb"]["postInitApplicationSQL"].as_array().unwrap();
+    assert_eq!(statements[0], r#"GRANT CONNECT ON DATABASE postgres TO "cases""#);
+    assert_eq!(statements[1], r#"GRANT CONNECT ON DATABASE "cases" TO PUBLIC"#);
+    assert_eq!(statements.last().unwrap(), "CREATE EXTENSION vector");
     let login = object(&shell, "ExternalSecret", "reports");
     assert_eq!(login["spec"]["target"]["template"]["data"]["username"], "reports");
 }

@@ -96,8 +96,9 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
         ["bootstrap", _, "database"] if field.is_replaced() => content::settings::other_database(),
         ["bootstrap", _, "owner"] if field.is_replaced() => containers::renamed_role_rating(),
         ["bootstrap", "initdb", "postInitSQL" | "postInitTemplateSQL" | "postInitApplicationSQL"] => {
-            RiskRating::new(Risk::None, "the operator runs these statements only in a new, empty Cluster")
-                .by("run your own statements on the primary; an existing database needs no archive guard")
+            RiskRating::new(Risk::None, "the operator runs these statements only in a new, empty Cluster").by(
+                "run the grants and your own statements on the primary; an existing database needs no archive guard",
+            )
         }
         ["bootstrap", ..] => {
             RiskRating::new(Risk::None, "the operator reads this field only for a Cluster that has no volumes yet")

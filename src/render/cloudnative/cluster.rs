@@ -182,14 +182,28 @@ fn bootstrap_spec(site: &CnpgSite<'_>, restores: bool) -> Value {
     }
     let mut start = application_database(cluster);
     if site.region.is_primary() {
-        // A move compares the schema with that of the cluster that it follows.
-        if cluster.spec.backup.is_some() && cluster.spec.follows.is_none() {
-            start["postInitApplicationSQL"] = json!(super::guard::guard_statements());
-        }
+        start["postInitApplicationSQL"] = json!(initial_statements(cluster));
         return json!({"initdb": start});
     }
     start["source"] = json!(cluster.primary_region);
     json!({"pg_basebackup": start})
+}
+
+/// The SQL that the operator runs in a new, empty database. The user's own statements follow it.
+fn initial_statements(cluster: &Postgres) -> Vec<String> {
+    // From 1.31 on, only the owner of a database may connect to it (F-CN-129). The fence logs in to `postgres`. Managed
+    // roles do not exist yet when this runs, so their grant cannot name them. Neither grant depends on the blueprint,
+    // because a fence or a role can be added long after this SQL has run.
+    let mut statements = vec![
+        format!(r#"GRANT CONNECT ON DATABASE postgres TO "{}""#, cluster.user),
+        format!(r#"GRANT CONNECT ON DATABASE "{}" TO PUBLIC"#, cluster.database),
+    ];
+
+    // A move compares the schema with that of the cluster that it follows.
+    if cluster.spec.backup.is_some() && cluster.spec.follows.is_none() {
+        statements.extend(super::guard::guard_statements());
+    }
+    statements
 }
 
 fn application_database(cluster: &Postgres) -> Value {
