@@ -33,7 +33,12 @@ pub(crate) fn judge_fences(
             site.kubectl(&["exec", &pool, &format!("--container={SIDECAR}"), "--", "/etc/fence/fence.sh", "status"]);
         let witness = successor.filter(|to| cluster.role(to).is_some()).map(|to| to.name.as_str());
         let seen = match executor.output(&status) {
-            Ok(text) => judge_status(&text, home, witness),
+            Ok(text) => {
+                let subject = format!("the fence of postgres.{}", cluster.name);
+                let note = text.lines().find_map(|line| line.strip_prefix("fence: note: "));
+                results.extend(note.map(|note| ReadyTopic::Witness.note(subject, Some(note.to_owned()))));
+                judge_status(&text, home, witness)
+            }
             Err(why) => CheckResult::Unknown(why.to_string()),
         };
         results.push(

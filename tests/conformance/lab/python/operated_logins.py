@@ -21,3 +21,8 @@ def roles_log_in(me):
     expect(int(rows) > 0, "a managed role reads the services' database")
     answer = query_as(east, SYSTEM, east.login()["password"], "postgres", "SELECT current_database()")
     expect(answer == "postgres", "the services' role logs in to the database that the fence prefers")
+
+
+def revoke_the_grant(me):
+    """Leaves the privileges that 1.31 gives a Cluster whose initial SQL is not hagen's."""
+    me.east.sql(f"REVOKE CONNECT ON DATABASE postgres FROM PUBLIC, {SYSTEM}; GRANT CONNECT ON DATABASE postgres TO streaming_replica")
