@@ -18,6 +18,7 @@ mod providers;
 #[cfg(unix)]
 mod ready;
 mod restore;
+mod restore_script;
 #[cfg(unix)]
 mod runs;
 #[cfg(unix)]

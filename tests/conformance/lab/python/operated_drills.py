@@ -1,8 +1,8 @@
 """The test restore, the panels, the targets of the chaos experiments and a paused replay, under the real operator."""
+import contextlib
 import json
 import re
 import shlex
-import subprocess
 import time
 import urllib.parse
 import urllib.request
@@ -11,9 +11,11 @@ from boards import Boards
 from on_call import HEAD, PROMETHEUS, PUSHGATEWAY, expect
 from operated_checks import objects, query, targets
 from operated_pages import ONE_REGION
-from pods import tools
+from operator_pods import is_oldest
+from operator_regions import CNPG
 from postgres import Failure, wait
 from regions import PATIENCE, POSTGRES, SYSTEM
+from restoring import missing_file
 
 COPY = "verified-main"
 VERIFIED = ONE_REGION + f"""monitoring: {{prometheus: {{flavour: files}}, exporters: {{pushgateway: "{PUSHGATEWAY}"}}}}
@@ -44,7 +46,7 @@ def archived():
     return set(re.findall("<Key>(.*?)</Key>", fetch("http://127.0.0.1:5000/lab-backups?list-type=2")))
 
 
-def run_job(east, name, moment=None):
+def run_job(east, name, moment=None, meanwhile=lambda: None):
     """Runs the CronJob once. Returns whether it passed, and its log."""
     job = json.loads(east.kubectl("create", "job", name, f"--from=cronjob/{POSTGRES}-verify", "--dry-run=client", "--output=json"))
     if moment:
@@ -57,9 +59,10 @@ def run_job(east, name, moment=None):
             if any(end["targetRef"]["name"].startswith((COPY, name)) for end in one["endpoints"] or []):
                 served.add(one["metadata"]["labels"]["kubernetes.io/service-name"])
         for one in east.api.items(jobs):
-            # The operator would try a failed restore seven times.
+            # Operator 1.30 would try a failed restore seven times.
             if one["metadata"]["name"].startswith(COPY) and one["spec"]["backoffLimit"]:
                 east.api.call("PATCH", f"{jobs}/{one['metadata']['name']}", {"spec": {"backoffLimit": 0}}, "application/merge-patch+json")
+        meanwhile()
         time.sleep(1)
         status = east.api.get(f"{jobs}/{name}")["status"]
         return (status.get("succeeded") or status.get("failed")) and status
@@ -100,15 +103,29 @@ def test_restore(me):
 
     east.sql("DROP TABLE wrong")
     segment = east.sql("SELECT pg_walfile_name(pg_switch_wal())")
-    key, = wait("a segment is archived", PATIENCE, lambda: [key for key in archived() if segment in key])
-    login = {"AWS_ACCESS_KEY_ID": me.lab.password("store", "id"), "AWS_SECRET_ACCESS_KEY": me.lab.password("store", "secret")}
-    subprocess.run([tools() / "aws", "--endpoint-url=http://127.0.0.1:5000", "--region=ca-central-1", "s3", "rm", f"s3://lab-backups/{key}"],
-                   env={**login, "HOME": str(me.home), "AWS_EC2_METADATA_DISABLED": "true"}, check=True)
-    passed, log = run_job(east, "gap", present_moment())
-    expect(not passed and "have the cause in their logs" in log and not is_gone(), "a gap fails the test, and the copy stays", log)
-    expect(reported() == report, "the failed tests reported nothing")
-    passed, log = run_job(east, "again", first)
-    expect(passed and "deleting the copy of an earlier run" in log, "the next run replaces that copy, and stops at its moment", log)
+    wait("a segment is archived", PATIENCE, lambda: any(segment in key for key in archived()))
+    with contextlib.ExitStack() as gap:
+        gap.enter_context(missing_file(segment))
+        passed, log = run_job(east, "gap", present_moment())
+        expect(not passed and reported() == report, "a gap fails the test, and the failed tests reported nothing", log)
+        if is_oldest():
+            expect("have the cause in their logs" in log and not is_gone(), "the copy stays with its logs", log)
+            passed, log = run_job(east, "again", first)
+            expect(passed and "deleting the copy of an earlier run" in log, "the next run replaces that copy, and stops at its moment", log)
+        else:
+            expect("recovery ended before configured recovery target" in log, "the job's log has the cause", log)
+            wait("the failed copy is gone", PATIENCE, is_gone)
+            survive_one_failure(east, gap)
+
+
+def survive_one_failure(east, gap):
+    """The archive is repaired as soon as the operator calls the copy unrecoverable."""
+    def repair():
+        if any("unrecoverable" in one.get("status", {}).get("phase", "") for one in east.api.items(f"{CNPG}/clusters")):
+            gap.close()
+
+    passed, log = run_job(east, "again", present_moment(), repair)
+    expect(passed and "unrecoverable" in log, "a fault that passes does not fail the test", log)
 
 
 def chaos_targets(me):
