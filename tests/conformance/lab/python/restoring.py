@@ -311,9 +311,25 @@ def abort_next_morning(me):
     expect(rows <= numbers(me.east.sql, me.writer), "the client writes again, and has lost no row")
 
 
+@contextlib.contextmanager
+def documented_permissions(me):
+    """Meanwhile, the person has only the rules of the manual."""
+    manual = (LAB.parents[2] / "docs/restore.md").read_text(encoding="utf-8")
+    me.east.kubectl("apply", "--filename=-", given=re.search(r"## Permissions\n.*?```yaml\n(.*?)```", manual, re.DOTALL)[1])
+    for kind in "role", "clusterrole":
+        me.east.kubectl("create", f"{kind}binding", "on-call", f"--{kind}=hagen-restore", f"--serviceaccount={SYSTEM}:on-call")
+    me.east.kubectl("create", "serviceaccount", "on-call")
+    token = me.east.kubectl("create", "token", "on-call").strip()
+    me.lab.run("kubectl", "config", "set-credentials", me.east.context, f"--token={token}")
+    me.type(f"kubectl --context {me.east.context} --namespace {SYSTEM} auth can-i bind roles", 1, "no")
+    yield
+    me.lab.write_kubeconfig()
+
+
 def drill(me):
     plan(me, "latest", "drill")
-    me.run("--drill", 0)
+    with documented_permissions(me) if is_operated(me) else contextlib.nullcontext():
+        me.run("--drill", 0)
     report = me.report()
     expect(report["kind"] == "restore drill" and report["finished"] and report["restore"]["checked"], "a drill ends after the copy, with a report")
     nothing_is_left_stopped(me)
