@@ -36,6 +36,8 @@ struct GuidedRestoreScript<'a> {
     database: &'a str,
     owner: &'a str,
     port: u16,
+    /// The major version of PostgreSQL.
+    version: u32,
     member_count: u32,
     target: &'a str,
     /// 0 for the end of the archive.
@@ -148,6 +150,7 @@ pub(crate) fn render_script(
         database: &cluster.database,
         owner: &cluster.user,
         port: cluster.spec.ports.postgres,
+        version: cluster.spec.version,
         member_count: cluster.spec.member_count(),
         target: target.moment(),
         target_seconds: target.at.as_ref().map_or(0, |moment| moment.seconds),

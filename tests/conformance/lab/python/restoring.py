@@ -246,13 +246,19 @@ def s3(method, path, data=None):
         return answer.read()
 
 
-@contextlib.contextmanager
-def missing_file(name):
-    """Removes the file of the archive whose name begins so."""
+def find_file(name):
+    """The key of the first file of the archive whose name begins so."""
     page, found = "", None
     while not found:
         keys = re.findall(r"<Key>(.*?)</Key>", s3("GET", f"?marker={urllib.parse.quote(page)}").decode())
         page, found = keys[-1], next((key for key in keys if key.rpartition("/")[2].startswith(name)), None)
+    return found
+
+
+@contextlib.contextmanager
+def missing_file(name):
+    """Removes the file of the archive whose name begins so."""
+    found = find_file(name)
     former = s3("GET", f"/{found}")
     s3("DELETE", f"/{found}")
     yield
@@ -290,6 +296,33 @@ def wrong_targets(me):
     expect(not me.has("gitops.hold", "began"), "a file that goes missing later fails the copy, before production is changed")
     nothing_is_left_stopped(me)
     abort(me)
+
+
+def major_upgrade(me):
+    """The lab has one version of PostgreSQL, so this adds the records that version 14 would have left in the same archive."""
+    if not is_operated(me):
+        return
+    key = find_file("backup.info")
+    record = s3("GET", f"/{key}").decode()
+    now = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
+    ended = now - datetime.timedelta(hours=2)
+    segment = "000000020000000000000001"
+    former = {"version": 140010, "systemid": 14, "begin_time": ended, "end_time": ended, "begin_wal": segment, "end_wal": segment}
+    for name, value in former.items():
+        record = re.sub(rf"^{name}=.*", f"{name}={value}", record, flags=re.MULTILINE)
+    root = key.partition("/base/")[0]
+    files = {f"/{root}/base/{ended:%Y%m%dT%H%M%S}/backup.info": record, f"/{root}/wals/{segment[:16]}/{segment}": "former"}
+    for path, text in files.items():
+        s3("PUT", path, text.encode())
+
+    expect_refusal(me, (now - datetime.timedelta(hours=1)).isoformat(), "is from PostgreSQL 14, but the blueprint has version 15")
+    plan(me, "latest", "upgraded")
+    me.run("--until restore.look", 0)
+    backup, last_wal = (me.type(f"bash upgraded/steps/restore.sh facts {name}").strip() for name in ("backup", "lastWal"))
+    expect(f"/{backup}/" in key and last_wal.startswith("00000001"), "latest takes the backup and the WAL of the new version", (backup, last_wal))
+    abort(me)
+    for path in files:
+        s3("DELETE", path)
 
 
 def abort_next_morning(me):
@@ -440,5 +473,5 @@ def leave_restore_field(me):
 TRIALS = {
     "restore": (OVERLAY, [start, damage, copy, replace, read_retained_volume, time_in_the_gap, undo_with_kills]),
     "deleted": (OVERLAY, [start, flux_is_faster, delete_again]),
-    "refused": (OVERLAY, [start, wrong_targets, drill, abort_next_morning, start_afresh, leave_restore_field]),
+    "refused": (OVERLAY, [start, wrong_targets, major_upgrade, drill, abort_next_morning, start_afresh, leave_restore_field]),
 }
