@@ -47,3 +47,22 @@ fn a_restore_in_an_init_container_fails_at_the_end_of_the_archive_or_after_three
         run_with_functions(&shell, &commands).exits(0).prints(wanted);
     }
 }
+
+#[test]
+fn a_copied_repository_keeps_the_timeline_of_an_earlier_restore() {
+    let shell = plan(super::two_regions());
+    // Timelines 2 and 4 come from restores, and 3 from a failover. All files have the time of the copy.
+    let archive = "\
+backup pgbackrest first 7 1000 000000010000000000000003
+backup pgbackrest second 7 2000 000000020000000000000009
+backup pgbackrest third 7 3000 000000040000000000000020
+timeline 2 9000 1 before
+timeline 3 9000 2 no
+timeline 4 9000 3 before
+";
+    shell.write("dr/archive", archive);
+    for (target, timeline) in [(1500, "1"), (2500, "3"), (3500, "4")] {
+        let chosen = run_with_functions(&shell, &format!("target_seconds={target}; choose_timeline")).exits(0);
+        assert_eq!(chosen.out.trim(), timeline, "at {target}");
+    }
+}
