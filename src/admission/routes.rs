@@ -7,12 +7,12 @@ use crate::blueprint::pod_fields::FieldMap;
 use crate::blueprint::raw::Ingress;
 use crate::blueprint::{Blueprint, Region, is_aws_region, names};
 use crate::document::Path;
+use crate::kubernetes::external_dns;
 use crate::kubernetes::tree::str_or_empty;
 use crate::path;
 use crate::render::blocks::{ALB_ATTRIBUTES, parse_attributes, route_annotations};
 
 const ALB_SCHEME: &str = "alb.ingress.kubernetes.io/scheme";
-const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/";
 
 /// Parts of the names of hagen's annotations, each with the field that sets them. The first match counts.
 const DERIVED: [(&str, &str); 11] = [
@@ -123,7 +123,7 @@ impl BlockReview<'_> {
         let is_record = |host: &&str| dns.records.keys().any(|it| names::record_host(it, dns.zone.as_str()) == *host);
         for (key, value) in FieldMap::new(&self.merge.block.value[part]["annotations"]).0 {
             // `controller` is how people turn external-dns off for an object.
-            if key.strip_prefix(EXTERNAL_DNS).is_none_or(|name| name == "controller") {
+            if external_dns::setting(key).is_none_or(|name| name == "controller") {
                 continue;
             }
             let named = str_or_empty(value).split(',').filter(|_| key.ends_with("hostname"));

@@ -1,5 +1,6 @@
 //! The meaning that Kubernetes gives to the fields of its objects.
 
+pub(crate) mod external_dns;
 pub(crate) mod fields;
 pub(crate) mod kinds;
 pub(crate) mod lists;

@@ -47,6 +47,7 @@ fn deletion_protection_matters_with_fixed_records() {
     for (metadata, level) in [
         ("namespace: shop-prod", Level::Warning),
         ("namespace: prod, annotations: {external-dns.alpha.kubernetes.io/hostname: a.example.com}", Level::Info),
+        ("namespace: prod, annotations: {external-dns.kubernetes.io/hostname: a.example.com}", Level::Info),
     ] {
         let text = format!(
             "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{{metadata}}}\n\

@@ -242,3 +242,19 @@ fn a_site_survives_a_node_and_may_be_rebuilt_with_zones() {
     assert_eq!(verdict(SITE, "node-loss"), "holds");
     assert_eq!(verdict(SITE, "zone-loss"), "fails");
 }
+
+#[test]
+fn endpoints_have_both_prefixes_of_external_dns_and_adding_one_changes_no_record() {
+    let shell = Shell::with_blueprint(include_str!("../conformance/blueprints/own/cloudnative-pg.yaml"));
+    shell.run("render b.yaml -o out").exits(0);
+    let file = "out/east/kubernetes/postgres-main.yaml";
+    let [new, old] = ["external-dns", "external-dns.alpha"]
+        .map(|prefix| format!("    {prefix}.kubernetes.io/hostname: main.east.recover.example.com\n"));
+    shell.assert_contains(file, &[new.trim(), old.trim()]);
+
+    let diff = "diff b.yaml --against out --max-risk reload";
+    shell.edit(file, &new, "");
+    shell.run(diff).exits(0).prints("repeats an existing annotation");
+    shell.edit(file, &old, &format!("{old}{}", new.replace("main.east", "other")));
+    shell.run(diff).exits(1).prints("external-dns changes its records");
+}

@@ -8,14 +8,14 @@ use super::subject::ChangedField;
 use super::workloads::immutable;
 use crate::blueprint::names::COMPONENT;
 use crate::diff::{Risk, RiskRating};
+use crate::kubernetes::external_dns;
 use crate::kubernetes::tree::array_or_empty;
 
 /// Whether a load balancer, an ingress controller or external-dns obeys an annotation.
 pub(super) fn configures_balancer(annotation: &str) -> bool {
-    const PREFIXES: [&str; 9] = [
+    const PREFIXES: [&str; 8] = [
         "alb.ingress.kubernetes.io/",
         "cloud.google.com/load-balancer-type",
-        "external-dns.alpha.kubernetes.io/",
         "haproxy.org/",
         "kubernetes.io/ingress.",
         "networking.gke.io/internal-load-balancer",
@@ -23,7 +23,14 @@ pub(super) fn configures_balancer(annotation: &str) -> bool {
         "nginx.ingress.kubernetes.io/",
         "service.beta.kubernetes.io/",
     ];
-    PREFIXES.iter().any(|prefix| annotation.starts_with(prefix))
+    PREFIXES.iter().any(|prefix| annotation.starts_with(prefix)) || external_dns::setting(annotation).is_some()
+}
+
+/// Whether a new annotation of external-dns has the value that the object already had under the other prefix.
+pub(super) fn repeats_dns_annotation(field: &ChangedField<'_>, annotation: &str) -> bool {
+    let Some(setting) = external_dns::setting(annotation) else { return false };
+    let former = &field.old["metadata"]["annotations"];
+    field.is_added() && external_dns::annotations(setting).iter().any(|key| former[key] == *field.after)
 }
 
 pub(super) fn rate_balancer_annotation(annotation: &str) -> Option<RiskRating> {

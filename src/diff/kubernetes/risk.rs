@@ -42,6 +42,9 @@ fn rate_metadata(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> 
                 "this annotation sets the cloud permissions of the pods that use the account",
             ),
         },
+        ["annotations", name] if addresses::repeats_dns_annotation(field, name) => {
+            RiskRating::new(Risk::Reload, "this repeats an existing annotation for other versions of external-dns")
+        }
         ["annotations", name] if addresses::configures_balancer(name) => addresses::rate_balancer_annotation(name)?,
         ["annotations", name]
             if (subject.holds_data() || matches!(subject.kind, "Namespace" | "ObjectStore"))

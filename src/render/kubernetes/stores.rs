@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::common::ObjectLabels;
 use crate::blueprint::{Region, names, raw};
+use crate::kubernetes::external_dns;
 
 /// A constraint for pods that are bound to volumes. `Ignore` keeps the share of a lost zone or node free for their
 /// return.
@@ -85,8 +86,9 @@ pub(crate) fn balancer_annotations(region: &Region, endpoint: &str) -> BTreeMap<
     };
     let mut all: BTreeMap<String, String> = own.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
     if endpoint.parse::<std::net::IpAddr>().is_err() {
-        all.insert("external-dns.alpha.kubernetes.io/hostname".to_owned(), endpoint.to_owned());
-        all.insert("external-dns.alpha.kubernetes.io/ttl".to_owned(), "60".to_owned());
+        for (setting, value) in [("hostname", endpoint), ("ttl", "60")] {
+            all.extend(external_dns::annotations(setting).map(|key| (key, value.to_owned())));
+        }
     }
     all
 }

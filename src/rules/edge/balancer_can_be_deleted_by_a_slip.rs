@@ -25,6 +25,7 @@
 //! R-LB-04, F-LB-05.
 
 use super::balancers::{balancer_annotation, find_balancers};
+use crate::kubernetes::external_dns;
 use crate::rules::prelude::*;
 use crate::scan::objects::Object;
 
@@ -59,8 +60,8 @@ fn find_missing_deletion_protection(files: &View<'_>, findings: &mut Vec<Diagnos
                  points to the old one (F-LB-05, R-LB-04)",
             )
             .fix(format!("write `{ATTRIBUTE}=true` into `{}`", balancer.attributes_key()));
-        let is_followed =
-            |member: &Object<'_>| balancer_annotation(*member, "external-dns.alpha.kubernetes.io/hostname").is_some();
+        let hostname = external_dns::annotations("hostname");
+        let is_followed = |member: &Object<'_>| hostname.iter().any(|key| balancer_annotation(*member, key).is_some());
         if !files.is_complete() && balancer.members.iter().all(is_followed) {
             lower(&mut found, Level::Info, "external-dns updates the record for a new load balancer");
         }

@@ -191,7 +191,7 @@ class Proxy:
                 continue
             names.append((spec["clusterIP"], meta["name"], meta["namespace"]))
             # What external-dns would write, for a balancer that leads where the Service does.
-            outside = (meta.get("annotations") or {}).get("external-dns.alpha.kubernetes.io/hostname")
+            outside = (meta.get("annotations") or {}).get("external-dns.kubernetes.io/hostname")
             external += [(spec["clusterIP"], outside)] if outside else []
             for port in spec["ports"]:
                 self.listen((meta["namespace"], meta["name"], port.get("name") or ""), spec["clusterIP"], port["port"])
