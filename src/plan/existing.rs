@@ -81,6 +81,17 @@ fn edge_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)> {
             settings.gateway.name, blueprint.namespace
         );
         all.push((path!["edge", "gateway", "namespace"], text));
+        if added.gateway.listener.is_none() {
+            let text = format!(
+                "No listener for HTTP on that Gateway may admit routes from {}, or the services also answer without \
+                 TLS. To rule that out, set edge.gateway.listener.",
+                blueprint.namespace
+            );
+            all.push((path!["edge", "gateway"], text));
+        }
+        let text = "If Cilium implements that Gateway: a CiliumNetworkPolicy that admits the entity ingress to the \
+                    public services. No NetworkPolicy can name Cilium's proxy (F-K8-24).";
+        all.push((path!["edge", "gateway"], text.to_owned()));
     }
     for edge::PublicService { service, host, .. } in public {
         for alias in blueprint.extensions().route_aliases(&service.name) {

@@ -12,7 +12,7 @@ platform:
 edge:
   ingress: gateway-api
   ingressClass: traefik  # expect: BP660
-  gateway: {namespace: gateways}
+  gateway: {namespace: gateways}  # expect: BP667
   tls: {secret: own}  # expect: BP660
 services:
   web:

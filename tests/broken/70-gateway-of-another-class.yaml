@@ -9,4 +9,4 @@ services:
     exposure: public
     route: {host: a.example.com}
 edge:
-  gateway: {class: cilium}  # expect: BP130
+  gateway: {class: cilium}  # expect: BP130 BP666

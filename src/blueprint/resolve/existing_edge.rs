@@ -1,13 +1,15 @@
 //! Checks an ingress class, a shared Gateway and the aliases of routes.
 
 use super::Resolver;
-use crate::blueprint::raw::Ingress;
+use crate::blueprint::raw::{Exposure, Ingress};
 use crate::blueprint::{Service, dns};
 use crate::diagnostics::{Diagnostic, Place};
 use crate::path;
 
 /// An HTTPRoute takes 16 host names, and the host and its regional name are two of them.
 const MAX_GATEWAY_ALIASES: usize = 14;
+/// The IngressClass and the GatewayClass that Cilium installs.
+const CILIUM: &str = "cilium";
 
 impl Resolver<'_> {
     pub(super) fn check_existing_edge(&mut self) {
@@ -33,6 +35,50 @@ impl Resolver<'_> {
         } else if edge.tls.secret.is_some() {
             self.reject_ignored(path!["edge", "tls", "secret"], shared, "the Gateway has its own certificate");
         }
+        if self.spec.services.values().any(|service| service.exposure == Exposure::Public) {
+            self.check_proxy_identity();
+            self.check_listener();
+        }
+    }
+
+    /// Warns about Cilium's proxy, which no peer of a NetworkPolicy can name.
+    fn check_proxy_identity(&mut self) {
+        let edge = &self.spec.edge;
+        let added = &self.extensions.edge;
+        let at = if added.is_plain && added.ingress_class.as_ref().is_some_and(|class| class.as_str() == CILIUM) {
+            path!["edge", "ingressClass"]
+        } else if edge.ingress == Ingress::GatewayApi && edge.gateway.class.as_str() == CILIUM {
+            path!["edge", "gateway", "class"]
+        } else {
+            return;
+        };
+        self.problems.push(
+            Diagnostic::warning("BP666", Place::Value(at), "the NetworkPolicies do not admit Cilium's proxy")
+                .because(
+                    "it sends from the identity `ingress`, and not from a pod, so public services refuse every \
+                     request (F-K8-24)",
+                )
+                .fix(
+                    "add a CiliumNetworkPolicy with `fromEntities: [ingress]` for the public services, as in hagen's \
+                     docs/platform.md, and then waive this warning",
+                ),
+        );
+    }
+
+    /// Warns about routes that would attach to the listener for plain HTTP of a shared Gateway.
+    fn check_listener(&mut self) {
+        let added = &self.extensions.edge;
+        let has_routes = added.shares_gateway() && self.spec.edge.ingress == Ingress::GatewayApi;
+        if !has_routes || added.gateway.listener.is_some() {
+            return;
+        }
+        let place = Place::Value(path!["edge", "gateway", "namespace"]);
+        self.problems.push(
+            Diagnostic::warning("BP667", place, "the routes attach to every listener of this Gateway that admits them")
+                .rests_on(path!["edge", "gateway", "listener"])
+                .because("if that includes a listener for HTTP, the public services also answer without TLS")
+                .fix("set `edge.gateway.listener` to the name of the Gateway's listener for HTTPS"),
+        );
     }
 
     pub(super) fn check_aliases(&mut self, service: &Service) {
