@@ -97,7 +97,8 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
     let aws = |verb: &str, id: &str| format!("aws rds {verb} --region {region} --db-instance-identifier {id}");
     let standby = if store.standby_count() > 0 { " --multi-az" } else { "" };
     let list = format!(
-        "{} --query 'DBInstanceAutomatedBackups[].[DBInstanceAutomatedBackupsArn, RestoreWindow.LatestTime]'",
+        "{} --query 'DBInstanceAutomatedBackups[].{{arn: DBInstanceAutomatedBackupsArn, \
+         time: RestoreWindow.LatestTime, iam: IAMDatabaseAuthenticationEnabled}}'",
         aws("describe-db-instance-automated-backups", &source)
     );
     let restore = format!(
@@ -109,7 +110,11 @@ pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>
     let address = format!("{} --query 'DBInstances[0].Endpoint.Address'", aws("describe-db-instances", &id));
     [
         ("Find the BACKUP_ARN with the latest time; later writes are lost", list),
-        ("Restore it with the groups of that region", restore),
+        (
+            "Restore it with the groups of that region. If iam is true, add --enable-iam-database-authentication, \
+             and allow the new DbiResourceId in the policies for rds-db:connect",
+            restore,
+        ),
         ("Wait, and repeat this if it gives up", aws("wait db-instance-available", &id)),
         ("Print the new address", address),
     ]
