@@ -32,7 +32,7 @@ pub(crate) const SWITCHOVER_DELAY: u64 = 60;
 /// The memory of a member where none is written.
 pub(crate) const MEMORY: Bytes = Bytes::new(1 << 30);
 
-/// The PgBouncer of operator 1.30.2 (F-CN-120).
+/// The PgBouncer of operators 1.30.2 and 1.31.0 (F-CN-120).
 const POOL_IMAGE: &str = "ghcr.io/cloudnative-pg/pgbouncer:1.26.1";
 /// The tags and digests of the project's catalog of 2026-08-17, by major version (F-CN-120).
 const IMAGES: [(u32, &str, &str); 6] = [
@@ -43,9 +43,14 @@ const IMAGES: [(u32, &str, &str); 6] = [
     (17, "17.11-202608170816", "91e0de662d53895a45f1396f4ee1a75daeb0c26fc87853afc9c8f43e01fdaa21"),
     (18, "18.6-202608170814", "771f9eab5225587af259d84680cc69a5b6e374ac32bb24effafde1f3368a1241"),
 ];
+/// That catalog is older than PostgreSQL 19, so this is the default image of operator 1.31.0, without a digest.
+const IMAGE_19: &str = "ghcr.io/cloudnative-pg/postgresql:19.0-system-trixie";
 
 /// The project's own image of a major version, if hagen knows one.
 pub(crate) fn default_image(version: u32) -> Option<String> {
+    if version == 19 {
+        return Some(IMAGE_19.to_owned());
+    }
     let (_, tag, digest) = IMAGES.iter().find(|(major, ..)| *major == version)?;
     Some(format!("ghcr.io/cloudnative-pg/postgresql:{tag}-standard-trixie@sha256:{digest}"))
 }

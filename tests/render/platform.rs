@@ -258,3 +258,9 @@ fn endpoints_have_both_prefixes_of_external_dns_and_adding_one_changes_no_record
     shell.edit(file, &old, &format!("{old}{}", new.replace("main.east", "other")));
     shell.run(diff).exits(1).prints("external-dns changes its records");
 }
+
+#[test]
+fn postgresql_19_needs_no_image() {
+    let cluster = object(&render("postgres: {main: {version: 19}}"), "Cluster", "postgres-main");
+    assert!(cluster["spec"]["imageName"].as_str().unwrap().contains("/postgresql:19."));
+}

@@ -138,7 +138,7 @@ impl Resolver<'_> {
         let Some(image) = &spec.image else {
             if cloudnative::default_image(spec.version).is_none() && !self.is_dropped(&at.key("image")) {
                 let title = format!("hagen knows no CloudNativePG image of PostgreSQL {}", spec.version);
-                self.reject_value("BP407", at.key("version"), title, "write `image`, or use a version from 13 to 18");
+                self.reject_value("BP407", at.key("version"), title, "write `image`, or use a version from 13 to 19");
             }
             return;
         };
