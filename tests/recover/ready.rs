@@ -216,3 +216,21 @@ fn a_smoke_test_without_its_interpreter_is_a_problem() {
     std::fs::set_permissions(shell.path().join("smoke"), std::fs::Permissions::from_mode(0o755)).unwrap();
     QuietDay::new(shell, "east").expect("access", "problem", "its interpreter no-such-shell is missing");
 }
+
+#[test]
+fn an_operator_outside_the_tested_versions_is_reported() {
+    let blueprint = include_str!("../conformance/blueprints/own/cloudnative-pg.yaml");
+    let day = QuietDay::new(Shell::with_blueprint(blueprint), "east");
+    day.0.write("world/operators-east", "mirror.example.com:5000/cloudnative-pg:1.100.0@sha256:ab other:9.9");
+    day.0.write("world/injected-east", "a/cloudnative-pg:1.30.2 a/plugin-barman-cloud-sidecar:v0.15.7");
+    day.0.write("world/injected-west", "a/cloudnative-pg:1.30.0-ubi9 a/plugin-barman-cloud-sidecar@sha256:ab");
+    day.run("ready dr")
+        .prints("WARNING  tools    CloudNativePG 1.100.0 in east is newer than the newest tested version")
+        .prints("ok       tools    Barman Cloud plugin v0.15.7 in east")
+        .prints("ok       tools    CloudNativePG 1.30.0-ubi9 in west")
+        .prints("WARNING  tools    the version of Barman Cloud plugin in west was not checked");
+    day.expect("tools", "ok", "");
+
+    day.0.write("world/operators-west", "a/cloudnative-pg:1.29.3");
+    day.expect("tools", "problem", "too old");
+}

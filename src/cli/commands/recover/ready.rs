@@ -21,7 +21,7 @@ use crate::recover::live::executor::CheckResult;
 use crate::recover::live::journal_store::JournalStore;
 use crate::recover::live::ready::output::Readiness;
 use crate::recover::live::ready::result::{ReadyResult, ReadyState, ReadyTopic};
-use crate::recover::live::ready::{databases, declared, room, tools, tree};
+use crate::recover::live::ready::{databases, declared, operators, room, tools, tree};
 use crate::recover::live::rehearse::{Rehearsal, RehearsalKind};
 use crate::recover::saved::overlay_paths;
 use crate::report::sanitize_message;
@@ -78,6 +78,7 @@ pub(super) fn dry_run(
 fn dry_run_word(result: &ReadyResult) -> &'static str {
     match result.state {
         ReadyState::Ok => "ok",
+        ReadyState::Warning => "WARNING",
         // A run stops at both.
         ReadyState::Problem | ReadyState::Unknown => "PROBLEM",
         ReadyState::Note if result.topic == ReadyTopic::Access => "absent",
@@ -130,6 +131,7 @@ fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Resul
     rehearsal.run(&steps, &mut |result| results.push(result));
     results.extend(databases::judge_forecast(procedure));
     results.extend(databases::judge_fences(&store.executor, &blueprint, procedure));
+    results.extend(operators::check_operator_versions(&store.executor, &blueprint, procedure));
     results.extend(declared::judge_stores(&blueprint, &procedure.intent));
     results.extend(judge_survivor_room(store, &blueprint)?);
     results.extend(tools::judge_tools(&store.executor, saved, &Vec::from_iter(procedure.steps_of(false))));

@@ -2,6 +2,7 @@
 
 pub(crate) mod databases;
 pub(crate) mod declared;
+pub(crate) mod operators;
 pub(crate) mod output;
 pub(crate) mod result;
 pub(crate) mod room;

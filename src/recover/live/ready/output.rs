@@ -39,18 +39,28 @@ impl Readiness<'_> {
         match self.worst_state() {
             ReadyState::Ok => "ready",
             ReadyState::Problem => "not-ready",
-            ReadyState::Unknown | ReadyState::Note => "unknown",
+            ReadyState::Unknown | ReadyState::Note | ReadyState::Warning => "unknown",
+        }
+    }
+
+    fn label(&self, result: &ReadyResult) -> &'static str {
+        match result.state {
+            ReadyState::Note | ReadyState::Ok => result.state.name(),
+            ReadyState::Warning => "WARNING",
+            ReadyState::Unknown if self.is_accepted(result) => "ACCEPTED",
+            ReadyState::Unknown => "UNKNOWN",
+            ReadyState::Problem => "PROBLEM",
         }
     }
 
     /// The worst comes last, beside the verdict.
     pub(crate) fn to_text(&self) -> String {
         let mut results: Vec<&ReadyResult> = self.results.iter().collect();
-        results.sort_by_key(|result| (result.state, result.topic));
+        let needs_attention = |state| !matches!(state, ReadyState::Note | ReadyState::Ok);
+        results.sort_by_key(|result| (needs_attention(result.state), result.state, result.topic));
         let mut text = String::new();
         for result in &results {
-            let word = if self.is_accepted(result) { "accepted" } else { result.state.name() };
-            let word = if result.state > ReadyState::Ok { word.to_uppercase() } else { word.to_owned() };
+            let word = self.label(result);
             let step = result.step.as_ref().map(|id| format!("{id}: ")).unwrap_or_default();
             let _ = writeln!(text, "{word:8} {:8} {step}{}", result.topic.name(), result.text());
         }
@@ -80,6 +90,7 @@ impl Readiness<'_> {
                 "detail": result.detail,
                 "step": result.step,
                 "accepted": self.is_accepted(result),
+                "warning": result.state == ReadyState::Warning,
             })
         });
         json!({

@@ -46,6 +46,10 @@ impl ReadyTopic {
     pub(crate) fn note(self, subject: impl Into<String>, detail: Option<String>) -> ReadyResult {
         ReadyResult { topic: self, subject: subject.into(), state: ReadyState::Note, detail, step: None }
     }
+
+    pub(crate) fn warn(self, subject: String, advice: String) -> ReadyResult {
+        ReadyResult { state: ReadyState::Warning, ..self.note(subject, Some(advice)) }
+    }
 }
 
 /// From harmless to worst.
@@ -53,6 +57,8 @@ impl ReadyTopic {
 pub(crate) enum ReadyState {
     /// Worth knowing, and no part of the verdict.
     Note,
+    /// A note that asks for attention. In JSON its state is `note`, because scripts rely on the four released states.
+    Warning,
     Ok,
     Unknown,
     Problem,
@@ -61,7 +67,7 @@ pub(crate) enum ReadyState {
 impl ReadyState {
     pub(crate) const fn name(self) -> &'static str {
         match self {
-            Self::Note => "note",
+            Self::Note | Self::Warning => "note",
             Self::Ok => "ok",
             Self::Unknown => "unknown",
             Self::Problem => "problem",

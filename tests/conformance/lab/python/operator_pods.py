@@ -182,7 +182,8 @@ def operator(region):
         install(region, port)
     shutil.rmtree(home / "plugins", ignore_errors=True)
     (home / "plugins").mkdir()
-    environment = {**GO, "KUBECONFIG": region.api.config, "OPERATOR_NAMESPACE": "cnpg-system", "WEBHOOK_CERT_DIR": str(home), "SIDECAR_IMAGE": "sidecar:lab",
+    environment = {**GO, "KUBECONFIG": region.api.config, "OPERATOR_NAMESPACE": "cnpg-system", "WEBHOOK_CERT_DIR": str(home),
+                   "SIDECAR_IMAGE": f"{SIDECAR}-sidecar:{where['plugin'].name.rpartition('-')[2]}",
                    "PLUGIN_SOCKET_DIR": str(home / "plugins"), "MONITORING_QUERIES_CONFIGMAP": "cnpg-default-monitoring"}
     with contextlib.ExitStack() as stack:
         def start(part, *words):
