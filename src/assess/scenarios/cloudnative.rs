@@ -147,8 +147,7 @@ pub(crate) fn switchover_time(cluster: &CnpgPart<'_>) -> Derivation {
 /// The Kubernetes API is gone for some time. `and_member` says whether the primary is lost meanwhile.
 pub(crate) fn without_api(cluster: &CnpgPart<'_>, and_member: bool) -> Effect {
     if !and_member {
-        let goes_on =
-            Term::zero_time("the primary keeps serving if it reaches another member or is the only member", "F-CN-127");
+        let goes_on = Term::zero_time("the primary keeps serving as long as it reaches all other members", "F-CN-127");
         return Effect::new(goes_on).with_loss(no_loss()).note("No failover is possible meanwhile.");
     }
     let back = cluster
