@@ -49,6 +49,8 @@ spec:
       secret:
         name: postgres-main-app
       postInitApplicationSQL:
+        - 'GRANT CONNECT ON DATABASE postgres TO "minimal"'
+        - 'GRANT CONNECT ON DATABASE "minimal" TO PUBLIC'
         - |
           CREATE FUNCTION pg_catalog.hagen_archive_guard() RETURNS event_trigger
           LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS '

@@ -35,7 +35,7 @@ rules:
       - verified-main-superuser
     verbs: [get]
   - apiGroups: ['']
-    resources: [persistentvolumeclaims]
+    resources: [persistentvolumeclaims, pods, pods/log]
     resourceNames:
       - verified-main-1
     verbs: [get]
@@ -193,6 +193,30 @@ data:
     # The leading blank keeps psql from reading the text as one of its own commands.
     query() { psql --no-psqlrc --quiet --tuples-only --no-align --command=" $1"; }
 
+    # Reads the JSON log of an instance, and prints PostgreSQL's messages and the errors.
+    log_messages() {
+        sed -nE -e 's/.*"message":"(([^"\\]|\\.)*)".*/\1/p' -e t \
+            -e 's/.*"error":"(([^"\\]|\\.)*)".*/\1/p' -e t -e 's/.*"msg":"(([^"\\]|\\.)*ERROR([^"\\]|\\.)*)".*/\1/p' |
+            grep -vE '^(the database system is|archive command failed|archiving write-ahead)'
+    }
+
+    # Fails the test unless the copy, which the operator calls unrecoverable, deserves another attempt.
+    check_attempts() {
+        local restarts
+        # Operator 1.30 restores in a Job before it creates this pod, and reports the phase only when that Job has given up.
+        if ! exists "$core/pods/$copy-1"; then
+            uid=''
+            fail "the restore to $moment failed. The pods of $copy have the cause in their logs, and stay until you delete this Job or the next run starts"
+        fi
+        # From 1.31 on, an init container of the pod restores, and its first restart sets the phase.
+        restarts=$(field status.-.restartCount | sort -n | tail -n 1)
+        if [[ $restarts = [12] ]]; then return; fi
+        # The kubelet would download the backup again and again. So the copy is deleted, and its log is kept here.
+        api GET "$core/pods/$copy-1/log?container=bootstrap-instance&previous=true&tailLines=200"
+        log_messages <<< "$answer" | tail -n 20 || say "$answer"
+        fail "the restore to $moment failed. The log of its last attempt is above"
+    }
+
     # --- Choose the moment
 
     must GET "/apis/barmancloud.cnpg.io/v1/namespaces/$namespace/objectstores/$source"
@@ -249,10 +273,7 @@ data:
         must GET "$cluster"
         [ "$(field metadata.uid)" = "$uid" ] || fail 'a later run has replaced the copy'
         [ "$phase" = "$(field status.phase)" ] || { phase=$(field status.phase); say "$copy: $phase"; }
-        if [[ $phase == *unrecoverable* ]]; then
-            uid=''
-            fail "the restore to $moment failed. The pods of $copy have the cause in their logs, and stay until you delete this Job or the next run starts"
-        fi
+        [[ $phase != *unrecoverable* ]] || check_attempts
     done
     restored=$((SECONDS - started))
 

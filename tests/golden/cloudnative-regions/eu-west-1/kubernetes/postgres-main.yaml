@@ -210,39 +210,58 @@ data:
     # Seconds between two rounds, for one answer, and for which a closed pool waits for a silent region.
     interval=${FENCE_INTERVAL:-3} answer_limit=5 silence_limit=${FENCE_SILENCE:-10}
     here=${FENCE_REGION:?} writer=${FENCE_WRITER:?} state=${TMPDIR:?}
-    export PGAPPNAME=hagen-fence PGDATABASE=postgres HOME=$state
+    export PGAPPNAME=hagen-fence HOME=$state
     # Debian's /usr/bin/psql is a wrapper that costs more than the query.
     PATH=${FENCE_PROGRAMS:?}:$PATH
 
     # By region. `role` is from this round: silent, unarmed, standby, primary or fenced. The others are from its last answer.
-    declare -A role=() system=() term=() owner=() record=()
+    declare -A role=() system=() term=() owner=() record=() login=()
     regions=()
 
     say() { printf 'fence: %s\n' "$*"; }
 
-    # run_sql HOST [OPTION…] <SQL. It reads the password each time, because the kubelet renews the file.
-    run_sql() {
-        PGPASSWORD=$(<"${FENCE_PASSWORD_FILE:?}") \
-            PGOPTIONS='-c default_transaction_read_only=off -c synchronous_commit=local -c statement_timeout=5s' \
-            timeout "$answer_limit" psql --no-psqlrc --no-password --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 \
-            --set=database="${FENCE_DATABASE:?}" --set=pattern='\n?hagen-fence ([^\n]*)' --host="$1" "${@:2}"
+    # run_psql DATABASE SECONDS HOST [OPTION…] <SQL. It reads the password each time, because the kubelet renews the file.
+    # The options override the settings with which write_record closes a database.
+    run_psql() {
+        PGPASSWORD=$(<"${FENCE_PASSWORD_FILE:?}") PGDATABASE=$1 \
+            PGOPTIONS='-c default_transaction_read_only=off -c local_preload_libraries= -c synchronous_commit=local -c statement_timeout=5s' \
+            timeout "$2" psql --no-psqlrc --no-password --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 \
+            --set=database="${FENCE_DATABASE:?}" --set=pattern='\n?hagen-fence ([^\n]*)' --host="$3" "${@:4}"
     }
 
-    # ask_region REGION HOST: a failure leaves the answer empty.
+    # run_sql DATABASE HOST [OPTION…] <SQL. DATABASE is `postgres` or the services' database; if that login fails, it tries the other.
+    # Either can refuse it: the role may lack CONNECT on `postgres`, and a fenced database may admit no connection.
+    run_sql() {
+        local text error status=0 other=postgres deadline=$((SECONDS + answer_limit)) left
+        [ "$1" != postgres ] || other=${FENCE_DATABASE:?}
+        IFS= read -r -d '' text || true
+        { error=$(run_psql "$1" "$answer_limit" "${@:2}" <<<"$text" 2>&1 >&3) || status=$?; } 3>&1
+        left=$((deadline - SECONDS))
+        # psql ends with 2 if it has no connection.
+        if [[ $status = 2 && $left -gt 0 ]]; then
+            run_psql "$other" "$left" "${@:2}" <<<"$text"
+        else
+            [ -z "$error" ] || printf '%s\n' "$error" >&2
+            return "$status"
+        fi
+    }
+
+    # ask_region REGION HOST: a failure leaves the answer empty. It starts with the database of the last answer, so that the
+    # server's log does not get a refused login in every round.
     ask_region() {
-        if ! run_sql "$2" >"$state/$action.$1.answer" 2>"$state/$action.$1.error" <<'SQL'
+        if ! run_sql "${login[$1]:-postgres}" "$2" >"$state/$action.$1.answer" 2>"$state/$action.$1.error" <<'SQL'
     SELECT current_setting('hagen.site', true), system_identifier, pg_is_in_recovery(),
-           substring(shobj_description(oid, 'pg_database') FROM :'pattern')
+           substring(shobj_description(oid, 'pg_database') FROM :'pattern'), current_database()
       FROM pg_database, pg_control_system() WHERE datname = :'database';
     SQL
         then : >"$state/$action.$1.answer"; fi
     }
 
     read_answer() {
-        local site identifier recovers text cluster number named mark
+        local site identifier recovers text database cluster number named mark
         role[$1]=silent
-        IFS='|' read -r site identifier recovers text <"$state/$action.$1.answer" || return 0
-        role[$1]=unarmed system[$1]=$identifier term[$1]=0 owner[$1]='' record[$1]=$text
+        IFS='|' read -r site identifier recovers text database <"$state/$action.$1.answer" || return 0
+        role[$1]=unarmed system[$1]=$identifier term[$1]=0 owner[$1]='' record[$1]=$text login[$1]=$database
         # A backup carries the record anywhere, and an address can lead anywhere. The server's configuration says who it is.
         [ "$site" = "${FENCE_CLUSTER:?}/$1" ] || return 0
         read -r cluster number named mark <<<"$text"
@@ -297,7 +316,7 @@ data:
     write_record() {
         local new="$FENCE_CLUSTER $1 $here${2:+ $2}"
         [ "$new" != "${record[$here]}" ] || return 0
-        run_sql "$FENCE_HOST" --set=old="${record[$here]}" --set=new="$new" >/dev/null <<'SQL'
+        run_sql postgres "$FENCE_HOST" --set=old="${record[$here]}" --set=new="$new" >/dev/null <<'SQL'
     BEGIN;
     SELECT pg_advisory_xact_lock(hashtext('hagen-fence'));
     -- A client can override a read-only default, but no connection limit. The comment keeps the team's own limit meanwhile.
@@ -308,7 +327,12 @@ data:
                 WHEN was_closed THEN format('ALTER DATABASE %I RESET default_transaction_read_only', datname) END,
            CASE WHEN datname = current_database() THEN NULL
                 WHEN closes THEN format('ALTER DATABASE %I CONNECTION LIMIT 0', datname)
-                WHEN was_closed THEN format('ALTER DATABASE %I CONNECTION LIMIT %s', datname, own) END
+                WHEN was_closed THEN format('ALTER DATABASE %I CONNECTION LIMIT %s', datname, own) END,
+           -- In its only database, that limit would lock the fence out too. A library that does not exist refuses the role's other logins.
+           CASE WHEN closes AND datname = current_database()
+                THEN format('ALTER ROLE SESSION_USER IN DATABASE %I SET local_preload_libraries = closed_by_hagen_fence', datname)
+                WHEN was_closed AND NOT closes
+                THEN format('ALTER ROLE SESSION_USER IN DATABASE %I RESET local_preload_libraries', datname) END
       FROM pg_database, shobj_description(oid, 'pg_database') AS note,
            LATERAL (SELECT :'new' LIKE '% % % fenced' AS closes, :'old' LIKE '% % % fenced' AS was_closed,
                            coalesce(substring(note FROM 'hagen-limit (\d+)')::int, nullif(datconnlimit, 0), -1) AS own) AS change
@@ -317,7 +341,7 @@ data:
     -- A session keeps the setting with which it began. The second round ends those that were just logging in.
     PREPARE end_sessions AS SELECT pg_terminate_backend(pid) FROM pg_stat_activity
      WHERE (:'new' LIKE '% % % fenced' OR :'old' LIKE '% % % fenced')
-       AND datname = :'database' AND pid <> pg_backend_pid() AND pg_has_role(usesysid, 'USAGE');
+       AND datname = :'database' AND application_name <> 'hagen-fence' AND pg_has_role(usesysid, 'USAGE');
     EXECUTE end_sessions;
     SELECT :'new' LIKE '% % % fenced' AS closes \gset
     \if :closes
@@ -438,6 +462,10 @@ data:
                 *) say "$region: ${role[$region]}, term ${term[$region]}, system identifier ${system[$region]}" ;;
             esac
         done
+        if [ "${login[$here]:-postgres}" != postgres ]; then
+            say "note: $PGUSER cannot log in to the database postgres, so a closed fence would refuse only the pool and that role." \
+                "To refuse all roles, run this on the primary: GRANT CONNECT ON DATABASE postgres TO \"$PGUSER\""
+        fi
         judge_writer
         say "$verdict: $reason"
     }
@@ -685,6 +713,8 @@ metadata:
     hagen.dev/epoch: '0'
     external-dns.alpha.kubernetes.io/hostname: pg.eu-west-1.example.com
     external-dns.alpha.kubernetes.io/ttl: '60'
+    external-dns.kubernetes.io/hostname: pg.eu-west-1.example.com
+    external-dns.kubernetes.io/ttl: '60'
     service.beta.kubernetes.io/aws-load-balancer-attributes: 'deletion_protection.enabled=true,load_balancing.cross_zone.enabled=true,zonal_shift.config.enabled=true'
     service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
     service.beta.kubernetes.io/aws-load-balancer-scheme: internal
@@ -706,6 +736,8 @@ metadata:
     hagen.dev/epoch: '0'
     external-dns.alpha.kubernetes.io/hostname: pool.eu-west-1.example.com
     external-dns.alpha.kubernetes.io/ttl: '60'
+    external-dns.kubernetes.io/hostname: pool.eu-west-1.example.com
+    external-dns.kubernetes.io/ttl: '60'
     service.beta.kubernetes.io/aws-load-balancer-attributes: 'deletion_protection.enabled=true,load_balancing.cross_zone.enabled=true,zonal_shift.config.enabled=true'
     service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
     service.beta.kubernetes.io/aws-load-balancer-scheme: internal

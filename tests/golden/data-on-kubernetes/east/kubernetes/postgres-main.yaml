@@ -131,6 +131,8 @@ metadata:
     hagen.dev/epoch: '0'
     external-dns.alpha.kubernetes.io/hostname: main.east.db.example.com
     external-dns.alpha.kubernetes.io/ttl: '60'
+    external-dns.kubernetes.io/hostname: main.east.db.example.com
+    external-dns.kubernetes.io/ttl: '60'
 spec:
   type: LoadBalancer
   selector:
