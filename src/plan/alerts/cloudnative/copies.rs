@@ -9,7 +9,8 @@ use super::super::replication::lag_limit;
 use super::super::restore;
 use super::super::time::{format_seconds, longest_gap};
 use super::{
-    FLUSH, IN_RECOVERY, LAG, LAST_BACKUP, LEADERLESS_MINUTES, MonitoredCnpg, RECEIVES, REPLICA_MODE, cnpg_clusters,
+    FLUSH, IN_RECOVERY, LAG, LAST_BACKUP, LEADERLESS_MINUTES, MonitoredCnpg, RECEIVES, REPLICA_MODE, UNFLUSHED, UNSENT,
+    cnpg_clusters,
 };
 use crate::blueprint::cloudnative::REPLICATION;
 use crate::blueprint::raw::{Monitoring, PostgresBackup, Scenario, Severity};
@@ -127,15 +128,22 @@ fn inactive_slot_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 /// A region that is cut off has no row on the primary, so its absence for as long as the allowed lag counts, too.
 fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRule {
     let (limit, why) = lag_threshold(cluster, alert_timing::CROSS_REGION_LAG.name, Scenario::RegionLoss);
-    let rows = cluster.region_streams();
+    let rows = cluster.region_connections(FLUSH);
+    let diverged = cluster.diverged_regions();
     let window = Duration::from_secs(limit.secs().max(2 * cluster.context.monitoring.interval.secs())).go();
     let with = |count: usize, lag: u64| {
         let row =
             |at: usize| cluster.scope.series(FLUSH, 0, &[("usename", REPLICATION), ("client_port", &at.to_string())]);
         (0..count).map(|at| constant_series(row(at), lag)).collect()
     };
+    let with_backlog = |unsent: u64, unflushed: u64| {
+        let row = |metric| cluster.scope.series(metric, 0, &[("usename", REPLICATION), ("client_port", "0")]);
+        let backlog = vec![constant_series(row(UNSENT), unsent), constant_series(row(UNFLUSHED), unflushed)];
+        concat_series(with(others, 0), backlog)
+    };
     let expr = format!(
-        "max({rows}) > {}\nor\n(count(last_over_time({rows}[{window}])) or vector(0)) < {others}",
+        "max({rows}) > {}\nor\n(count(last_over_time({rows}[{window}])) or vector(0)) < {others}\n\
+         or\ncount({diverged})",
         format_seconds(limit)
     );
     let alert = cluster
@@ -149,6 +157,8 @@ fn cross_region_lag_alert(cluster: &MonitoredCnpg<'_>, others: usize) -> AlertRu
         .threshold_reason(why)
         .test_fires("a region is behind", with(others, limit.secs() + 10), MetricLabels::new())
         .test_fires("a region does not stream", with(others - 1, 0), MetricLabels::new())
+        .test_fires("a region has diverged", with_backlog(9000, 8000), MetricLabels::new())
+        .test_silent("WAL is on its way", with_backlog(8000, 9000))
         .test_silent("all regions are current", with(others, 0));
     cluster.in_writer_region(alert)
 }

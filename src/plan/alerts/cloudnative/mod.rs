@@ -29,6 +29,9 @@ pub(super) const UP: &str = "cnpg_collector_up";
 pub(super) const LAG: &str = "cnpg_pg_replication_lag";
 /// On the primary, the seconds until each standby has stored a write.
 pub(super) const FLUSH: &str = "cnpg_pg_stat_replication_flush_lag_seconds";
+/// On the primary, the bytes of WAL that each standby has not been sent, and those that it has not stored.
+const UNSENT: &str = "cnpg_pg_stat_replication_sent_diff_bytes";
+const UNFLUSHED: &str = "cnpg_pg_stat_replication_flush_diff_bytes";
 pub(super) const LAST_BACKUP: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
 pub(super) const OPERATOR_PODS: &str = "kube_deployment_status_replicas_available";
 /// The time without a primary before a page. Longer than a failover (F-CN-125).
@@ -58,9 +61,20 @@ impl<'a> MonitoredCnpg<'a> {
         Self { context, spec, scope }
     }
 
-    /// Selects the flush lag of each region that streams from this one.
+    /// Selects a metric of each region that is connected to this one.
+    fn region_connections(&self, metric: &str) -> String {
+        self.scope.select(metric, &[&format!("usename={}", quote_string(REPLICATION))])
+    }
+
+    /// The regions that have stored more WAL than this primary has sent them. They have it from the former primary,
+    /// and can never follow this one. Such a region stays connected, and its lag keeps a small value (F-CN-133).
+    fn diverged_regions(&self) -> String {
+        format!("{} > {}", self.region_connections(UNSENT), self.region_connections(UNFLUSHED))
+    }
+
+    /// The flush lag of each region that streams from this one.
     pub(super) fn region_streams(&self) -> String {
-        self.scope.select(FLUSH, &[&format!("usename={}", quote_string(REPLICATION))])
+        format!("{} unless {}", self.region_connections(FLUSH), self.diverged_regions())
     }
 
     /// The Deployments of the operator and its plugin.

@@ -87,9 +87,18 @@ def has_every_row(me, *regions):
         expect(not lost, f"{region.name} has all {len(me.writer.rows)} acknowledged rows", lost)
 
 
+def freeze_senders(region, role):
+    """Stops the processes by which the primary sends WAL to that role."""
+    senders = region.sql(f"SELECT pid FROM pg_stat_replication WHERE usename = '{role}'").split()
+    region.kubelet.execute(region.leader(), "sh", "-c", 'kill -STOP "$@"', "sh", *senders)
+
+
 def fail_over(me):
     """The primary's container dies and stays down."""
     east, derived = me.east, Scenario([me.home / file for file in me.files], "postgres-process", "postgres.main")
+    # By chance, west can get one commit more than the standby beside the primary. The trial `diverged` covers that case.
+    freeze_senders(east, "replicator")
+    me.writes_again()
     old, stall, since = east.leader(), Stall(), time.monotonic()
     east.nodes.held.add(old)
     east.kubelet.kill(old)
