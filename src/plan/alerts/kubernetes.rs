@@ -233,32 +233,24 @@ fn statefulset_alert(scope: &MetricScope) -> AlertRule {
         .test_silent("all are ready", with(3))
 }
 
+/// Some budgets allow no eviction by design. CloudNativePG keeps one for its primary, and switches over for a drain. So
+/// the alert also needs a missing pod.
 fn disruption_budget_alert(scope: &MetricScope) -> AlertRule {
-    let by = "max by (namespace, poddisruptionbudget)";
-    let allowed = scope.metric("kube_poddisruptionbudget_status_pod_disruptions_allowed");
-    let expected = scope.metric("kube_poddisruptionbudget_status_expected_pods");
-    let with = |allowed: u64| {
-        concat_series(
-            vec![constant_series(
-                scope.series(
-                    "kube_poddisruptionbudget_status_pod_disruptions_allowed",
-                    0,
-                    &[("poddisruptionbudget", "a")],
-                ),
-                allowed,
-            )],
-            vec![constant_series(
-                scope.series("kube_poddisruptionbudget_status_expected_pods", 0, &[("poddisruptionbudget", "a")]),
-                3,
-            )],
-        )
-    };
+    const STATUS: [&str; 3] = [
+        "kube_poddisruptionbudget_status_pod_disruptions_allowed",
+        "kube_poddisruptionbudget_status_current_healthy",
+        "kube_poddisruptionbudget_status_expected_pods",
+    ];
+    let [allowed, healthy, expected] =
+        STATUS.map(|name| format!("max by (namespace, poddisruptionbudget) ({})", scope.metric(name)));
+    let series = |(name, value)| constant_series(scope.series(name, 0, &[("poddisruptionbudget", "a")]), value);
+    let with = |values: [u64; 3]| STATUS.into_iter().zip(values).map(series).collect::<Vec<_>>();
     let mut fires = scope.equality_labels();
     fires.insert("poddisruptionbudget".to_owned(), "a".to_owned());
     AlertRule::new(
         "DisruptionBudgetExhausted",
         Severity::Warning,
-        format!("{by} ({allowed}) == 0\nand on (namespace, poddisruptionbudget)\n{by} ({expected}) > 0"),
+        format!("{allowed} == 0\nand on (namespace, poddisruptionbudget)\n{healthy}\n<\n{expected}"),
     )
     .for_minutes(15)
     .annotations(
@@ -266,8 +258,9 @@ fn disruption_budget_alert(scope: &MetricScope) -> AlertRule {
         "{{ $labels.poddisruptionbudget }} blocks node drains indefinitely. One of its pods is already missing.",
     )
     .threshold_reason("a drained pod is back within 15 min")
-    .test_fires("no room", with(0), fires)
-    .test_silent("one eviction is allowed", with(1))
+    .test_fires("one of three pods is missing", with([0, 2, 3]), fires)
+    .test_silent("one eviction is allowed", with([1, 3, 3]))
+    .test_silent("the budget protects a healthy primary", with([0, 1, 1]))
 }
 
 fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
