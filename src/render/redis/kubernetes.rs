@@ -164,6 +164,8 @@ struct PodScript {
     failback_name: String,
     sentinel_port: u16,
     handover_wait: u64,
+    /// The seconds for which a replica stays ready without a link to its primary.
+    link_grace: u64,
 }
 
 /// All files of a cluster on Kubernetes in a region.
@@ -244,6 +246,8 @@ fn pod_script(site: &RedisSite<'_>, script: RedisScript) -> PodScript {
         failback_name: names::redis_failback(&redis.name),
         sentinel_port: redis.spec.ports.sentinel,
         handover_wait: HANDOVER_WAIT,
+        // For ten timeouts, both a cluster and the sentinels still promote it (F-RD-23).
+        link_grace: (10 * redis.spec.node_timeout.millis()).div_ceil(1000),
     }
 }
 

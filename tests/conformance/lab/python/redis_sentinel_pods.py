@@ -14,6 +14,7 @@ import subprocess
 import sys
 import time
 
+import redis_drain
 from redis_cluster import ROOT, hagen_diff_of
 from redis_pods import Pods, check, step, unfinished, wait
 from redis_sentinel_client import Failover, Writer, wait_for
@@ -134,6 +135,14 @@ def starts(pods, figures):
     step("a setting changed by hand in one sentinel is set back")
     pods.cli(pods.first, "sentinel", "set", pods.store, "parallel-syncs", "2", port="sentinel")
     check("sentinel set" in pods.job("Job", "bootstrap"), "it did nothing")
+
+
+def drained(pods, _figures):
+    replicas = [name for name in pods.names if name != pods.first]
+    redis_drain.keeps_its_readiness(pods, pods.first, replicas[0])
+    redis_drain.drain_shard(pods, pods.first, replicas, "drained:")
+    wait("not all follow", lambda: pods.is_whole() and pods.in_touch())
+    pods.job("CronJob", "failback")
 
 
 def renewed(pods, figures):
@@ -359,7 +368,7 @@ def trial(manifest, roles):
     pods, figures = StorePods(manifest, roles), {"store": roles.parent.name}
     try:
         starts(pods, figures)
-        for fault in [lost] if os.environ.get("HAGEN_SHORT") else [renewed, lost, handed, broken]:
+        for fault in [drained, lost] if os.environ.get("HAGEN_SHORT") else [drained, renewed, lost, handed, broken]:
             fault(pods, figures)
         if any("backup" in name for name in pods.objects["CronJob"]):
             restored(pods, figures)
