@@ -70,6 +70,12 @@ pub(crate) fn server_name(region: &str, generation: u32) -> String {
     if generation == 0 { region.to_owned() } else { format!("{region}-g{generation}") }
 }
 
+/// The region and the generation of such a directory.
+pub(crate) fn split_server_name(name: &str) -> (&str, u32) {
+    let parts = name.rsplit_once("-g").and_then(|(region, generation)| Some((region, generation.parse().ok()?)));
+    parts.unwrap_or((name, 0))
+}
+
 /// The Cluster that holds a restored copy. The operator allows 50 characters, so the word replaces the prefix.
 pub(crate) fn restored_name(name: &str) -> String {
     format!("restored-{name}")

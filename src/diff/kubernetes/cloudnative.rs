@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::subject::{ChangedField, image_version, string_at};
 use super::{backups, containers, workloads};
+use crate::blueprint::cloudnative::split_server_name;
 use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 use crate::kubernetes::tree::array_or_empty;
 
@@ -126,6 +127,8 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
             (Some(_), None) => {
                 RiskRating::new(Risk::DataLoss, "WAL is no longer archived, so no later write is backed up")
             }
+            // No backup in the former archive fits the new version, so this move costs nothing beyond the upgrade.
+            (Some(_), Some(_)) if is_major_upgrade(field) && starts_later_generation(field) => major_upgrade_rating(),
             (Some(old), Some(new)) if old != new => backups::moved_archive_rating(),
             (None, Some(_)) => restart_rating(),
             _ => return None,
@@ -176,13 +179,41 @@ fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
     Some(match new.first().cmp(&old.first()) {
         std::cmp::Ordering::Less => RiskRating::new(Risk::Recreate, "the operator refuses an earlier major version")
             .by("write the deployed `version` into the blueprint"),
-        std::cmp::Ordering::Greater => RiskRating::new(
-            Risk::Outage,
-            "the operator stops all members for pg_upgrade, and no earlier backup fits the new version",
+        std::cmp::Ordering::Greater if keeps_archive(field) => RiskRating::new(
+            Risk::DataLoss,
+            "pg_upgrade starts again at timeline 1, so the new major version can overwrite WAL that the earlier \
+             backups in this archive need",
         )
-        .by("plan a downtime, raise `backup.generation`, and take a backup afterwards"),
+        .by("raise `backup.generation` in the same change, plan a downtime, and take a backup afterwards"),
+        std::cmp::Ordering::Greater => major_upgrade_rating(),
         std::cmp::Ordering::Equal => restart_rating(),
     })
+}
+
+fn major_upgrade_rating() -> RiskRating {
+    RiskRating::new(
+        Risk::Outage,
+        "the operator stops all instances for pg_upgrade, and no earlier backup fits the new version",
+    )
+    .by("plan a downtime, and take a backup as soon as the upgrade ends; until then, no new write can be restored")
+}
+
+fn is_major_upgrade(field: &ChangedField<'_>) -> bool {
+    let major = |cluster: &Value| image_version(&cluster["spec"]["imageName"])?.1.first().copied();
+    major(field.old).zip(major(field.new)).is_some_and(|(old, new)| new > old)
+}
+
+fn keeps_archive(field: &ChangedField<'_>) -> bool {
+    archive_of(field.old).is_some_and(|old| archive_of(field.new) == Some(old))
+}
+
+/// Whether only `backup.generation` rises. Any other directory may already hold the WAL of a database.
+fn starts_later_generation(field: &ChangedField<'_>) -> bool {
+    let Some((old_store, old_name)) = archive_of(field.old) else { return false };
+    let Some((new_store, new_name)) = archive_of(field.new) else { return false };
+    let (old_region, old_generation) = split_server_name(old_name);
+    let (new_region, new_generation) = split_server_name(new_name);
+    old_store == new_store && old_region == new_region && new_generation > old_generation
 }
 
 /// Adds advice where the operator refuses two changes together.
