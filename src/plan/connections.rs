@@ -17,6 +17,7 @@ use crate::blueprint::vendor::Vendor;
 use crate::blueprint::{
     Blueprint, Need, NeedTarget, Postgres, PostgresRole, PostgresRuntime, Redis, Region, Service, names, raw,
 };
+use crate::document::Path;
 
 /// A service's connection to one dependency.
 #[derive(Debug)]
@@ -28,6 +29,8 @@ pub(crate) struct Connection {
     pub secrets: Vec<(&'static str, raw::SecretRef)>,
     /// The same for settings that the blueprint does not give, with the reason.
     pub unknown: BTreeMap<&'static str, String>,
+    /// The field that takes the host once the rendered Terraform has created the datastore.
+    awaited_address: Option<Path>,
     /// The other end.
     pub peer: Peer,
     /// The namespaces that the other end may be in, judging by its host names.
@@ -127,6 +130,7 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
         settings: BTreeMap::new(),
         secrets: Vec::new(),
         unknown: BTreeMap::new(),
+        awaited_address: None,
         peer: Peer::Nobody,
         namespaces: Vec::new(),
         ports: Vec::new(),
@@ -294,7 +298,11 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
             None => {
                 to.peer = Peer::Anywhere;
                 to.set("PORT", port);
-                let why = format!("{}.crossRegion.endpoints has no address for {wanted}", need.reference);
+                let why = if spec.cross_region.is_none() && !cluster.is_self_hosted() {
+                    format!("{} has no endpoint", need.reference)
+                } else {
+                    format!("{}.crossRegion.endpoints has no address for {wanted}", need.reference)
+                };
                 to.mark_unknown("HOST", why);
             }
         }

@@ -1,7 +1,7 @@
 //! The value of `env.NAME: {from, text}`: a text with the address and the login of a dependency in it.
 
 use super::{Connection, ServiceClient};
-use crate::blueprint::{Blueprint, names, raw};
+use crate::blueprint::{Blueprint, Need, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::path;
 use crate::plan::calls;
@@ -88,37 +88,58 @@ pub(crate) fn is_url(pieces: &[EnvFragment]) -> bool {
 pub(in crate::plan) fn check_placeholders(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut problems = Vec::new();
     for service in calls::kubernetes_workloads(blueprint) {
+        let needs = calls::needs_with_fallbacks(service);
         for (name, composed) in service.spec.composed_variables() {
-            let Some(need) = calls::needs_with_fallbacks(service)
-                .into_iter()
-                .find(|candidate| candidate.reference == composed.from.as_str())
-            else {
-                continue;
-            };
-            let mut connections = blueprint.regions.iter().map(|region| super::connect(blueprint, region, &need));
-            let Some((wanted, connection)) = connections
-                .find_map(|candidate| Some((candidate.expand_placeholders(&composed.text).err()?, candidate)))
-            else {
-                continue;
-            };
-            let known: Vec<String> = connection.placeholder_values().map(|(name, _)| name).collect();
-            let unknown = connection.unknown.iter().find(|(key, _)| placeholder_name(key) == wanted);
-            let fix = match nearest(wanted, known.iter().map(String::as_str)) {
-                _ if unknown.is_some() => "give the dependency its address in the blueprint".to_owned(),
-                Some(near) => format!("did you mean `{{{near}}}`?"),
-                None => format!("use one of: {}; a brace itself is `{{{{`", known.join(", ")),
-            };
+            let Some(need) = needs.iter().find(|need| need.reference == composed.from.as_str()) else { continue };
             let at = Place::Value(path!["services", &service.name, "env", name, "text"]);
-            // Anything but a plain name may be part of a credential, so it is not printed.
-            let is_name = !wanted.is_empty() && wanted.len() < 20 && wanted.bytes().all(|b| b.is_ascii_alphabetic());
-            let title = match is_name {
-                true => format!("`{}` does not fill `{{{wanted}}}`", composed.from),
-                false => "a brace in this text begins no placeholder".to_owned(),
-            };
-            let mut problem = Diagnostic::error("BP512", at, title).fix(fix);
-            problem.why = unknown.map(|(_, why)| why.clone());
-            problems.push(problem);
+            problems.extend(check_text(blueprint, need, &composed.text, at));
         }
     }
     problems
+}
+
+/// An address that Terraform has yet to assign is only a warning, or nobody could render that Terraform. Any other
+/// fault of the text, in any region, takes precedence.
+fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Option<Diagnostic> {
+    let mut awaited_field = None;
+    for region in &blueprint.regions {
+        let mut connection = super::connect(blueprint, region, need);
+        if connection.expand_placeholders(text).is_ok() {
+            continue;
+        }
+        // Stand-ins for the awaited addresses let the rest of the text be checked.
+        if let Some(field) = connection.awaited_address.take() {
+            connection.set("HOST", "");
+            connection.set("READER_HOST", "");
+            awaited_field.get_or_insert(field);
+        }
+        if let Err(wanted) = connection.expand_placeholders(text) {
+            return Some(unfilled_placeholder(&connection, wanted, at));
+        }
+    }
+    let field = awaited_field?;
+    let title = format!("this variable stays unset until `{}` has an address", need.reference);
+    let fix = format!("apply the rendered Terraform, set `{field}` to the address that it prints, and render again");
+    let why = "the provider assigns the address when Terraform creates the datastore; do not deploy the service before";
+    Some(Diagnostic::warning("BP669", at, title).because(why).fix(fix))
+}
+
+fn unfilled_placeholder(connection: &Connection, wanted: &str, at: Place) -> Diagnostic {
+    let known: Vec<String> = connection.placeholder_values().map(|(name, _)| name).collect();
+    let unknown = connection.unknown.iter().find(|(key, _)| placeholder_name(key) == wanted);
+    let fix = match nearest(wanted, known.iter().map(String::as_str)) {
+        _ if unknown.is_some() => "give the dependency its address in the blueprint".to_owned(),
+        Some(near) => format!("did you mean `{{{near}}}`?"),
+        None => format!("use one of: {}; a brace itself is `{{{{`", known.join(", ")),
+    };
+    // Anything but a plain name may be part of a credential, so it is not printed.
+    let is_name = !wanted.is_empty() && wanted.len() < 20 && wanted.bytes().all(|b| b.is_ascii_alphabetic());
+    let title = if is_name {
+        format!("`{}` does not fill `{{{wanted}}}`", connection.need.reference)
+    } else {
+        "a brace in this text begins no placeholder".to_owned()
+    };
+    let mut problem = Diagnostic::error("BP512", at, title).fix(fix);
+    problem.why = unknown.map(|(_, why)| why.clone());
+    problem
 }

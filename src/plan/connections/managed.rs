@@ -14,7 +14,7 @@ fn reader_host(store: &ManagedStore<'_>, address: &raw::Host) -> String {
     }
 }
 
-/// Sets the addresses of a store. Without one in the blueprint, it leaves the connection as it is and returns false.
+/// Sets the addresses of a store. Without one in the blueprint, it sets none and returns false.
 pub(super) fn connect_store(
     blueprint: &Blueprint,
     region: &Region,
@@ -23,14 +23,14 @@ pub(super) fn connect_store(
 ) -> bool {
     let has_copy = store.in_region(region) && !store.writes_in(region);
     let copy = store.address_in(region).filter(|_| has_copy).map(|address| reader_host(store, address));
-    let host = match to.need.spec.read {
-        Some(raw::ReadFrom::Local) if has_copy => copy.clone(),
-        _ => store
-            .writer_region(&blueprint.regions, region)
-            .and_then(|home| store.address_in(home))
-            .map(ToString::to_string),
+    let reads_copy = has_copy && to.need.spec.read == Some(raw::ReadFrom::Local);
+    let home = if reads_copy { Some(region) } else { store.writer_region(&blueprint.regions, region) };
+    let Some(home) = home else { return false };
+    let host = if reads_copy { copy.clone() } else { store.address_in(home).map(ToString::to_string) };
+    let Some(host) = host else {
+        to.awaited_address = store.instance_class().map(|_| store.address_field(home));
+        return false;
     };
-    let Some(host) = host else { return false };
     // A copy of PostgreSQL is read with `read: local`. Redis has no such field, so its copy is the reader.
     let near = copy.filter(|_| matches!(store.engine, StoreSpec::Redis(_)));
     let reader = near.or_else(|| store.reader_endpoint().map(ToString::to_string));

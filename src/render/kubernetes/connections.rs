@@ -65,6 +65,12 @@ pub(super) fn build_settings(blueprint: &Blueprint, region: &Region, client: &Se
         let left = unknown.filter(|(name, _)| !is_given(name));
         settings.notes.extend(left.map(|(name, why)| format!("{name} is not set: {why}; set it in env")));
     }
+    let filled: BTreeSet<&str> = client.composed_variables().map(|(variable, _)| variable).collect();
+    for (variable, composed) in own.composed_variables() {
+        if !filled.contains(variable.as_str()) {
+            settings.notes.push(format!("{variable} is not set: {} has no address", composed.from));
+        }
+    }
     let mut written: ObjectLabels =
         own.env.iter().map(|(name, value)| (name.to_string(), value.0.clone())).chain(urls).collect();
     settings.composed = composed::add_variables(blueprint, client, &mut written, &mut settings.secrets);
