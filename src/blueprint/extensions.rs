@@ -40,6 +40,7 @@ const ADDED_FIELDS: &[&[&str]] = &[
     &["services", "*", "security", "profile"],
     &["services", "*", "metrics", "enabled"],
     &["services", "*", "route", "aliases"],
+    &["services", "*", "sameZoneRouting"],
     &["postgres", "*", "fence"],
     &["postgres", "*", "kubernetes"],
     &["stores"],
@@ -98,6 +99,10 @@ pub(crate) struct ServiceExtensions {
     pub(crate) security: super::block::SecurityExtensions,
     pub(crate) metrics: super::monitoring::MetricsExtensions,
     pub(crate) route: super::edge::RouteExtensions,
+    /// Whether clients prefer this service's pods in their own zone, which saves traffic between zones. Default: only
+    /// if the service has no public route, and its clients cannot send a pod more than 120% of the average load.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) same_zone_routing: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]

@@ -33,6 +33,7 @@ pub(crate) mod running_pods;
 pub(crate) mod targets;
 pub(crate) mod versions;
 pub(crate) mod workloads;
+pub(crate) mod zone_routing;
 
 mod block_needs;
 mod buckets;

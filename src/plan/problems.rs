@@ -24,6 +24,7 @@ pub fn problems(blueprint: &Blueprint) -> Vec<Diagnostic> {
         super::pod_profile::check_adopted_tolerations(blueprint),
         check_latest_images(blueprint),
         super::sync_problems::check_sync_order(blueprint),
+        super::zone_routing::check_forced_routing(blueprint),
     ]
     .concat()
 }

@@ -1,5 +1,6 @@
 //! `hagen render`: planning, rendering, verifying and writing a tree.
 
+mod awaited_address;
 mod blocks;
 mod combinations;
 mod connections;
@@ -22,3 +23,4 @@ mod verify;
 mod virtual_address;
 mod workloads;
 mod write;
+mod zone_routing;

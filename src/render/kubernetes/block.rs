@@ -84,9 +84,6 @@ fn merge_workload(merge: PodMerge<'_>, object: &mut Value) {
 
 fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     merge_part(object, "metadata", &merge.block.value["serviceMetadata"]);
-    if let Some(Value::Object(own)) = object.get_mut("spec").filter(|_| merge.service.keeps(KeptPart::Network)) {
-        own.shift_remove("trafficDistribution");
-    }
     let mut spec = merge.block.value["service"].clone();
     let written = spec.as_object_mut().and_then(|spec| spec.shift_remove("ports")).unwrap_or_default();
     if spec["selector"].is_object() {

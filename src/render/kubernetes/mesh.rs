@@ -15,7 +15,7 @@ use crate::path;
 use crate::plan::calls;
 use crate::plan::calls::kubernetes_services;
 use crate::plan::edge::{PROXIES, WAYPOINT, has_waypoint};
-use crate::plan::{platform, workloads};
+use crate::plan::{platform, workloads, zone_routing};
 use crate::render::Jobs;
 
 /// The metrics ports of a proxy: the agent's and Envoy's.
@@ -44,6 +44,8 @@ pub(super) struct MeshObjects {
     /// including external ones (F-IS-08), so a bulkhead is passed to its caller instead.
     concurrent: Option<u32>,
     outliers: Option<Outliers>,
+    /// Whether the proxies may prefer their own zone, as they do by default with outlier detection (F-IS-11).
+    prefers_same_zone: bool,
     route: Option<MeshRoute>,
     mtls: &'static str,
     mtls_why: String,
@@ -122,6 +124,7 @@ pub(super) fn mesh_objects(blueprint: &Blueprint, region: &Region, service: &Ser
         connect_timeout: "2s".to_owned(),
         concurrent: None,
         outliers: outlier_detection(region, service, &callers, service.is_public() && blueprint.spec.edge.in_mesh()),
+        prefers_same_zone: zone_routing::prefers_same_zone(blueprint, region, service),
         route: mesh_route(service, &callers).filter(|_| service.spec.has_requests()),
         mtls,
         mtls_why,

@@ -20,6 +20,7 @@ use crate::path;
 use crate::plan::RegionPlan;
 use crate::plan::calls;
 use crate::plan::connections::ServiceClient;
+use crate::plan::zone_routing::prefers_same_zone;
 use crate::render::Jobs;
 
 /// The scrape timeout of Prometheus where nothing else is written.
@@ -48,7 +49,7 @@ struct ServiceFileContext {
     port: u16,
     protocol: &'static str,
     metrics_port: Option<u16>,
-    /// Zone-aware routing, where the version knows it.
+    /// Same-zone routing, if the service has it and the version of Kubernetes knows it.
     near: Option<&'static str>,
     autoscaler: Option<Autoscaler>,
     disruption: u32,
@@ -151,7 +152,8 @@ fn build_context(blueprint: &Blueprint, region: &Region, client: &ServiceClient<
         port: service.service_address().1,
         protocol: spec.protocol.app_protocol(),
         metrics_port: spec.metrics.port.filter(|port| *port != spec.port),
-        near: traffic_distribution(blueprint.spec.platform.kubernetes.minor()),
+        near: traffic_distribution(blueprint.spec.platform.kubernetes.minor())
+            .filter(|_| prefers_same_zone(blueprint, region, service)),
         autoscaler: autoscaler_spec(region, service),
         disruption: spec.disruption,
         policy: network::service_policy(blueprint, region, client),

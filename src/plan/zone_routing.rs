@@ -1,0 +1,121 @@
+//! Decides which services keep their traffic in the client's zone (X-K8-17).
+//!
+//! With same-zone routing, the pods of a zone carry whatever the clients in that zone send. An autoscaler sees only the
+//! average of all pods, so it does not relieve an overloaded zone.
+
+use super::{calls, edge};
+use crate::blueprint::block::KeptPart;
+use crate::blueprint::{Blueprint, ItemRef, Region, Service, names, raw, strategy};
+use crate::diagnostics::{Diagnostic, Place};
+use crate::path;
+
+/// The highest load of a pod that hagen accepts, in percent of the average. Kubernetes has the same limit for its
+/// topology-aware routing.
+const ACCEPTED_LOAD: u64 = 120;
+
+/// Whether clients prefer the service's pods in their own zone.
+pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service: &Service) -> bool {
+    if let Some(choice) = written_choice(blueprint, service) {
+        return choice;
+    }
+    if service.block_in(Some(region)).is_some_and(|block| block.value["service"]["trafficDistribution"].is_string()) {
+        return true;
+    }
+    if service.keeps(KeptPart::Network) {
+        return false;
+    }
+    if zone_count(blueprint, region) == 1 {
+        return true;
+    }
+    // A gateway's pods can be anywhere, and a waypoint sends the requests of all clients from its own zones.
+    if service.is_public() || edge::has_waypoint(blueprint) {
+        return false;
+    }
+    busiest_pod(blueprint, region, service).is_some_and(|(_, load)| load <= ACCEPTED_LOAD)
+}
+
+fn written_choice(blueprint: &Blueprint, service: &Service) -> Option<bool> {
+    blueprint.extensions().services.get(service.name.as_str())?.same_zone_routing
+}
+
+fn zone_count(blueprint: &Blueprint, region: &Region) -> u64 {
+    if blueprint.has_zone_labels(region) { region.spec.zones.len().max(1) as u64 } else { 1 }
+}
+
+/// The client that loads the service most unevenly, and the load that it can put on one pod, in percent of the average.
+/// Returns `None` if the blueprint lists no client.
+///
+/// With 4 client pods in 3 zones, one zone sends 2/4 of the requests. If the service has 6 pods, 2 of them carry that
+/// share, which is 2/4 × 6/2 = 150% of the average.
+fn busiest_pod<'a>(blueprint: &'a Blueprint, region: &Region, service: &Service) -> Option<(&'a Service, u64)> {
+    let zones = zone_count(blueprint, region);
+    let mut loads = Vec::new();
+    for (client, _) in calls::find_callers(blueprint, &ItemRef::Service(&service.name).to_string()) {
+        for senders in pod_counts(blueprint, region, client) {
+            let local_senders = if is_spread(client, region) { senders.div_ceil(zones) } else { senders };
+            for receivers in pod_counts(blueprint, region, service) {
+                // A zone without a pod sends to all zones, so the worst case is a zone with one.
+                let local_receivers = if is_spread(service, region) { (receivers / zones).max(1) } else { 1 };
+                let load = (local_senders * receivers).saturating_mul(100).div_ceil(senders * local_receivers);
+                loads.push((client, load));
+            }
+        }
+    }
+    loads.into_iter().max_by_key(|(_, load)| *load)
+}
+
+/// The numbers of pods that can be most uneven. The remainders repeat with each round over the zones, and weigh less
+/// each time, so the first round has the worst case.
+///
+/// A standby region counts at full size, which it has when it takes the load. A failover then changes no Service.
+fn pod_counts(blueprint: &Blueprint, region: &Region, service: &Service) -> Vec<u64> {
+    if service.spec.is_job() {
+        return vec![1];
+    }
+    let is_active = strategy::for_service(&blueprint.spec, &service.spec) == raw::Strategy::ActiveActive;
+    let least = if is_active { service.replicas(region).0 } else { service.spec.replicas.min };
+    let least = u64::from(least.max(1));
+    if service.spec.autoscale.is_none() {
+        return vec![least];
+    }
+    let most = u64::from(service.max()).max(least);
+    if !is_spread(service, region) {
+        return vec![most];
+    }
+    let zones = zone_count(blueprint, region);
+    (least..=most.min(least.max(zones) + zones)).collect()
+}
+
+/// Whether hagen's topology spread constraint places the pods evenly in all zones.
+fn is_spread(service: &Service, region: &Region) -> bool {
+    let selects_zones = service.block_in(Some(region)).is_some_and(|block| {
+        let pod = &block.value["pod"];
+        [&pod["nodeSelector"], &pod["affinity"]].iter().any(|rule| rule.to_string().contains(names::ZONE))
+    });
+    service.spec.adopted.is_none() && service.spec.spread.zone != raw::SpreadMode::None && !selects_zones
+}
+
+/// Warns where the blueprint turns same-zone routing on although a zone can be overloaded.
+pub(super) fn check_forced_routing(blueprint: &Blueprint) -> Vec<Diagnostic> {
+    calls::kubernetes_services(blueprint)
+        .filter(|service| written_choice(blueprint, service) == Some(true))
+        .filter_map(|service| blueprint.regions.iter().find_map(|region| overload_warning(blueprint, region, service)))
+        .collect()
+}
+
+fn overload_warning(blueprint: &Blueprint, region: &Region, service: &Service) -> Option<Diagnostic> {
+    let zones = zone_count(blueprint, region);
+    let (client, load) = busiest_pod(blueprint, region, service)?;
+    if zones == 1 || load <= ACCEPTED_LOAD {
+        return None;
+    }
+    let place = Place::Value(path!["services", &service.name, "sameZoneRouting"]);
+    let title = format!("same-zone routing can overload the pods of `{}` in one zone", service.name);
+    let why = format!(
+        "in {}, `{}` can send one pod {load}% of the average load; an autoscaler and `hagen assess` count only the \
+         average (X-K8-17)",
+        region.name, client.name
+    );
+    let fix = format!("remove this field, or spread both services over the zones with a multiple of {zones} pods each");
+    Some(Diagnostic::warning("BP668", place, title).because(why).fix(fix))
+}
