@@ -95,6 +95,10 @@ constants! {
         "people start Redis in the surviving region, which has none", "X-HU-2", "";
     WAL_UPLOAD = "wal-upload", Time::new(0, 1_000, 10_000), Guess, Machine,
         "a WAL segment is uploaded", "X-PG-1", "segments of 16 MiB";
+    BARMAN_WAL_FETCH = "barman-wal-fetch", Time::new(0, 700, 900), Measured, Machine,
+        "a restore waits for one more WAL file", "X-PG-7", "Barman 3.20 with four fetches at once on two cores";
+    PGBACKREST_WAL_FETCH = "pgbackrest-wal-fetch", Time::new(0, 120, 200), Measured, Machine,
+        "a restore waits for one more WAL file", "X-PG-7", "pgBackRest 2.45 on two cores";
     RESTORE = "restore", Time::open_ended(Bound::Unknown), Guess, Machine,
         "a backup is copied and its WAL is replayed", "replaces the formula X-PG-3", "";
     RESTORE_FINISH = "restore-finish", Time::new(30_000, 120_000, 300_000), Guess, People,

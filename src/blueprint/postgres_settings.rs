@@ -2,6 +2,8 @@
 //! own rules.
 
 use crate::blueprint::Postgres;
+use crate::blueprint::raw::PostgresBackup;
+use crate::blueprint::units::Duration;
 use crate::document::Path;
 pub(crate) use crate::knowledge::quantities::{Unlimited, postgres_size as size, postgres_time as time};
 use crate::path;
@@ -13,6 +15,15 @@ pub(crate) fn parameter_value<'a>(cluster: &'a Postgres, name: &str) -> Option<&
 
 pub(crate) fn parameter_path(cluster: &Postgres, name: &str) -> Path {
     path!["postgres", cluster.name, "parameters", name]
+}
+
+/// The `archive_timeout` that PostgreSQL gets, and its field. The parameter takes precedence.
+pub(crate) fn archive_timeout(cluster: &Postgres, backup: &PostgresBackup) -> (Path, Duration) {
+    const NAME: &str = "archive_timeout";
+    match parameter_value(cluster, NAME).and_then(|value| time(value, 1000)?.ok()) {
+        Some(timeout) => (parameter_path(cluster, NAME), timeout),
+        None => (path!["postgres", cluster.name, "backup", "archiveTimeout"], backup.archive_timeout),
+    }
 }
 
 /// A truth value in any of the forms that PostgreSQL takes; `None` for anything else.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::assess::derivation::{Input, UNSET};
+use crate::assess::derivation::{Input, Term, UNSET};
 use crate::assess::people::LEAST_FOR_PEOPLE;
 use crate::assess::time::Millis;
 use crate::blueprint::raw::Cron;
@@ -70,6 +70,11 @@ pub(crate) struct Tunable {
     falls: bool,
 }
 
+/// The number of schedules with a shorter gap than this, in minutes.
+fn schedule_position(gap: u64) -> u64 {
+    SCHEDULES.iter().filter(|(_, minutes)| *minutes < gap).count() as u64
+}
+
 fn is_in_stores(at: &Path) -> bool {
     matches!(at.steps(), [Step::Key(section), ..] if section == "stores")
 }
@@ -80,7 +85,8 @@ impl Tunable {
     }
 
     /// Returns `None` if hagen cannot vary the input. The scale reaches just beyond what a target can allow.
-    pub(crate) fn new(input: &Input, target: Millis) -> Option<Self> {
+    /// `step` is the step that has the input.
+    pub(crate) fn new(input: &Input, step: &Term, target: Millis) -> Option<Self> {
         let at: Path = input.field.parse().ok()?;
         let Step::Key(key) = at.steps().last()?.clone() else { return None };
         let text = input.value.as_str();
@@ -138,7 +144,7 @@ impl Tunable {
             }
             "incremental" | "snapshot" => {
                 let gap = if text == UNSET { u64::MAX } else { longest_gap(&Cron::new(text)).minutes() };
-                let now = SCHEDULES.iter().filter(|(_, minutes)| *minutes < gap).count() as u64;
+                let now = schedule_position(gap);
                 // A backup of PostgreSQL more often than hourly may not end before the next one starts.
                 rising(
                     TunableUnit::Schedule,
@@ -148,10 +154,13 @@ impl Tunable {
                     SCHEDULES.len() as u64 - 1,
                 )
             }
-            // Only a rarer one is raised, and only to daily, because a full backup copies all data.
-            "full" if longest_gap(&Cron::new(text)).minutes() > MINUTES_PER_DAY => {
-                let daily = SCHEDULES.len() as u64 - 1;
-                rising(TunableUnit::Schedule, Effort::Setting, daily, daily + 1, daily)
+            // A full backup copies all data. So it is proposed at most daily where incremental backups can fill the
+            // day, and otherwise at most every three hours.
+            "full" => {
+                let can_increment = step.inputs.iter().any(|other| other.field.ends_with(".incremental"));
+                let least = schedule_position(if can_increment { MINUTES_PER_DAY } else { 180 });
+                let now = schedule_position(longest_gap(&Cron::new(text)).minutes());
+                rising(TunableUnit::Schedule, Effort::Setting, least, now, now).filter(|_| now > least)
             }
             "replication" => switch(TunableUnit::Word("synchronous")),
             "synchronous_commit" => switch(TunableUnit::Word("on")),

@@ -27,6 +27,7 @@ mod state;
 mod stores;
 mod systems;
 mod targets;
+mod wal_files;
 mod what_if;
 
 const LARGE: &str = include_str!("large.yaml");

@@ -78,7 +78,7 @@ postgres:
       retention: 30d
       to: [backup.store, backup.offsite]
       verify: "0 4 1 * *"
-    data: {size: 50Gi, restoreThroughput: 200MiB/s, walPerHour: 5GiB, replayThroughput: 60MiB/s}
+    data: {size: 50Gi, restoreThroughput: 300MiB/s, walPerHour: 5GiB, replayThroughput: 60MiB/s}
 redis:
   sessions:
     shards: 3

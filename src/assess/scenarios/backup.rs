@@ -10,14 +10,12 @@ use crate::assess::survival::LostRegions;
 use crate::assess::survival::backup::{passphrase_requirement, postgres_backup, redis_backup};
 use crate::assess::time::{Bound, Time};
 use crate::blueprint::ItemRef;
+use crate::blueprint::postgres_settings::archive_timeout;
 use crate::blueprint::raw::Destination;
-use crate::blueprint::raw::{PostgresBackup, Reference, Usage};
+use crate::blueprint::raw::{Reference, Usage};
 use crate::blueprint::region_names::is_signing_region;
 use crate::blueprint::storage::is_cloud_region;
-use crate::blueprint::units::Duration;
 use crate::blueprint::{Postgres, Redis, Region};
-use crate::document::Path;
-use crate::knowledge::quantities;
 use crate::path;
 use crate::plan::alerts::time::longest_gap;
 
@@ -28,15 +26,6 @@ fn no_backup<T>(part: &SystemPart<'_, T>) -> Derivation {
         "X-PG-2",
     )
     .into()
-}
-
-/// The timeout that PostgreSQL gets, and its field. The parameter takes precedence.
-pub(crate) fn archive_timeout(cluster: &SystemPart<'_, Postgres>, backup: &PostgresBackup) -> (Path, Duration) {
-    let parameter = cluster.spec.parameters.iter().find(|(name, _)| name.as_str() == "archive_timeout");
-    match parameter.and_then(|(_, value)| quantities::postgres_time(value.0.trim(), 1000)?.ok()) {
-        Some(timeout) => (cluster.field_path("parameters.archive_timeout"), timeout),
-        None => (cluster.field_path("backup.archiveTimeout"), backup.archive_timeout),
-    }
 }
 
 /// The writes that the archive lacks.

@@ -1,6 +1,6 @@
 //! Single figures of a store, for the rules that point at the field behind one.
 
-pub(crate) use super::backup::{archive_age, archive_timeout, snapshot_age};
+pub(crate) use super::backup::{archive_age, snapshot_age};
 pub(crate) use super::postgres::{failover_loss as postgres_failover_loss, failover_time as postgres_failover};
 pub(crate) use super::redis::{failover_loss as redis_failover_loss, failover_time as redis_failover};
 pub(crate) use super::system::SystemPart;

@@ -173,6 +173,7 @@ pub struct PostgresBackup {
     #[schemars(extend("examples" = ["0 * * * *"]))]
     pub incremental: Option<Cron>,
     /// The maximum time before written data is archived. You lose this much data if only the archive survives (X-PG-1).
+    /// A shorter time makes more WAL files, and so a longer restore (X-PG-7).
     #[serde(default = "seconds::<60>")]
     pub archive_timeout: Duration,
     /// The retention of backups and their WAL.

@@ -34,7 +34,7 @@
 use super::config_files::server_configs;
 use crate::assess::scenarios::figures;
 use crate::blueprint::postgres_settings::parse_bool;
-use crate::blueprint::postgres_settings::{Archiver, parse_archiver, time};
+use crate::blueprint::postgres_settings::{Archiver, archive_timeout, parse_archiver, time};
 use crate::blueprint::raw::Scenario;
 use crate::blueprint::units::Duration;
 use crate::plan::targets::{ObjectiveKind, scenario_name, strictest_target};
@@ -56,7 +56,8 @@ fn find_slow_archiving(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
     for cluster in system.postgres().filter(|cluster| cluster.is_self_hosted()) {
         let Some(backup) = &cluster.spec.backup else { continue };
-        let ((at, timeout), loss) = (figures::archive_timeout(&cluster, backup), figures::archive_age(&cluster));
+        let (at, timeout) = archive_timeout(&cluster, backup);
+        let loss = figures::archive_age(&cluster);
         let is_judged =
             verdict::covering_target(blueprint, &cluster.item, ObjectiveKind::Rpo, Scenario::RegionLoss).is_some();
         let region = (is_judged && cluster.spec.cross_region.is_none()).then_some(Scenario::RegionLoss);
