@@ -170,8 +170,6 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: desk
     app.kubernetes.io/part-of: desk
-  # Keep traffic in its zone, so that a lost zone affects no other.
-  trafficDistribution: PreferSameZone
   ports:
     - name: http
       port: 8080

@@ -167,8 +167,6 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: web
     app.kubernetes.io/part-of: shop
-  # Keep traffic in its zone, so that a lost zone affects no other.
-  trafficDistribution: PreferSameZone
   ports:
     - name: http
       port: 8080

@@ -84,7 +84,7 @@ data:
     # its primary (R-K8-18, R-K8-19).
     #
     #   probe.sh live       the node answers, even if it still loads its data; or start.sh is waiting, which a restart would not fix
-    #   probe.sh ready      it serves commands
+    #   probe.sh ready      it has loaded its data, and is the primary or could take over
     #   probe.sh sentinel   the sentinel answers
     #   probe.sh hosts      creates the hosts file that start.sh updates for the sentinel
     #   probe.sh outlive    returns when the node has stopped, so that its sentinel can vote until then
@@ -106,6 +106,20 @@ data:
     }
     known() { login && ask --user operator "$@" | tr -d '\r'; }
 
+    # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
+    can_take_over() {
+      # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
+      # -1 seconds if the link has never been up.
+      printf '%s\n' "$1" | awk -F: -v limit=50 '
+        { info[$1] = $2 }
+        END {
+          if (info["loading"] != "0") exit 1
+          if (info["role"] == "master" || info["master_link_status"] == "up") exit 0
+          down = info["master_link_down_since_seconds"] + 0
+          exit !(info["master_sync_in_progress"] == "0" && down >= 0 && down <= limit)
+        }'
+    }
+
     watches() {
       case $(at=26379 ask ping) in
       PONG* | NOAUTH*) return 0 ;;
@@ -121,10 +135,19 @@ data:
       esac
       ;;
     ready)
-      # NOAUTH means that the node is serving; the probe just has not logged in.
-      case $(ask ping) in
-      PONG* | NOAUTH*) exit 0 ;;
+      info=$(known info persistence replication)
+      case $info in
+      *NOAUTH*)
+        # A new password is mounted before the node loads it. Keep the last result, or all pods would turn unready at once.
+        if [ -e /run/redis/unready ]; then exit 1; fi
+        exit 0
+        ;;
       esac
+      if can_take_over "$info"; then
+        rm -f /run/redis/unready
+        exit 0
+      fi
+      : >/run/redis/unready
       ;;
     sentinel)
       if watches; then exit 0; fi

@@ -202,8 +202,6 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: web
     app.kubernetes.io/part-of: cache
-  # Keep traffic in its zone, so that a lost zone affects no other.
-  trafficDistribution: PreferSameZone
   ports:
     - name: http
       port: 8080

@@ -183,7 +183,9 @@ groups:
         expr: |-
           max by (namespace, poddisruptionbudget) (kube_poddisruptionbudget_status_pod_disruptions_allowed{namespace="shop"}) == 0
           and on (namespace, poddisruptionbudget)
-          max by (namespace, poddisruptionbudget) (kube_poddisruptionbudget_status_expected_pods{namespace="shop"}) > 0
+          max by (namespace, poddisruptionbudget) (kube_poddisruptionbudget_status_current_healthy{namespace="shop"})
+          <
+          max by (namespace, poddisruptionbudget) (kube_poddisruptionbudget_status_expected_pods{namespace="shop"})
         for: '15m'
         labels:
           component: kubernetes

@@ -101,11 +101,13 @@ tests:
       - eval_time: '25m'
         alertname: ContainerRestartLoop
         exp_alerts: []
-  - name: 'DisruptionBudgetExhausted: no room'
+  - name: 'DisruptionBudgetExhausted: one of three pods is missing'
     interval: '1m'
     input_series:
       - series: 'kube_poddisruptionbudget_status_pod_disruptions_allowed{namespace="shop",poddisruptionbudget="a"}'
         values: '0+0x40'
+      - series: 'kube_poddisruptionbudget_status_current_healthy{namespace="shop",poddisruptionbudget="a"}'
+        values: '2+0x40'
       - series: 'kube_poddisruptionbudget_status_expected_pods{namespace="shop",poddisruptionbudget="a"}'
         values: '3+0x40'
     alert_rule_test:
@@ -130,8 +132,23 @@ tests:
     input_series:
       - series: 'kube_poddisruptionbudget_status_pod_disruptions_allowed{namespace="shop",poddisruptionbudget="a"}'
         values: '1+0x40'
+      - series: 'kube_poddisruptionbudget_status_current_healthy{namespace="shop",poddisruptionbudget="a"}'
+        values: '3+0x40'
       - series: 'kube_poddisruptionbudget_status_expected_pods{namespace="shop",poddisruptionbudget="a"}'
         values: '3+0x40'
+    alert_rule_test:
+      - eval_time: '35m'
+        alertname: DisruptionBudgetExhausted
+        exp_alerts: []
+  - name: 'DisruptionBudgetExhausted: the budget protects a healthy primary'
+    interval: '1m'
+    input_series:
+      - series: 'kube_poddisruptionbudget_status_pod_disruptions_allowed{namespace="shop",poddisruptionbudget="a"}'
+        values: '0+0x40'
+      - series: 'kube_poddisruptionbudget_status_current_healthy{namespace="shop",poddisruptionbudget="a"}'
+        values: '1+0x40'
+      - series: 'kube_poddisruptionbudget_status_expected_pods{namespace="shop",poddisruptionbudget="a"}'
+        values: '1+0x40'
     alert_rule_test:
       - eval_time: '35m'
         alertname: DisruptionBudgetExhausted

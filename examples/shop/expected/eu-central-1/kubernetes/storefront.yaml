@@ -243,8 +243,6 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: storefront
     app.kubernetes.io/part-of: shop
-  # Keep traffic in its zone, so that a lost zone affects no other.
-  trafficDistribution: PreferSameZone
   ports:
     - name: http
       port: 80

@@ -193,8 +193,6 @@ spec:
     app.kubernetes.io/component: service
     app.kubernetes.io/name: api
     app.kubernetes.io/part-of: minimal
-  # Keep traffic in its zone, so that a lost zone affects no other.
-  trafficDistribution: PreferSameZone
   ports:
     - name: http
       port: 8080

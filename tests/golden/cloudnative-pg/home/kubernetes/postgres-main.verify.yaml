@@ -87,7 +87,7 @@ data:
         labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
       postgresql:
         parameters:
-          archive_timeout: '60s'
+          archive_timeout: '120s'
           max_logical_replication_workers: '0'
           max_slot_wal_keep_size: '4GB'
       bootstrap:
@@ -230,7 +230,7 @@ data:
         [ "$try" != 30 ] || fail "$server takes no transaction"
         sleep 5
     done
-    deadline=$((SECONDS + 360))
+    deadline=$((SECONDS + 420))
     until [ "$(query "SELECT last_archived_wal >= '$segment' COLLATE \"C\" FROM pg_stat_archiver")" = t ]; do
         [ "$SECONDS" -lt "$deadline" ] || { say "$segment is not archived yet; trying without it" >&2; break; }
         sleep 5

@@ -19,7 +19,7 @@ spec:
     labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
   postgresql:
     parameters:
-      archive_timeout: '60s'
+      archive_timeout: '120s'
       max_slot_wal_keep_size: '4GB'
     synchronous:
       method: any
@@ -97,7 +97,9 @@ spec:
         name: backup-store
         key: secret-key
     data: {compression: snappy}
-    wal: {compression: zstd}
+    # Barman starts one Python process for each WAL file, so a restore fetches several at once. A higher number would slow a
+    # failover, because a standby starts as many processes each time that it looks for the end of the archive.
+    wal: {compression: zstd, maxParallel: 4}
   instanceSidecarConfiguration:
     resources: {requests: {cpu: 100m, memory: 128Mi}}
     env:
@@ -114,7 +116,7 @@ spec:
   cluster:
     name: postgres-main
   # Six fields: seconds come first.
-  schedule: '0 0 2 * * *'
+  schedule: '0 0 2,14 * * *'
   immediate: true
   target: prefer-standby
   backupOwnerReference: cluster

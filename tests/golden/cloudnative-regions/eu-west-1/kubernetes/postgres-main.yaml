@@ -111,7 +111,9 @@ spec:
     s3Credentials:
       inheritFromIAMRole: true
     data: {compression: snappy}
-    wal: {compression: zstd}
+    # Barman starts one Python process for each WAL file, so a restore fetches several at once. A higher number would slow a
+    # failover, because a standby starts as many processes each time that it looks for the end of the archive.
+    wal: {compression: zstd, maxParallel: 4}
   instanceSidecarConfiguration:
     resources: {requests: {cpu: 100m, memory: 128Mi}}
     env:

@@ -123,11 +123,11 @@ data:
     exec redis-server /etc/redis/redis.conf --cluster-announce-ip "$POD_IP"
   probe.sh: |
     #!/bin/sh
-    # Liveness and readiness probes for this pod. They do not check the cluster: a restart does not fix an isolated node, and there is
-    # no cluster before the bootstrap (R-K8-18, R-K8-19).
+    # Liveness and readiness probes for this pod. They do not check the other nodes, because a restart does not fix an isolated node
+    # (R-K8-18, R-K8-19).
     #
     #   probe.sh live     it answers, even if it still loads its data
-    #   probe.sh ready    it serves commands
+    #   probe.sh ready    it has joined the cluster and loaded its data, and is a primary or could take over
     #   probe.sh role     prints master or slave
     #   probe.sh synced   ready, part of a working cluster, and in sync if a replica; roll.sh waits for this
     #   probe.sh renew    makes the node load each renewed certificate
@@ -144,6 +144,22 @@ data:
     }
     known() { login && ask --user operator "$@" | tr -d '\r'; }
 
+    # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
+    can_take_over() {
+      # A node with a new volume calls itself a primary until the bootstrap Job has added it to the cluster.
+      case $(known cluster info) in *cluster_slots_assigned:0*) return 1 ;; esac
+      # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
+      # -1 seconds if the link has never been up.
+      printf '%s\n' "$1" | awk -F: -v limit=50 '
+        { info[$1] = $2 }
+        END {
+          if (info["loading"] != "0") exit 1
+          if (info["role"] == "master" || info["master_link_status"] == "up") exit 0
+          down = info["master_link_down_since_seconds"] + 0
+          exit !(info["master_sync_in_progress"] == "0" && down >= 0 && down <= limit)
+        }'
+    }
+
     case ${1:-live} in
     live)
       case $(ask ping) in
@@ -151,10 +167,19 @@ data:
       esac
       ;;
     ready)
-      # NOAUTH means that the node is serving; the probe just has not logged in.
-      case $(ask ping) in
-      PONG* | NOAUTH*) exit 0 ;;
+      info=$(known info persistence replication)
+      case $info in
+      *NOAUTH*)
+        # A new password is mounted before the node loads it. Keep the last result, or all pods would turn unready at once.
+        if [ -e /run/redis/unready ]; then exit 1; fi
+        exit 0
+        ;;
       esac
+      if can_take_over "$info"; then
+        rm -f /run/redis/unready
+        exit 0
+      fi
+      : >/run/redis/unready
       ;;
     renew)
       own=$(loaded)

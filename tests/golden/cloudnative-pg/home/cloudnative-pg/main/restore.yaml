@@ -17,7 +17,7 @@ spec:
     labels: {app.kubernetes.io/part-of: minimal, hagen.dev/region: home}
   postgresql:
     parameters:
-      archive_timeout: '60s'
+      archive_timeout: '120s'
       max_slot_wal_keep_size: '4GB'
   bootstrap:
     recovery:
