@@ -151,11 +151,23 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
 /// Two segments of WAL: once so much was written, one has been completed and handed to the archiver.
 const TWO_SEGMENTS: u64 = 32 << 20;
 
+/// An expression that holds if the primary has completed no WAL segment since the last archived one. An idle primary
+/// completes none, however long it runs. Without Patroni's metrics that is unknown, and the expression is empty.
+fn nothing_to_archive(cluster: &MonitoredPatroni<'_>, archive_age: &str) -> String {
+    let location = cluster.patroni.metric("patroni_xlog_location");
+    let size = TWO_SEGMENTS / 2;
+    // Prometheus sees a completed segment up to one scrape and one step of the subquery after the archiver does.
+    let margin = 60 + 2 * cluster.context.monitoring.interval.secs();
+    let completes = format!("floor(max({location}) / {size}) > floor(max({location} offset 1m) / {size})");
+    let last_completed = format!("max_over_time((vector(time()) and on () {completes})[1d:1m])");
+    format!("(\n  max({location}) > 0\n  unless on ()\n  time() - {last_completed} + {margin} < {archive_age}\n)")
+}
+
 fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> AlertRule {
     let (name, hold) = (&cluster.spec.name, Duration::from_secs(60));
     let last = cluster.exporter.metric("pg_stat_archiver_last_archive_age");
     let replica = cluster.exporter.metric("pg_replication_is_replica");
-    // An idle primary archives nothing between checkpoints (5 min): well above that, and above three timeouts.
+    // Well above the interval of checkpoints (5 min), and above three timeouts.
     let derived = Duration::from_secs((backup.archive_timeout.secs() * 3).max(600));
     let limit = cluster.context.time_threshold("PostgresArchiveStopped", derived);
     // A busy primary archives each segment as it fills, so a tighter limit can protect the RPO.
@@ -163,11 +175,12 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
     let busy = max_stall.filter(|max_stall| {
         max_stall.millis() > backup.archive_timeout.millis() && max_stall.millis() < limit.millis()
     });
-    let mut expr = format!("max({last} and on (instance) {replica} == 0) > {}", format_seconds(limit));
+    let age = format!("max({last} and on (instance) {replica} == 0)");
+    let mut expr = format!("{age} > {}\nunless on ()\n{}", format_seconds(limit), nothing_to_archive(cluster, &age));
     if let Some(max_stall) = busy {
         let location = format!("(max({}) > 0)[{}:]", cluster.patroni.metric("patroni_xlog_location"), max_stall.go());
         expr.push_str(&format!(
-            "\nor\n(\n  max({last} and on (instance) {replica} == 0) > {}\n  and on ()\n  \
+            "\nor\n(\n  {age} > {}\n  and on ()\n  \
              max_over_time({location}) - min_over_time({location}) > {TWO_SEGMENTS}\n)",
             format_seconds(max_stall)
         ));
@@ -177,7 +190,7 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         "\nor\ncount({replica} == 0 unless on (instance) {last} >= 0) > 0\nor on ()\nabsent({last})"
     ));
     let idle = format!(
-        "max(3 x archiveTimeout {:#}, 10 min): an idle primary archives only after a checkpoint",
+        "max(3 x archiveTimeout {:#}, 10 min) for a primary that has completed a segment since",
         backup.archive_timeout
     );
     let why = match (busy, rpo) {
@@ -202,6 +215,11 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
         name: cluster.patroni.series("patroni_xlog_location", 0, &[]),
         values: Values::Grows(by.to_string()),
     };
+    let after_a_day = |values| {
+        let position = TestSeries { values, ..location(0) };
+        concat_series(aged(&(limit.secs() + 86_400).to_string()), vec![position])
+    };
+    let one_more_segment = Values::Changes((TWO_SEGMENTS - 1).to_string(), 1, TWO_SEGMENTS.to_string());
     let mut alert = cluster
         .alert("PostgresArchiveStopped", Severity::Critical, expr)
         .hold(hold)
@@ -217,6 +235,8 @@ fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
             "it archived just now",
             concat_series(aged(&limit.secs().min(15).to_string()), vec![location(TWO_SEGMENTS)]),
         )
+        .test_silent("the primary is idle", after_a_day(Values::Constant(TWO_SEGMENTS.to_string())))
+        .test_fires("it hangs, and one segment waits", after_a_day(one_more_segment), MetricLabels::new())
         .test_fires("it has never archived", aged("NaN"), MetricLabels::new())
         .test_fires("it has no series", primary(), MetricLabels::new())
         .fires_without_series(cluster.exporter.equality_labels());

@@ -285,7 +285,12 @@ fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
     };
     let mut fires = scope.equality_labels();
     fires.insert("horizontalpodautoscaler".to_owned(), "a".to_owned());
-    AlertRule::new("AutoscalerAtMaximum", Severity::Warning, format!("{by} ({desired})\n>=\n{by} ({most})"))
+    // An autoscaler with a fixed size is always at its maximum.
+    let minimum = "kube_horizontalpodautoscaler_spec_min_replicas";
+    let least = scope.metric(minimum);
+    let fixed_size = vec![constant_series(scope.series(minimum, 0, &[("horizontalpodautoscaler", "a")]), 10)];
+    let expr = format!("{by} ({desired})\n>=\n{by} ({most})\nunless\n{by} ({least})\n==\n{by} ({most})");
+    AlertRule::new("AutoscalerAtMaximum", Severity::Warning, expr)
         .for_minutes(15)
         .annotations(
             "An autoscaler has reached its maximum",
@@ -294,6 +299,7 @@ fn autoscaler_maximum_alert(scope: &MetricScope) -> AlertRule {
         .threshold_reason("services.*.replicas.max")
         .test_fires("10 of 10", with(10), fires)
         .test_silent("3 of 10", with(3))
+        .test_silent("its minimum is 10, too", concat_series(with(10), fixed_size))
 }
 
 fn autoscaler_metrics_alert(scope: &MetricScope) -> AlertRule {

@@ -7,6 +7,7 @@ use super::promql::{MetricLabels, MetricScope, labels};
 use crate::blueprint::names;
 use crate::blueprint::raw::Severity;
 use crate::path;
+use crate::plan::calls::kubernetes_services;
 
 /// The alerts about monitoring itself in a region.
 pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
@@ -20,7 +21,7 @@ pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
         alertmanager_metrics_alert(),
     ];
     if context.uses_kubernetes() {
-        alerts.push(target_down_alert(&context.namespace_scope()));
+        alerts.push(target_down_alert(&context.namespace_scope(), has_scraped_pods(context)));
     }
     let hosts = MetricScope::default()
         .label_eq(names::REGION_LABEL, &context.region.name)
@@ -32,7 +33,7 @@ pub(crate) fn monitoring_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
             .iter()
             .any(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(context.region));
     if on_hosts && !context.uses_kubernetes() {
-        alerts.push(target_down_alert(&hosts));
+        alerts.push(target_down_alert(&hosts, true));
     }
     if has_pushgateway(context) {
         alerts.push(pushgateway_alert());
@@ -157,25 +158,38 @@ fn reload_alert() -> AlertRule {
     .test_silent("accepted", single_series(prometheus, &series_labels, 1))
 }
 
-fn target_down_alert(scope: &MetricScope) -> AlertRule {
+/// A cold standby region runs no pod that has metrics.
+fn has_scraped_pods(context: &AlertContext<'_>) -> bool {
+    let AlertContext { blueprint, region, .. } = *context;
+    kubernetes_services(blueprint).any(|service| service.replicas(region).0 > 0 && service.scraped_port().is_some())
+        || blueprint.postgres_on_kubernetes_in(region).next().is_some()
+        || blueprint.redis.iter().any(|store| store.on_kubernetes() && store.in_region(region))
+}
+
+fn target_down_alert(scope: &MetricScope, expects_targets: bool) -> AlertRule {
     let up = scope.metric("up");
     let series = |value: u64| vec![constant_series(scope.series("up", 0, &[("job", "a"), ("instance", "a")]), value)];
     let mut fires = scope.labels_of(0);
     fires.extend(labels(&[("job", "a"), ("instance", "a")]));
     fires.retain(|label, _| label == "job" || label == "instance");
-    AlertRule::new("TargetDown", Severity::Warning, format!("max by (job, instance) ({up}) == 0\nor\nabsent({up})"))
-        .for_minutes(5)
-        .annotations(
-            "A target cannot be scraped",
-            "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its \
+    let or_absent = if expects_targets { format!("\nor\nabsent({up})") } else { String::new() };
+    let alert =
+        AlertRule::new("TargetDown", Severity::Warning, format!("max by (job, instance) ({up}) == 0{or_absent}"))
+            .for_minutes(5)
+            .annotations(
+                "A target cannot be scraped",
+                "{{ $labels.job }} {{ $labels.instance }} does not answer, or no target of this system is scraped. Its \
              metrics are missing (R-AL-01, R-AL-02).",
-        )
-        .threshold_reason("a restart takes less than five minutes")
-        .test_fires("it does not answer", series(0), fires)
-        .test_silent("it answers", series(1))
-        .fires_without_series(
-            scope.equality_labels().into_iter().filter(|(label, _)| label != names::REGION_LABEL).collect(),
-        )
+            )
+            .threshold_reason("a restart takes less than five minutes")
+            .test_fires("it does not answer", series(0), fires)
+            .test_silent("it answers", series(1));
+    if !expects_targets {
+        return alert;
+    }
+    alert.fires_without_series(
+        scope.equality_labels().into_iter().filter(|(label, _)| label != names::REGION_LABEL).collect(),
+    )
 }
 
 fn pushgateway_alert() -> AlertRule {

@@ -7,7 +7,7 @@ use super::model::{AlertRule, TestSeries, constant_series};
 use super::postgres::concat_series;
 use super::promql::{MetricLabels, MetricScope, labels, quote_string};
 use crate::blueprint::placement::{Node, SLOTS};
-use crate::blueprint::raw::{AppendFsync, Severity, Usage};
+use crate::blueprint::raw::{AppendFsync, Eviction, Severity, Usage};
 use crate::blueprint::units::Duration;
 use crate::blueprint::{Redis, names};
 use crate::document::Path;
@@ -366,20 +366,27 @@ fn memory_alert(cluster: &MonitoredRedis<'_>) -> AlertRule {
             vec![constant_series(cluster.scope.series("redis_memory_max_bytes", 0, &[]), bytes)],
         )
     };
+    // A cache that may evict any key is meant to be full. Only the buffers that eviction ignores take it further.
+    let evicts_any_key = matches!(cluster.spec.eviction, Eviction::AllkeysLru | Eviction::AllkeysLfu);
+    let stays_full = evicts_any_key && cluster.spec.spec.usage == Usage::Cache;
+    let percent: u32 = if stays_full { 120 } else { 90 };
+    let state = if stays_full { "exceeds its memory" } else { "is nearly full" };
     let consequence = match cluster.spec.eviction {
-        crate::blueprint::raw::Eviction::Noeviction => "At the limit every write fails (noeviction).",
+        Eviction::Noeviction => "At the limit every write fails (noeviction).",
+        _ if stays_full => "Eviction does not keep up, or the buffers for replicas and the disk have grown.",
         _ => "At the limit keys are evicted.",
     };
+    let expr = format!("{used} / ({most} > 0) > {}", f64::from(percent) / 100.0);
     cluster
-        .alert("RedisMemoryHigh", Severity::Warning, format!("{used} / ({most} > 0) > 0.9"))
+        .alert("RedisMemoryHigh", Severity::Warning, expr)
         .for_minutes(5)
         .annotations(
-            format!("Redis {} is nearly full", cluster.name()),
-            format!("{{{{ $labels.instance }}}} has used 90 % of maxmemory. {consequence}"),
+            format!("Redis {} {state}", cluster.name()),
+            format!("{{{{ $labels.instance }}}} has used {percent} % of maxmemory. {consequence}"),
         )
-        .threshold_reason(format!("90 % of redis.{}.memory", cluster.name()))
-        .test_fires("95 %", with(bytes / 100 * 95), cluster.instance_labels(0))
-        .test_silent("1 %", with(bytes / 100))
+        .threshold_reason(format!("{percent} % of redis.{}.memory", cluster.name()))
+        .test_fires("above the threshold", with(bytes / 100 * u64::from(percent + 5)), cluster.instance_labels(0))
+        .test_silent("normal use", with(if stays_full { bytes } else { bytes / 100 }))
 }
 
 fn persistence_alerts(cluster: &MonitoredRedis<'_>) -> Vec<AlertRule> {
