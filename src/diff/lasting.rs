@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{Change, ChangeKind, Comparison, Difference, Risk, RiskRating};
 use crate::blueprint::names::env_prefix;
-use crate::blueprint::{Blueprint, NeedTarget};
+use crate::blueprint::{Blueprint, NeedTarget, fence};
 use crate::document::url::UrlParts;
 use crate::knowledge::engines::KnownEngine;
 use crate::knowledge::image::ImageName;
@@ -36,7 +36,8 @@ pub(super) fn rate_lasting_effects(
             difference.changes.iter_mut().for_each(|change| change.graded = rating.clone());
         }
         variables.rate_other_stores(difference);
-        for change in difference.changes.iter_mut().filter(|change| is_routine(change)) {
+        variables.rate_lost_hosts(difference);
+        for change in difference.changes.iter_mut().filter(|change| is_routine(change) && !is_database_tool(change)) {
             if let Some(versions) = MajorVersions::from_change(&difference.subject, change) {
                 change.graded = versions.rating();
             }
@@ -47,6 +48,12 @@ pub(super) fn rate_lasting_effects(
 /// A new image of a store's members already costs a brief outage.
 fn is_routine(change: &Change) -> bool {
     change.graded.risk <= Risk::BriefOutage && !matches!(change.what, ChangeKind::Foreign(_))
+}
+
+/// Whether the change is to a container that has PostgreSQL's image only for its programs. Such a container keeps no
+/// data, and the upgrade of the database has its own rating.
+fn is_database_tool(change: &Change) -> bool {
+    [fence::SIDECAR, fence::GATE, "test-restore"].iter().any(|name| change.at.ends_with(&format!("[{name}].image")))
 }
 
 /// A tag with one number, such as `api:41`, is a version only for a store.
@@ -158,6 +165,22 @@ impl StoreVariables {
         }
         selects_store(name, text_of(change.before.as_ref().or(change.after.as_ref())))
             || has_prefix(&self.stores, name) && names_location(name)
+    }
+
+    /// Rates a host that is no longer set for a datastore that the service still needs. A need that ends loses its port
+    /// too.
+    fn rate_lost_hosts(&self, difference: &mut Difference) {
+        let is_removed = |change: &Change| change.after.is_none() && is_routine(change);
+        let removed = difference.changes.iter().filter(|change| is_removed(change)).filter_map(variable_name);
+        let removed: BTreeSet<String> = removed.map(str::to_owned).collect();
+        for change in difference.changes.iter_mut().filter(|change| is_removed(change)) {
+            let Some(name) = variable_name(change).filter(|name| !self.written.contains(*name)) else { continue };
+            let Some(prefix) = name.strip_suffix("_HOST") else { continue };
+            if self.stores.contains(prefix) && !removed.contains(&format!("{prefix}_PORT")) {
+                change.graded = RiskRating::new(Risk::Outage, "new pods no longer get the address of their datastore")
+                    .by("keep the datastore's address in the blueprint");
+            }
+        }
     }
 
     /// Rates an address that changes, or that goes while another one comes.

@@ -29,8 +29,8 @@ pub(crate) struct Connection {
     pub secrets: Vec<(&'static str, raw::SecretRef)>,
     /// The same for settings that the blueprint does not give, with the reason.
     pub unknown: BTreeMap<&'static str, String>,
-    /// The field that takes the host once the rendered Terraform has created the datastore.
-    awaited_address: Option<Path>,
+    /// Set if the host is unknown because the rendered Terraform has yet to create the datastore.
+    awaited_address: Option<AwaitedAddress>,
     /// The other end.
     pub peer: Peer,
     /// The namespaces that the other end may be in, judging by its host names.
@@ -43,6 +43,14 @@ pub(crate) struct Connection {
     pub authority: Option<String>,
     /// Whether the other end is a service on Kubernetes that speaks HTTP.
     pub speaks_http: bool,
+}
+
+/// Where an address belongs once Terraform has printed it.
+#[derive(Debug)]
+enum AwaitedAddress {
+    Field(Path),
+    /// With an `endpoint`, Terraform would no longer hold a Memorystore instance, so only a variable can take it.
+    Variable,
 }
 
 /// A service on Kubernetes in one region, with its connections.

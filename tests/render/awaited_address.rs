@@ -35,3 +35,20 @@ fn other_faults_of_the_text_stay_errors() {
     let not_created = Shell::with_overlay(BASE, "postgres: {main: {instance: null}}");
     not_created.run("validate b.yaml o.yaml").exits(1).prints("BP512").lacks("crossRegion");
 }
+
+#[test]
+fn losing_the_address_again_is_an_outage() {
+    let shell = Shell::with_overlay(BASE, "postgres: {main: {endpoint: db.example.com}}");
+    shell.run("render b.yaml o.yaml -o out").exits(0);
+    shell.run("diff b.yaml --against out --max-risk brief-outage").exits(1).prints("no longer get the address");
+}
+
+#[test]
+fn a_failover_needs_the_address_in_the_surviving_region() {
+    let overlay = "objectives: {rto: 1h, rpo: 30m}
+regions: {eu-north-1: {role: secondary, provider: aws, zones: [eu-north-1a, eu-north-1b]}}
+postgres: {main: {crossRegion: {to: [eu-north-1], endpoints: {eu-west-1: db.example.com}}}}";
+    let shell = Shell::with_overlay(BASE, overlay);
+    shell.run("assess b.yaml o.yaml --format json").prints("get no address for postgres.main in eu-north-1");
+    shell.run("recover plan b.yaml o.yaml --lost eu-west-1 -o plan").exits(1).prints("error[BP669]");
+}

@@ -177,7 +177,8 @@ pub(crate) fn setting_requirements(
     needs
 }
 
-/// The address of a broker or of a provider's store in the region that takes over, if it leads into a lost one.
+/// The address of a broker or of a provider's store in the region that takes over, if it is missing or leads into a
+/// lost one.
 pub(crate) fn address_requirement(lost: LostRegions<'_>, item: &str, target: &Region) -> Option<Requirement> {
     let mut lost_regions = lost.regions.iter();
     let (address, at, is_shared) = if let ItemRef::Broker(name) = ItemRef::parse(item)? {
@@ -188,7 +189,12 @@ pub(crate) fn address_requirement(lost: LostRegions<'_>, item: &str, target: &Re
         (address.as_str(), path!["brokers", name, "endpoints", target.name], is_shared)
     } else {
         let store = lost.blueprint.managed_store(item).filter(|store| store.in_region(target))?;
-        let address = store.address_in(target)?;
+        let Some(address) = store.address_in(target) else {
+            // Without any address in the blueprint, the services get theirs from elsewhere.
+            let had_address = lost_regions.any(|region| store.in_region(region) && store.address_in(region).is_some());
+            let reason = format!("the services get no address for {item} in {}", target.name);
+            return had_address.then(|| Dependency.unknown(&store.address_field(target), reason, "add that address"));
+        };
         let is_shared = store.is_replicated()
             && is_fixed_host(address.as_str())
             && lost_regions.any(|it| store.in_region(it) && store.address_in(it) == Some(address));

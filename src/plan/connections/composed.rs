@@ -1,6 +1,6 @@
 //! The value of `env.NAME: {from, text}`: a text with the address and the login of a dependency in it.
 
-use super::{Connection, ServiceClient};
+use super::{AwaitedAddress, Connection, ServiceClient};
 use crate::blueprint::{Blueprint, Need, names, raw};
 use crate::diagnostics::{Diagnostic, Place, nearest};
 use crate::path;
@@ -8,6 +8,9 @@ use crate::plan::calls;
 
 /// The mount point of store certificates, with one directory per store.
 pub(crate) const CERTIFICATES: &str = "/etc/hagen/tls";
+
+/// The id of the warning about a variable that stays unset until Terraform has run.
+pub(crate) const AWAITED_ADDRESS: &str = "BP669";
 
 /// A part of such a value.
 #[derive(Debug, PartialEq, Eq)]
@@ -101,27 +104,30 @@ pub(in crate::plan) fn check_placeholders(blueprint: &Blueprint) -> Vec<Diagnost
 /// An address that Terraform has yet to assign is only a warning, or nobody could render that Terraform. Any other
 /// fault of the text, in any region, takes precedence.
 fn check_text(blueprint: &Blueprint, need: &Need, text: &str, at: Place) -> Option<Diagnostic> {
-    let mut awaited_field = None;
+    let mut awaited = None;
     for region in &blueprint.regions {
         let mut connection = super::connect(blueprint, region, need);
         if connection.expand_placeholders(text).is_ok() {
             continue;
         }
         // Stand-ins for the awaited addresses let the rest of the text be checked.
-        if let Some(field) = connection.awaited_address.take() {
+        if let Some(address) = connection.awaited_address.take() {
             connection.set("HOST", "");
             connection.set("READER_HOST", "");
-            awaited_field.get_or_insert(field);
+            awaited.get_or_insert(address);
         }
         if let Err(wanted) = connection.expand_placeholders(text) {
             return Some(unfilled_placeholder(&connection, wanted, at));
         }
     }
-    let field = awaited_field?;
+    let edit = match awaited? {
+        AwaitedAddress::Field(field) => format!("set `{field}` to"),
+        AwaitedAddress::Variable => "replace `{host}` here with".to_owned(),
+    };
     let title = format!("this variable stays unset until `{}` has an address", need.reference);
-    let fix = format!("apply the rendered Terraform, set `{field}` to the address that it prints, and render again");
+    let fix = format!("apply the rendered Terraform, {edit} the address that it prints, and render again");
     let why = "the provider assigns the address when Terraform creates the datastore; do not deploy the service before";
-    Some(Diagnostic::warning("BP669", at, title).because(why).fix(fix))
+    Some(Diagnostic::warning(AWAITED_ADDRESS, at, title).because(why).fix(fix))
 }
 
 fn unfilled_placeholder(connection: &Connection, wanted: &str, at: Place) -> Diagnostic {

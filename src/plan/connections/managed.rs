@@ -1,6 +1,6 @@
 //! Connections to managed stores and brokers.
 
-use super::Connection;
+use super::{AwaitedAddress, Connection};
 use crate::blueprint::vendor::{ManagedStore, StoreSpec};
 use crate::blueprint::{Blueprint, Region, raw};
 use crate::plan::component::Peer;
@@ -28,7 +28,10 @@ pub(super) fn connect_store(
     let Some(home) = home else { return false };
     let host = if reads_copy { copy.clone() } else { store.address_in(home).map(ToString::to_string) };
     let Some(host) = host else {
-        to.awaited_address = store.instance_class().map(|_| store.address_field(home));
+        to.awaited_address = match store.instance_class() {
+            Some(_) => Some(AwaitedAddress::Field(store.address_field(home))),
+            None => store.is_created().then_some(AwaitedAddress::Variable),
+        };
         return false;
     };
     // A copy of PostgreSQL is read with `read: local`. Redis has no such field, so its copy is the reader.

@@ -13,9 +13,11 @@ use crate::cli::commands::rendering::{self, VerifiedRender, report_invalid};
 use crate::cli::commands::templates;
 use crate::cli::output::Console;
 use crate::cli::{ExitStatus, Failure, inputs, paths};
+use crate::diagnostics::Level;
 use crate::env::{Os, clock};
 use crate::plan::Plan;
 use crate::plan::address::shell_word;
+use crate::plan::connections::composed::AWAITED_ADDRESS;
 use crate::procedure::apply::{FORMER, is_manifest};
 use crate::procedure::intent::RecoveryStage;
 use crate::procedure::step::Phase;
@@ -73,6 +75,14 @@ fn copy_names(stem: &str, texts: &[Decoded]) -> Vec<String> {
     (1..=texts.len()).map(|number| format!("blueprint/{stem}-{number}.yaml")).collect()
 }
 
+/// A recovery deploys the services, so a variable that still waits for an address makes its stage invalid.
+fn require_addresses(stage: &mut Loaded) {
+    for problem in stage.problems.iter_mut().filter(|problem| problem.id == AWAITED_ADDRESS) {
+        problem.level = Level::Error;
+        stage.blueprint = None;
+    }
+}
+
 pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failure> {
     let plan_sources = PlanSources::read(args)?;
     let loaded = plan_sources.load_stage(None)?;
@@ -92,6 +102,7 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
     let mut blueprints = BTreeMap::new();
     for stage in &overlays.stages {
         let mut loaded = plan_sources.load_stage(Some(stage))?;
+        require_addresses(&mut loaded);
         let Some(blueprint) = loaded.blueprint.take() else {
             let status = report_invalid(&loaded, output);
             output.print_stderr(&format!(
