@@ -72,7 +72,9 @@ impl Comparison {
             let file_name = artifact.rsplit('/').next().unwrap_or(artifact);
             for change in changes.iter_mut().filter(|change| !change.graded.is_rated()) {
                 let qualified = format!("{subject}:{}", change.at);
-                for name in [file_name, artifact, subject, &change.at, &qualified] {
+                // A file inside a ConfigMap, as in `data["probe.sh"].commands`.
+                let inner_file = change.at.strip_prefix("data[\"").and_then(|rest| rest.split('"').next());
+                for name in [file_name, artifact, subject, &change.at, &qualified].into_iter().chain(inner_file) {
                     if names.contains(name) {
                         unused.remove(name);
                         change.graded.how = Some(ACCEPTED.into());

@@ -40,3 +40,24 @@ fn accepting_a_file_does_not_accept_its_known_risks() {
     shell.edit("b.yaml", "size: 20Gi", "size: 10Gi");
     shell.run(&format!("{GATE} --accept-unrated postgres-main.yaml")).exits(1).prints("highest known risk recreate");
 }
+
+#[test]
+fn a_script_in_a_config_map_is_accepted_by_its_key() {
+    let shell = Shell::with_blueprint(include_str!("../../blueprints/minimal.yaml")).render();
+    shell.edit("out/home/kubernetes/postgres-main.verify.yaml", "  verify.sh: |\n", "  verify.sh: |\n    true\n");
+    shell.run(GATE).exits(1);
+    shell.run(&format!("{GATE} --accept-unrated verify.sh")).exits(0);
+}
+
+#[test]
+fn only_the_major_upgrade_with_a_new_archive_passes_as_an_outage() {
+    let starter = include_str!("../../blueprints/minimal.yaml");
+    for blueprint in [starter, include_str!("../conformance/blueprints/cloudnative-regions.yaml")] {
+        for (generation, status) in [(0, 1), (1, 0)] {
+            let upgrade = format!("postgres: {{main: {{version: 18, backup: {{generation: {generation}}}}}}}");
+            let shell = Shell::with_overlay(blueprint, &upgrade);
+            shell.run("render b.yaml -o out").exits(0);
+            shell.run("diff b.yaml o.yaml --against out --max-risk outage").exits(status).lacks("not rated");
+        }
+    }
+}

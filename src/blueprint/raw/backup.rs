@@ -184,7 +184,7 @@ pub struct PostgresBackup {
     #[schemars(extend("examples" = [["backup.store"]]))]
     pub to: Vec<Reference>,
     /// A number above 0 starts new repositories, in the directory `pgbackrest-gNUMBER` (CloudNativePG: `REGION-gNUMBER`).
-    /// The previous ones stay and no longer expire.
+    /// The previous ones stay and no longer expire. Under CloudNativePG, raise it together with a new major `version`.
     /// `hagen recover` raises it after the loss of the primary region, because an old primary that returns writes into its archive.
     #[serde(default)]
     #[schemars(range(max = 1_000_000))]

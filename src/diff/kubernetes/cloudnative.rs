@@ -128,7 +128,9 @@ fn rate_cluster_field(field: &ChangedField<'_>) -> Option<RiskRating> {
                 RiskRating::new(Risk::DataLoss, "WAL is no longer archived, so no later write is backed up")
             }
             // No backup in the former archive fits the new version, so this move costs nothing beyond the upgrade.
-            (Some(_), Some(_)) if is_major_upgrade(field) && starts_later_generation(field) => major_upgrade_rating(),
+            (Some(_), Some(_)) if is_major_upgrade(field) && starts_later_generation(field) => {
+                major_upgrade_rating(field)
+            }
             (Some(old), Some(new)) if old != new => backups::moved_archive_rating(),
             (None, Some(_)) => restart_rating(),
             _ => return None,
@@ -185,12 +187,16 @@ fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
              backups in this archive need",
         )
         .by("raise `backup.generation` in the same change, plan a downtime, and take a backup afterwards"),
-        std::cmp::Ordering::Greater => major_upgrade_rating(),
+        std::cmp::Ordering::Greater => major_upgrade_rating(field),
         std::cmp::Ordering::Equal => restart_rating(),
     })
 }
 
-fn major_upgrade_rating() -> RiskRating {
+fn major_upgrade_rating(field: &ChangedField<'_>) -> RiskRating {
+    if followed_region(field.new).is_some() {
+        return RiskRating::new(Risk::Outage, "pg_upgrade cannot upgrade a standby, so this region stops replicating")
+            .by("upgrade the primary region first, then copy this region again (runbook network-partition.md)");
+    }
     RiskRating::new(
         Risk::Outage,
         "the operator stops all instances for pg_upgrade, and no earlier backup fits the new version",
@@ -263,6 +269,9 @@ fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<Ris
             Some(RiskRating::new(Risk::DataLoss, "a region leaves the replication, so its copy is no longer kept"))
         }
         [] => Some(reload_rating()),
+        ["plugin", "parameters", "serverName"] if is_major_upgrade(field) && starts_later_generation(field) => {
+            Some(major_upgrade_rating(field))
+        }
         _ if is_followed && old["replica"]["primary"] == new["replica"]["primary"] && !field.is_added() => None,
         _ => Some(reload_rating()),
     }
