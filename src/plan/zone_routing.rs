@@ -44,24 +44,47 @@ fn zone_count(blueprint: &Blueprint, region: &Region) -> u64 {
 
 /// The client that loads the service most unevenly, and the load that it can put on one pod, in percent of the average.
 /// Returns `None` if the blueprint lists no client.
-///
-/// With 4 client pods in 3 zones, one zone sends 2/4 of the requests. If the service has 6 pods, 2 of them carry that
-/// share, which is 2/4 × 6/2 = 150% of the average.
 fn busiest_pod<'a>(blueprint: &'a Blueprint, region: &Region, service: &Service) -> Option<(&'a Service, u64)> {
     let zones = zone_count(blueprint, region);
+    let sizes = |workload| {
+        let is_spread = is_spread(workload, region);
+        pod_counts(blueprint, region, workload).into_iter().map(move |count| PlacedPods { count, is_spread })
+    };
     let mut loads = Vec::new();
     for (client, _) in calls::find_callers(blueprint, &ItemRef::Service(&service.name).to_string()) {
-        for senders in pod_counts(blueprint, region, client) {
-            let local_senders = if is_spread(client, region) { senders.div_ceil(zones) } else { senders };
-            for receivers in pod_counts(blueprint, region, service) {
-                // A zone without a pod sends to all zones, so the worst case is a zone with one.
-                let local_receivers = if is_spread(service, region) { (receivers / zones).max(1) } else { 1 };
-                let load = (local_senders * receivers).saturating_mul(100).div_ceil(senders * local_receivers);
-                loads.push((client, load));
-            }
+        for senders in sizes(client) {
+            loads.extend(sizes(service).map(|receivers| (client, peak_load(senders, receivers, zones))));
         }
     }
     loads.into_iter().max_by_key(|(_, load)| *load)
+}
+
+#[derive(Clone, Copy)]
+struct PlacedPods {
+    count: u64,
+    is_spread: bool,
+}
+
+impl PlacedPods {
+    /// The most of these pods that can run in `some` of the zones.
+    fn most_in(self, some: u64, zones: u64) -> u64 {
+        if self.is_spread { self.count / zones * some + (self.count % zones).min(some) } else { self.count }
+    }
+}
+
+/// The load of a pod in the zone with the most senders and the fewest receivers, in percent of the average.
+///
+/// With 4 senders in 3 zones, one zone sends 2/4 of the requests. Of 6 receivers, 2 carry that share, which is
+/// 2/4 × 6/2 = 150% of the average.
+fn peak_load(senders: PlacedPods, receivers: PlacedPods, zones: u64) -> u64 {
+    // Without a spread, one receiver can be alone in its zone while all others share a second zone.
+    let served_zones = receivers.count.min(if receivers.is_spread { zones } else { zones.min(2) });
+    let local_receivers = if receivers.is_spread { (receivers.count / zones).max(1) } else { 1 };
+    let local_senders = senders.most_in(1, zones);
+    // A sender in a zone without receivers sends to all of them.
+    let remote_senders = senders.most_in(1 + zones - served_zones, zones) - local_senders;
+    let shares = local_senders * receivers.count + remote_senders * local_receivers;
+    shares.saturating_mul(100).div_ceil(senders.count * local_receivers)
 }
 
 /// The numbers of pods that can be most uneven. The remainders repeat with each round over the zones, and weigh less

@@ -33,6 +33,9 @@ fn the_default_follows_the_load_of_the_busiest_pod() {
         // At eight pods, two carry a third: 134%.
         ("server: {replicas: {max: 18}, autoscale: {cpu: 60%}}", false),
         ("server: {replicas: {min: 12, max: 36}, autoscale: {cpu: 60%}}", true),
+        // Clients in the zones a and b, servers in a and c: 150%.
+        ("client: {replicas: {min: 2}}, server: {replicas: {min: 2}}", false),
+        ("server: {replicas: {min: 2}}", true),
         ("client: {spread: {zone: none}}", false),
         ("server: {spread: {zone: none}}", false),
         ("client: {needs: null}", false),
