@@ -7,7 +7,7 @@ use hagen::rules;
 use super::*;
 
 const BASE: &str = include_str!("../rules/base.yaml");
-const SLOW: &str = "postgres: {main: {data: {restoreThroughput: 60MiB/s}}}";
+const SLOW: &str = "postgres: {main: {data: {restoreThroughput: 70MiB/s}}}";
 
 /// The verdicts, and the findings of the other rules.
 fn check_overlay(overlay: &str) -> (Vec<Diagnostic>, Vec<Diagnostic>) {
@@ -37,7 +37,7 @@ fn the_remediation_of_a_finding_removes_it() {
     assert_eq!(verdicts.len(), 1, "{verdicts:#?}");
     let (field, value) = verdicts[0].fix.as_ref().unwrap().split('`').nth(1).unwrap().split_once(": ").unwrap();
     assert_eq!(field, "postgres.main.data.restoreThroughput");
-    assert_eq!(check_overlay(&SLOW.replace("60MiB/s", value)).0, []);
+    assert_eq!(check_overlay(&SLOW.replace("70MiB/s", value)).0, []);
 }
 
 #[test]

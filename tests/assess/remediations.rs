@@ -23,7 +23,7 @@ fn each_remediation_makes_its_target_hold() {
             "data-corruption",
             "postgres.main",
             "outage",
-            "incremental: \"0 */6 * * *\"",
+            "incremental: \"0 */3 * * *\"",
         ),
         (
             "postgres: {main: {backup: {archiveTimeout: 10m}}}",

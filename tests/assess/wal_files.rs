@@ -27,3 +27,12 @@ fn without_incremental_backups_the_advice_is_more_full_backups() {
     let shell = Shell::with_overlay(STARTER, "postgres: {main: {backup: {full: '0 2 * * *', archiveTimeout: 60s}}}");
     shell.run("check b.yaml o.yaml").prints("1740 WAL files").prints("`postgres.main.backup.full: ");
 }
+
+#[test]
+fn the_advice_for_the_rpo_keeps_the_rto() {
+    let shell = Shell::with_overlay(STARTER, "postgres: {main: {backup: {archiveTimeout: 5m}}}");
+    let all = assess_json(&shell, "");
+    let advice = &row(&all, "data-corruption", "rows", "postgres.main")["loss"]["mends"]["gainsMost"];
+    shell.edit("o.yaml", "5m", advice["value"].as_str().unwrap());
+    shell.run("assess b.yaml o.yaml").exits(0);
+}
