@@ -38,6 +38,19 @@ tests:
       - eval_time: '35m'
         alertname: AutoscalerAtMaximum
         exp_alerts: []
+  - name: 'AutoscalerAtMaximum: its minimum is 10, too'
+    interval: '1m'
+    input_series:
+      - series: 'kube_horizontalpodautoscaler_status_desired_replicas{horizontalpodautoscaler="a",namespace="shop"}'
+        values: '10+0x40'
+      - series: 'kube_horizontalpodautoscaler_spec_max_replicas{horizontalpodautoscaler="a",namespace="shop"}'
+        values: '10+0x40'
+      - series: 'kube_horizontalpodautoscaler_spec_min_replicas{horizontalpodautoscaler="a",namespace="shop"}'
+        values: '10+0x40'
+    alert_rule_test:
+      - eval_time: '35m'
+        alertname: AutoscalerAtMaximum
+        exp_alerts: []
   - name: 'AutoscalerBlind: it has no metrics'
     interval: '1m'
     input_series:

@@ -146,8 +146,8 @@ data:
 
     # can_take_over INFO: the disruption budget counts a ready pod as a replacement for the primary (F-RD-23).
     can_take_over() {
-      # A node with a new volume calls itself a primary until the bootstrap Job has added it to the cluster.
-      case $(known cluster info) in *cluster_slots_assigned:0*) return 1 ;; esac
+      # A node with a new volume is a primary without slots until the bootstrap Job has given it its role. Slots begin at field 9.
+      if known cluster nodes | awk '$3 ~ /myself,master/ && NF < 9 { empty = 1 } END { exit !empty }'; then return 1; fi
       # A replica that has just lost its primary stays ready, or a drain could evict it in the middle of the failover. Redis reports
       # -1 seconds if the link has never been up.
       printf '%s\n' "$1" | awk -F: -v limit=50 '
