@@ -20,7 +20,7 @@ postgres:
     manager: cloudnative-pg
     members: 3
     storage: {size: 20Gi}
-    backup: {full: "0 2 * * *", verify: "0 4 * * 0", retention: 30d, to: [backup.store]}
+    backup: {full: "0 */4 * * *", verify: "0 4 * * 0", retention: 30d, to: [backup.store]}
     data: {size: 10Gi, restoreThroughput: 100MiB/s, walPerHour: 200Mi, replayThroughput: 30MiB/s}
 backup:
   store:

@@ -66,11 +66,11 @@ def start_monitoring(me, region):
         (directory / name).write_text(text, encoding="utf-8")
     installed = run("bash", "-c", '. "$0"; printf %s "$KUBE_STATE_DIR"', LAB.parent / "lib.sh")
     commands = [
-        f"{installed}/kube-state-metrics --kubeconfig={region.api.config} '--metric-labels-allowlist=nodes=[topology.kubernetes.io/zone]' "
-        f"--host=127.0.0.1 --port={STATE_PORT} --telemetry-host=127.0.0.1 --telemetry-port={TELEMETRY_PORT}",
+        (f"{installed}/kube-state-metrics --kubeconfig={region.api.config} '--metric-labels-allowlist=nodes=[topology.kubernetes.io/zone]' "
+         f"--host=127.0.0.1 --port={STATE_PORT} --telemetry-host=127.0.0.1 --telemetry-port={TELEMETRY_PORT}"),
         f"python3 -m http.server --bind 127.0.0.1 {FILES_PORT}",
-        f"prometheus-alertmanager --config.file=alertmanager.json --storage.path=state --web.listen-address=127.0.0.1:{ALERTMANAGER_PORT} "
-        "--cluster.listen-address=",
+        (f"prometheus-alertmanager --config.file=alertmanager.json --storage.path=state --web.listen-address=127.0.0.1:{ALERTMANAGER_PORT} "
+         "--cluster.listen-address="),
         f"prometheus --web.listen-address={PROMETHEUS} --config.file=prometheus.json --storage.tsdb.path=series",
     ]
     processes = [me.start(f"cd {directory}; exec {command} &>>monitoring.log") for command in commands]
