@@ -14,6 +14,8 @@ use crate::path;
 const ACCEPTED_LOAD: u64 = 120;
 
 /// Whether clients prefer the service's pods in their own zone.
+///
+/// The user's choices come first, the most specific on top. Only without one does the load decide.
 pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service: &Service) -> bool {
     if let Some(choice) = written_choice(blueprint, service) {
         return choice;
@@ -21,9 +23,11 @@ pub(crate) fn prefers_same_zone(blueprint: &Blueprint, region: &Region, service:
     if service.block_in(Some(region)).is_some_and(|block| block.value["service"]["trafficDistribution"].is_string()) {
         return true;
     }
+    // An imported Service had no such routing, or its block would have the field.
     if service.keeps(KeptPart::Network) {
         return false;
     }
+    // In a single zone, the setting has no effect.
     if zone_count(blueprint, region) == 1 {
         return true;
     }

@@ -151,7 +151,7 @@ fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> A
 /// Two segments of WAL: once so much was written, one has been completed and handed to the archiver.
 const TWO_SEGMENTS: u64 = 32 << 20;
 
-/// An expression that holds if the primary has completed no WAL segment since the last archived one. An idle primary
+/// An expression that is true if the primary has completed no WAL segment since the last archived one. An idle primary
 /// completes none, however long it runs. Without Patroni's metrics that is unknown, and the expression is empty.
 fn nothing_to_archive(cluster: &MonitoredPatroni<'_>, archive_age: &str) -> String {
     let location = cluster.patroni.metric("patroni_xlog_location");
