@@ -22,11 +22,13 @@ pub fn load(files: &Files, base: usize, environment: Option<&str>) -> Loaded {
         return invalidate_with(loaded, problem);
     }
     let first = files.load(base, None);
-    let (of_base, ours) = (resource_footprint(&first), resource_footprint(&loaded));
+    let of_base = resource_footprint(&first);
+    let ours = resource_footprint(&loaded);
     let mut problems = find_conflicts((&loaded, &ours), (&first, &of_base), Some(&of_base));
     for other in files.environments(base).iter().filter(|other| *other != name) {
         let other = files.load(base, Some(other));
-        let (own, rival) = ((&loaded, &ours), (&other, &resource_footprint(&other)));
+        let own = (&loaded, &ours);
+        let rival = (&other, &resource_footprint(&other));
         // Report at the later of the two environments, whichever was selected.
         let (former, later) = if other.environment < loaded.environment { (rival, own) } else { (own, rival) };
         problems.extend(find_conflicts(later, former, Some(&of_base)));

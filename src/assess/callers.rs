@@ -40,7 +40,9 @@ pub(crate) struct ReachedFailure<T> {
 
 /// A dependency and the fallbacks that follow from it, each once, and the switches of all of them.
 fn fallback_chain<'a>(service: &'a Service, need: &'a Need) -> (Vec<&'a str>, Vec<&'a str>) {
-    let (mut items, mut switches, mut next) = (vec![need.reference.as_str()], Vec::new(), Some(&need.spec));
+    let mut items = vec![need.reference.as_str()];
+    let mut switches = Vec::new();
+    let mut next = Some(&need.spec);
     while let Some(spec) = next {
         switches.extend(spec.without.as_ref().map(|switch| switch.as_str()));
         let fallback = spec.fallback.as_ref().map(|item| item.as_str()).filter(|item| !items.contains(item));
@@ -115,7 +117,8 @@ impl CallGraph {
     ) -> Vec<Option<ReachedFailure<T>>> {
         let mut order = Vec::from_iter(0..failures.len());
         order.sort_by_key(|source| Reverse(failures[*source].1));
-        let (mut reached, mut open) = (vec![None; self.names.len()], Vec::new());
+        let mut reached = vec![None; self.names.len()];
+        let mut open = Vec::new();
         for source in order {
             let (start, severity) = failures[source];
             open.push((start, None));
@@ -144,7 +147,8 @@ impl CallGraph {
     ) -> impl Iterator<Item = CallNode> {
         let waits = move |choice: &&CallChoice| {
             let (items, switches) = choice.options.split_at(choice.switches_from);
-            let (own, is_switch) = (severity(node), switches.contains(&node));
+            let own = severity(node);
+            let is_switch = switches.contains(&node);
             let mut items = items[..1].iter().chain(items[1..].iter().filter(|item| self.exists(**item, place)));
             // Nobody turns on a switch that gains nothing.
             items.all(|item| if is_switch { severity(*item) > own } else { severity(*item) >= own })

@@ -164,7 +164,8 @@ impl Term {
     /// Marks its last input as an assumption of hagen.
     pub(crate) fn mark_assumed(mut self, why: &str) -> Self {
         if let Some(input) = self.inputs.last_mut() {
-            (input.basis, input.source) = (Some(Basis::Guess), Some(why.to_owned()));
+            input.basis = Some(Basis::Guess);
+            input.source = Some(why.to_owned());
         }
         self
     }
@@ -212,7 +213,8 @@ impl From<Term> for Derivation {
 
 impl Derivation {
     pub(crate) fn then(mut self, next: impl Into<Self>) -> Self {
-        let (next, end) = (next.into(), self.time.worst.0);
+        let next = next.into();
+        let end = self.time.worst.0;
         let later = |step: Term| Term { start: Millis(step.start.0.saturating_add(end)), ..step };
         self.steps.extend(next.steps.into_iter().map(later));
         Self { time: self.time.then(next.time), ..self }
@@ -256,7 +258,8 @@ impl Derivation {
     /// Steps that only the worst case has.
     pub(crate) fn worst_case_only(mut self) -> Self {
         for time in self.steps.iter_mut().map(|step| &mut step.time).chain([&mut self.time]) {
-            (time.best, time.typical) = (Millis(0), Millis(0));
+            time.best = Millis(0);
+            time.typical = Millis(0);
         }
         self
     }

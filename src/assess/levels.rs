@@ -97,7 +97,8 @@ fn published_sla(blueprint: &Blueprint, key: &str) -> Option<(f64, &'static str)
 
 impl Level {
     fn for_component(blueprint: &Blueprint, key: &str) -> Self {
-        let (at, level) = (path!["assessment", "serviceLevels", key], Self { name: key.to_owned(), ..Self::default() });
+        let at = path!["assessment", "serviceLevels", key];
+        let level = Self { name: key.to_owned(), ..Self::default() };
         if let Some(own) = blueprint.spec.assessment.as_ref().and_then(|own| own.service_levels.get(key)) {
             let source = describe_origin(&at, own.basis, &own.date, own.source.as_ref());
             Self { percent: Some(percent_value(own.share)), source, guessed: own.basis == Basis::Guess, ..level }
@@ -174,7 +175,9 @@ pub(crate) struct RequestPath {
 
 impl RequestPath {
     pub(crate) fn composite_level(&self, blueprint: &Blueprint) -> Level {
-        let (mut all, mut regional, level) = (Vec::new(), Vec::new(), |key| Level::for_component(blueprint, key));
+        let mut all = Vec::new();
+        let mut regional = Vec::new();
+        let level = |key| Level::for_component(blueprint, key);
         for hop in &self.hops {
             match hop {
                 RequestHop::Shared(key) => all.push(level(key)),
@@ -226,7 +229,8 @@ fn dependency_hop(blueprint: &Blueprint, need: &Need) -> Option<RequestHop> {
 /// The route of each service and store.
 pub(crate) fn request_paths(system: &System<'_>) -> BTreeMap<String, RequestPath> {
     let blueprint = system.blueprint;
-    let (mut routes, mut users) = (BTreeMap::<String, RequestPath>::new(), BTreeMap::<RequestHop, Vec<String>>::new());
+    let mut routes = BTreeMap::<String, RequestPath>::new();
+    let mut users = BTreeMap::<RequestHop, Vec<String>>::new();
     for item in system.postgres().map(|part| part.item).chain(system.redis().map(|part| part.item)) {
         routes.insert(
             item.clone(),

@@ -162,7 +162,8 @@ fn expected_backend(blueprint: &Blueprint) -> MonitoringBackend {
 fn notice_step(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Term {
     let mut step = NOTICE.to_term(blueprint, item);
     if let Some(alarm) = alarm.filter(|_| step.inputs.iter().any(|input| input.basis == Some(Basis::Guess))) {
-        let (name, page) = (alarm.name, alarm.delivery_time(blueprint, item).time.worst);
+        let name = alarm.name;
+        let page = alarm.delivery_time(blueprint, item).time.worst;
         if page > step.time.worst {
             step.time.worst = page;
             step.source = format!("the guess is raised to the {page} that the alert {name} would take (X-HU-1)");
@@ -174,7 +175,8 @@ fn notice_step(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Term 
 /// From the fault until somebody works on it. Without a page, the constant `notice` stands for the alert and the page.
 pub(crate) fn time_to_respond(blueprint: &Blueprint, item: &str, alarm: Option<Alarm>) -> Derivation {
     const RESPONDS: &str = "the person on call responds";
-    let (operations, escalation) = (&blueprint.spec.operations, path!["operations", "escalation"]);
+    let operations = &blueprint.spec.operations;
+    let escalation = path!["operations", "escalation"];
     if operations.contacts.is_empty() && blueprint.spec.any_monitoring().is_none() {
         let assumption = "whoever notices a fault starts to work on it at once, at any hour";
         return NOTICE.to_term(blueprint, item).requiring([OnCall.assumed(&escalation, assumption)]).into();

@@ -95,7 +95,8 @@ pub(crate) fn check_assessment(blueprint: &Blueprint) -> Vec<Diagnostic> {
     let mut shares = Vec::new();
     let names: Vec<&str> = constants::ALL.iter().map(|constant| constant.name).collect();
     for (key, time) in &own.constants {
-        let (at, time) = (constants::override_path(key), constants::override_time(time));
+        let at = constants::override_path(key);
+        let time = constants::override_time(time);
         // The steps depend on the arguments of `recover plan`, which names those that it lacks.
         if !key.starts_with(constants::STEP) {
             problems.extend(check_key(&at, key, "a constant", &names, |item| item_exists(blueprint, item)));

@@ -149,11 +149,10 @@ pub(crate) fn mounted_file() -> Estimate {
 
 /// The whole database is copied once.
 pub(crate) fn copy_time(cluster: &Postgres) -> Estimate {
-    let (data, at) = (cluster.spec.data.as_ref(), path!["postgres", cluster.name, "data"]);
-    let (size, rate) = (
-        data.and_then(|data| data.size),
-        data.and_then(|data| data.restore_throughput).filter(|rate| rate.per_second() > 0),
-    );
+    let data = cluster.spec.data.as_ref();
+    let at = path!["postgres", cluster.name, "data"];
+    let size = data.and_then(|data| data.size);
+    let rate = data.and_then(|data| data.restore_throughput).filter(|rate| rate.per_second() > 0);
     let seconds = size.zip(rate).map_or(0, |(size, rate)| size.get().div_ceil(rate.per_second().max(1)));
     let time = Time::exactly(Duration::from_millis(seconds.saturating_mul(1000)));
     let term = Term::new("", "", time, "size / restoreThroughput (X-PG-3)");

@@ -92,10 +92,8 @@ pub(crate) fn is_recreated(blueprint: &Blueprint, store: &Redis, region: &Region
 
 /// The machine's part of a restore.
 pub(crate) fn data_restore_time(blueprint: &Blueprint, cluster: &Postgres, newest_is_bad: bool) -> Option<Derivation> {
-    let (backup, item) = (
-        cluster.spec.backup.as_ref().filter(|_| cluster.is_self_hosted())?,
-        ItemRef::Postgres(&cluster.name).to_string(),
-    );
+    let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_self_hosted())?;
+    let item = ItemRef::Postgres(&cluster.name).to_string();
     let mut copied = Derivation::from(copy_time(cluster).to_term("copy", "the backup is copied"));
     let mut period = base_interval(backup).millis();
     if newest_is_bad {

@@ -99,7 +99,8 @@ impl Time {
     }
 
     fn combine_with(self, other: Self, join: fn(u64, u64) -> u64) -> Self {
-        let (best, typical) = (join(self.best.0, other.best.0), join(self.typical.0, other.typical.0));
+        let best = join(self.best.0, other.best.0);
+        let typical = join(self.typical.0, other.typical.0);
         Self { bound: self.bound.max(other.bound), ..Self::new(best, typical, join(self.worst.0, other.worst.0)) }
     }
 
@@ -120,8 +121,8 @@ impl Time {
 impl fmt::Display for Time {
     /// Rounded outwards, so that the printed interval contains the exact one.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (best, worst) =
-            (self.best.round_for_display(|all, unit| all / unit), self.worst.round_for_display(u64::div_ceil));
+        let best = self.best.round_for_display(|all, unit| all / unit);
+        let worst = self.worst.round_for_display(u64::div_ceil);
         match self.bound {
             Bound::Unknown => f.write_str("unknown"),
             Bound::Unbounded => f.write_str("unbounded"),

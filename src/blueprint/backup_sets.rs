@@ -94,7 +94,8 @@ pub(crate) fn backup_directories<'a>(
 
 fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> Option<BackupSet<'a>> {
     let backup = cluster.spec.backup.as_ref().filter(|_| cluster.is_self_hosted())?;
-    let (system, runs_in) = (&blueprint.name, |region: &Region| cluster.role(region).is_some());
+    let system = &blueprint.name;
+    let runs_in = |region: &Region| cluster.role(region).is_some();
     let (method, directories) = match cluster.runtime() {
         PostgresRuntime::Patroni => (
             Method::Pgbackrest,
@@ -126,7 +127,8 @@ fn postgres_backup_set<'a>(blueprint: &'a Blueprint, cluster: &'a Postgres) -> O
 /// The backups of self-hosted stores. `plan::backups` adds the copies of what providers run.
 pub(crate) fn self_hosted(blueprint: &Blueprint) -> impl Iterator<Item = BackupSet<'_>> {
     let redis = blueprint.redis.iter().filter(|store| store.is_self_hosted()).filter_map(|store| {
-        let (backup, origin) = (store.spec.backup.as_ref()?, path!["redis", store.name, "backup"]);
+        let backup = store.spec.backup.as_ref()?;
+        let origin = path!["redis", store.name, "backup"];
         let prefix = |region: &Region, to: &Destination| store.snapshots(&blueprint.name, region, to);
         Some(BackupSet {
             name: &store.name,

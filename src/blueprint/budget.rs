@@ -111,7 +111,8 @@ fn connection_shares<'s>(
     cluster: &Postgres,
     services: impl Iterator<Item = &'s Service>,
 ) -> (Vec<Share>, Vec<Share>) {
-    let (mut direct, mut pooled) = (Vec::new(), Vec::new());
+    let mut direct = Vec::new();
+    let mut pooled = Vec::new();
     for service in services.filter(|service| service.on_kubernetes()) {
         let mut needs = service.needs.iter();
         let Some(need) = needs.find(|n| n.target == NeedTarget::Postgres && n.name == cluster.name) else { continue };

@@ -236,7 +236,8 @@ impl Postgres {
 
     /// The members on hosts in a region, sorted by name.
     pub fn members(&self, region: &Region) -> Vec<Member> {
-        let (version, name) = (self.spec.version, &self.name);
+        let version = self.spec.version;
+        let name = &self.name;
         let in_region = self.spec.hosts.iter().filter(|(_, host)| region.spec.zones.contains(&host.zone));
         let member = |(host_name, host): (&raw::Name, &raw::PostgresHost)| {
             let own = host.directories.as_ref().unwrap_or(&self.spec.directories);

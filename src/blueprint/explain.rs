@@ -45,7 +45,9 @@ pub fn explain(path: &str) -> Result<String, Unknown> {
     let steps = parse_steps(path)?;
     let mut outer: &Value = &SCHEMA;
     let mut walked: Vec<String> = Vec::new();
-    let (mut required, mut of_patch, mut above) = (false, None, "");
+    let mut required = false;
+    let mut of_patch = None;
+    let mut above = "";
     for (at, step) in steps.iter().enumerate() {
         if follow(outer).get("x-hagen-patch").is_some() {
             // An environment's patch has the schema of the base.
@@ -310,7 +312,8 @@ fn type_name(outer: &Value) -> String {
         Some(Value::String(name)) => match name.as_str() {
             "object" => "map".to_owned(),
             "integer" => {
-                let (least, most) = (get("minimum"), get("maximum"));
+                let least = get("minimum");
+                let most = get("maximum");
                 match (least, most) {
                     (Some(least), Some(most)) => format!("whole number from {least} to {most}"),
                     (Some(least), None) => format!("whole number, at least {least}"),

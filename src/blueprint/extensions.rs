@@ -224,8 +224,8 @@ impl Language {
     fn inline_reference(&mut self, pointer: &str) {
         let reference = self.schema.pointer(pointer).and_then(|node| node["$ref"].as_str()?.strip_prefix('#'));
         let definition = reference.and_then(|target| self.schema.pointer(target)).cloned();
-        if let (Some(Value::Object(definition)), Some(Value::Object(node))) =
-            (definition, self.schema.pointer_mut(pointer))
+        if let Some(Value::Object(definition)) = definition
+            && let Some(Value::Object(node)) = self.schema.pointer_mut(pointer)
         {
             node.shift_remove("$ref");
             for (key, value) in definition {

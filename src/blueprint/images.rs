@@ -102,7 +102,8 @@ impl Blueprint {
         if !(cluster.is_self_hosted() && cluster.on_kubernetes()) {
             return Vec::new();
         }
-        let (at, spec) = (path!["postgres", cluster.name], &cluster.spec);
+        let at = path!["postgres", cluster.name];
+        let spec = &cluster.spec;
         let mut all = written([(spec.image.as_ref(), at.key("image"))]);
         if cluster.uses_cnpg() {
             all.extend(cluster.has_pool().then(|| (cloudnative::pool_image(spec), at.key("pool").key("image"))));
@@ -115,7 +116,8 @@ impl Blueprint {
             (spec.router.image.as_ref(), at.key("router").key("image")),
         ]));
         if let Some(monitoring) = self.spec.prometheus() {
-            let (at, exporters) = (path!["monitoring", "exporters"], &monitoring.exporters);
+            let at = path!["monitoring", "exporters"];
+            let exporters = &monitoring.exporters;
             all.extend(written([
                 (exporters.postgres.as_ref(), at.key("postgres")),
                 (exporters.pgbouncer.as_ref().filter(|_| cluster.has_pool()), at.key("pgbouncer")),

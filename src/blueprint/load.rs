@@ -285,7 +285,10 @@ impl Files {
             if !limit::truncate(&mut problems) {
                 problems.extend(probable_credentials::find_warnings(&document.root, &problems));
             }
-            if let (Some(blueprint), Some(name), Some(base)) = (&blueprint, environment, &target) {
+            if let Some(blueprint) = &blueprint
+                && let Some(name) = environment
+                && let Some(base) = &target
+            {
                 problems.extend(environment::shared(blueprint, name, base, &environment::Target::of(&document.root)));
             }
         }

@@ -26,7 +26,8 @@ pub(crate) fn is_identifier(word: &str) -> bool {
 
 /// Splits a value at its placeholders. Braces around anything but dotted names stay text, so JSON passes unchanged.
 pub(crate) fn split_placeholders(value: &str) -> Vec<InputSegment<'_>> {
-    let (mut all, mut done) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut done = 0;
     for (at, _) in value.match_indices('{') {
         let rest = &value[at + 1..];
         let Some(inside) = rest.find(['{', '}']).filter(|end| rest[*end..].starts_with('}')).map(|end| &rest[..end])

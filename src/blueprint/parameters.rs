@@ -81,7 +81,8 @@ pub fn check(name: &str, value: &str) -> Result<(), UnitError> {
         };
     }
     let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '-' || c == '+')).unwrap_or(text.len());
-    let (number, unit) = (&text[..end], text[end..].trim_start());
+    let number = &text[..end];
+    let unit = text[end..].trim_start();
     let is_number = number.parse::<f64>().is_ok();
     if COUNTS.contains(&name) && !(is_number && unit.is_empty()) {
         return error("PostgreSQL requires a whole number here", "write digits only: `100`".to_owned());

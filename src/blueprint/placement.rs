@@ -250,7 +250,8 @@ fn separate_replicas(nodes: &mut [Node]) {
         let mut improved = false;
         for current in bad {
             for other in 0..nodes.len() {
-                let (a, b) = (nodes[current].shard, nodes[other].shard);
+                let a = nodes[current].shard;
+                let b = nodes[other].shard;
                 if nodes[other].rank == 0 || a == b || nodes[current].zone == nodes[other].zone {
                     continue;
                 }
@@ -274,7 +275,8 @@ fn separate_replicas(nodes: &mut [Node]) {
 fn swap_hosts(nodes: &mut [Node], current: usize, other: usize) {
     nodes.swap(current, other);
     let place = |node: &Node| (node.index, node.shard, node.rank);
-    let (first, second) = (place(&nodes[current]), place(&nodes[other]));
+    let first = place(&nodes[current]);
+    let second = place(&nodes[other]);
     (nodes[current].index, nodes[current].shard, nodes[current].rank) = second;
     (nodes[other].index, nodes[other].shard, nodes[other].rank) = first;
 }

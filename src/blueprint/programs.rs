@@ -118,8 +118,10 @@ fn ports_field(parent: &Path, host: &str, own: bool) -> Path {
 
 /// The programs of a PostgreSQL cluster on the hosts of a region.
 pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<InstalledProgram> {
-    let (store, spec) = (path!["postgres", &cluster.name], &cluster.spec);
-    let (members, serves_backups) = (cluster.members(region), cluster.backs_up_from_standby(region));
+    let store = path!["postgres", &cluster.name];
+    let spec = &cluster.spec;
+    let members = cluster.members(region);
+    let serves_backups = cluster.backs_up_from_standby(region);
     let mut all: Vec<_> = members.iter().flat_map(|member| member_programs(cluster, member, serves_backups)).collect();
     // One member runs the test restore, or every member would.
     let verifier = members.last().filter(|_| spec.backup.as_ref().is_some_and(|backup| backup.verify.is_some()));
@@ -135,7 +137,8 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
     }
     for host in cluster.routers(region) {
         let mut add = |program, ports| all.push(install_on(&host.name, &host.address, program, ports));
-        let (router, at) = (&spec.router, store.key("router"));
+        let router = &spec.router;
+        let at = store.key("router");
         let mut ports = vec![
             (router.port, "HAProxy, to the primary", at.key("port")),
             (router.replica_port, "HAProxy, to replicas", at.key("replicaPort")),
@@ -157,7 +160,8 @@ pub(crate) fn postgres_programs(cluster: &Postgres, region: &Region) -> Vec<Inst
 }
 
 fn member_programs(cluster: &Postgres, member: &Member, serves_backups: bool) -> Vec<InstalledProgram> {
-    let (store, ports) = (path!["postgres", &cluster.name], member.ports);
+    let store = path!["postgres", &cluster.name];
+    let ports = member.ports;
     let own = cluster.spec.hosts.get(member.name.as_str()).is_some_and(|host| host.ports.is_some());
     let at = ports_field(&store, &member.name, own);
     let mut all = Vec::new();
@@ -182,11 +186,13 @@ fn member_programs(cluster: &Postgres, member: &Member, serves_backups: bool) ->
 
 /// The programs of a Redis store on the hosts of a region.
 pub(crate) fn redis_programs(redis: &Redis, region: &Region) -> Vec<InstalledProgram> {
-    let (store, spec) = (path!["redis", &redis.name], &redis.spec);
+    let store = path!["redis", &redis.name];
+    let spec = &redis.spec;
     let mut all = Vec::new();
     for (name, host) in spec.hosts.iter().filter(|(_, host)| region.spec.zones.contains(&host.zone)) {
         let mut add = |program, ports| all.push(install_on(name.as_str(), &host.address.canonical(), program, ports));
-        let (ports, at) = (host.ports.unwrap_or(spec.ports), ports_field(&store, name.as_str(), host.ports.is_some()));
+        let ports = host.ports.unwrap_or(spec.ports);
+        let at = ports_field(&store, name.as_str(), host.ports.is_some());
         // Under Sentinel there is no bus.
         let bus = ports.bus.or(ports.redis.checked_add(10_000)).filter(|_| !spec.is_sentinel());
         let mut own = vec![(ports.redis, "Redis", at.key("redis"))];

@@ -10,7 +10,8 @@ const ELASTICACHE: &str = ".cache.amazonaws.com";
 pub(crate) fn replace_word(text: &str, word: &str, with: &str) -> Option<String> {
     let numbered = word.ends_with(|c: char| c.is_ascii_digit());
     let continues = |c: char| c.is_ascii_digit() || (!numbered && c.is_ascii_alphabetic());
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for (at, _) in text.match_indices(word) {
         let end = at + word.len();
         if !text[..at].ends_with(|c: char| c.is_ascii_alphanumeric()) && !text[end..].starts_with(continues) {

@@ -114,7 +114,8 @@ pub(crate) fn find_violations(blueprint: &Blueprint) -> Vec<ResidencyViolation<'
         });
     }
     for store in &blueprint.redis {
-        let (at, own) = (path!["redis", store.name], &store.spec);
+        let at = path!["redis", store.name];
+        let own = &store.spec;
         search.check_item(at.clone(), (&own.objectives, &own.tier), || {
             let running = || {
                 blueprint

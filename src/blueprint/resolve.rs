@@ -223,7 +223,8 @@ pub(crate) fn resolve_extended(
     }
     let name = spec.metadata.name.to_string();
     let namespace = spec.platform.namespace.as_ref().map_or_else(|| name.clone(), ToString::to_string);
-    let (calling_jobs, callers) = (index_callers(&jobs), index_callers(&services));
+    let calling_jobs = index_callers(&jobs);
+    let callers = index_callers(&services);
     let blueprint = Blueprint {
         spec,
         extensions,

@@ -46,7 +46,9 @@ fn fold_constants(map: &mut Map<String, Value>) {
     let mut meanings = Map::new();
     for option in options {
         if let Some(constant) = option.get("const") {
-            if let (Some(name), Some(text)) = (constant.as_str(), option.get("description").and_then(Value::as_str)) {
+            if let Some(name) = constant.as_str()
+                && let Some(text) = option.get("description").and_then(Value::as_str)
+            {
                 meanings.insert(name.to_owned(), json!(text));
             }
             values.push(constant.clone());

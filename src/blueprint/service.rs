@@ -164,7 +164,8 @@ impl Service {
     /// The port that Prometheus scrapes, if there is one. An adopted workload has metrics only if the blueprint says
     /// so.
     pub(crate) fn scraped_port(&self) -> Option<u16> {
-        let (spec, metrics) = (&self.spec, &self.spec.metrics);
+        let spec = &self.spec;
+        let metrics = &self.spec.metrics;
         let is_known = spec.adopted.is_none() || metrics.requests.is_some() || metrics.durations.is_some();
         metrics
             .port

@@ -50,7 +50,8 @@ impl Failure {
             && let Some(directory) =
                 path.parent().filter(|directory| !directory.exists() && *directory != Path::new(""))
         {
-            let (path, directory) = (path.display(), directory.display());
+            let path = path.display();
+            let directory = directory.display();
             return Self::new(format!("cannot write {path}: there is no directory {directory}"))
                 .hint("create it first, or name another directory");
         }

@@ -130,7 +130,8 @@ impl Console {
 
     /// The report of `check` for people, to stderr.
     pub(crate) fn print_report(&mut self, sections: &[Section<'_>], gaps: &[LocatedGap]) {
-        let (places, listed) = (self.location_limit(), if self.quiet { &[][..] } else { gaps });
+        let places = self.location_limit();
+        let listed = if self.quiet { &[][..] } else { gaps };
         self.print_human(sections, |sections, look| with_gaps(sections, listed, CheckFormat::Human, look, places));
         if self.quiet {
             self.print_gap_summary(gaps);

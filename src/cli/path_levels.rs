@@ -49,7 +49,8 @@ impl PathLevels {
                 return Some(if level == default { finding } else { decide(finding, level, place) });
             }
             if let Some((level, place)) = &entry.max_level {
-                let (level, finding) = (Option::<Level>::from(*level)?, by_default(finding)?);
+                let level = Option::<Level>::from(*level)?;
+                let finding = by_default(finding)?;
                 // The more severe level sorts first.
                 return Some(if finding.level < level { decide(finding, level, place) } else { finding });
             }

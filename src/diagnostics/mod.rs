@@ -218,7 +218,8 @@ impl Diagnostic {
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let limit = (word.chars().count() / 3).max(1);
     let folded: String = word.chars().flat_map(char::to_lowercase).take(MAX_CHARS).collect();
-    let (length, mut other) = (folded.chars().count(), String::with_capacity(MAX_CHARS));
+    let length = folded.chars().count();
+    let mut other = String::with_capacity(MAX_CHARS);
     let scored = candidates.into_iter().filter_map(|candidate| {
         other.clear();
         other.extend(candidate.chars().flat_map(char::to_lowercase).take(MAX_CHARS));

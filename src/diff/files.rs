@@ -79,7 +79,8 @@ pub(crate) fn provenance_notes(blueprint: &Blueprint, tree: &Tree) -> Comparison
         Some(environment) => format!("`{name}` in the environment `{environment}`"),
         None => format!("`{name}`"),
     };
-    let (source, ours) = (&tree.source, named(&blueprint.name, &blueprint.environment));
+    let source = &tree.source;
+    let ours = named(&blueprint.name, &blueprint.environment);
     let mut comparison = Comparison::default();
     match &tree.written {
         Written::Later => comparison.notes.push(format!("{source} has no tree of {ours} yet: everything is new")),

@@ -165,7 +165,8 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
     for shard in declared.items("shards") {
         let number = shard.get("shard").and_then(Value::as_u64).unwrap_or_default();
         let slot = |key: &str| shard.get(key).and_then(Value::as_u64).unwrap_or_default() as u16;
-        let (wanted, range) = (string_field(shard, "primary").unwrap_or_default(), (slot("first"), slot("last")));
+        let wanted = string_field(shard, "primary").unwrap_or_default();
+        let range = (slot("first"), slot("last"));
         let mut replicas: BTreeSet<String> = shard
             .get("replicas")
             .and_then(Value::as_array)
@@ -211,7 +212,8 @@ fn layout_changes(declared: &Declared, live: &Layout) -> Vec<Change> {
         let ranges = |all: &[(u16, u16)]| all.iter().map(|(a, b)| format!("{a}-{b}")).collect::<Vec<_>>().join(" ");
         if primary.slots != [range] {
             let rating = super::content::redis::moved_slots();
-            let (before, after) = (Value::from(ranges(&primary.slots)), Value::from(ranges(&[range])));
+            let before = Value::from(ranges(&primary.slots));
+            let after = Value::from(ranges(&[range]));
             push(format!("shards[{number}].slots"), Some(before), Some(after), rating);
         }
         let copies: BTreeSet<String> =

@@ -124,7 +124,8 @@ impl Masks {
             Value::Array(items) => self.mask_items(items, position, side),
             Value::Object(map) => {
                 let text = |key: &str| map.get(key).and_then(Value::as_str).map(str::to_owned);
-                let (name, position) = (text("name"), position.with_kind(&text("kind").unwrap_or_default()));
+                let name = text("name");
+                let position = position.with_kind(&text("kind").unwrap_or_default());
                 for (key, value) in map {
                     let side = if let MaskedSide::Deployed(rendered) = side {
                         MaskedSide::Deployed(&rendered[key])
@@ -202,10 +203,12 @@ impl Masks {
     fn mask_command(&mut self, words: &mut [Value]) {
         let Some(all) = words.iter().map(Value::as_str).collect::<Option<Vec<_>>>() else { return };
         let line = all.join(" ");
-        let (found, mut start) = (secrets::find(&line, 0..line.len(), &[]), 0);
+        let found = secrets::find(&line, 0..line.len(), &[]);
+        let mut start = 0;
         for word in words {
             let Value::String(text) = word else { continue };
-            let (end, next) = (start + text.len(), found.partition_point(|range| range.start < start));
+            let end = start + text.len();
+            let next = found.partition_point(|range| range.start < start);
             let is_inside = found.get(next).is_some_and(|range| range.start < end);
             if is_inside
                 && !text.contains("$(")

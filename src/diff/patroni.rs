@@ -123,8 +123,10 @@ fn rendered_configs(set: &ArtifactSet) -> Vec<RenderedPatroniConfig> {
 
 fn add_config(artifact: &Artifact, text: &str, all: &mut Vec<RenderedPatroniConfig>) {
     for config in parse_documents(&artifact.path, text) {
-        let (Some(scope), Some(dcs)) = (config.get("scope").and_then(Value::as_str), config.pointer("/bootstrap/dcs"))
-        else {
+        let Some(scope) = config.get("scope").and_then(Value::as_str) else {
+            continue;
+        };
+        let Some(dcs) = config.pointer("/bootstrap/dcs") else {
             continue;
         };
         if all.iter().any(|known| known.region == artifact.region && known.scope == scope) {

@@ -143,7 +143,8 @@ fn compare_region(
     let rendered = rendered_groups(set, region.as_deref());
     let RestoredGroups { groups, external } = restore_sources(blueprint, region.as_deref(), &rendered, sources);
     if !external.is_empty() {
-        let (region, names) = (region.as_deref().unwrap_or("global"), Vec::from_iter(external).join(", "));
+        let region = region.as_deref().unwrap_or("global");
+        let names = Vec::from_iter(external).join(", ");
         all.notes.push(format!(
             "these labels are not compared, because every rule of {region} has them as external labels: {names}"
         ));
@@ -161,7 +162,8 @@ fn compare_region(
             hunks: Vec::new(),
         };
         let (found, interval) = live.get(name.as_str()).cloned().unwrap_or_default();
-        if let (Some(wanted), Some(has)) = (group.interval, interval)
+        if let Some(wanted) = group.interval
+            && let Some(has) = interval
             && wanted != has
         {
             let change = field_change("interval", Some(has.into()), Some(wanted.into()));
@@ -195,7 +197,8 @@ fn compare_region(
             let mut changes = Vec::new();
             let keys: BTreeSet<&String> = wanted.fields.keys().chain(other.fields.keys()).collect();
             for key in keys {
-                let (after, before) = (wanted.fields.get(key), other.fields.get(key));
+                let after = wanted.fields.get(key);
+                let before = other.fields.get(key);
                 if after != before {
                     changes.push(field_change(key, before.cloned(), after.cloned()));
                 }
@@ -252,7 +255,8 @@ fn rendered_groups(set: &ArtifactSet, region: Option<&str>) -> BTreeMap<String, 
                 let name = group.get("name").and_then(Value::as_str).unwrap_or_default();
                 let rules = rules_of(group).iter().filter_map(parse_rule).collect();
                 let interval = parse_seconds(group.get("interval"));
-                let (artifact, origin) = (artifact.path.clone(), artifact.origins.first().cloned());
+                let origin = artifact.origins.first().cloned();
+                let artifact = artifact.path.clone();
                 let written = rules_of(group).to_vec();
                 groups.insert(name.to_owned(), ComparedRuleGroup { rules, written, interval, artifact, origin });
             }
@@ -334,7 +338,8 @@ fn reprint_expression(text: &str) -> Option<String> {
 /// The bytes of an expression outside its strings and comments: a hyphen in a list of services is not an operator.
 #[cfg(feature = "promql")]
 fn outside_strings(text: &str) -> impl Iterator<Item = u8> {
-    let (mut until, mut escaped) = (None, false);
+    let mut until = None;
+    let mut escaped = false;
     text.bytes().filter(move |&byte| {
         match (until, byte) {
             _ if escaped => escaped = false,
@@ -393,7 +398,8 @@ mod tests {
         let loaded = json!({"name": "A", "query": "sum(up{job=\"a\"}) or vector(0) < 6", "duration": 120,
         "keepFiringFor": 0,
             "labels": {"a": "2", "b": "1"}, "annotations": {}, "state": "inactive", "type": "alerting"});
-        let (file, loaded) = (parse_rule(&file).unwrap(), parse_rule(&loaded).unwrap());
+        let file = parse_rule(&file).unwrap();
+        let loaded = parse_rule(&loaded).unwrap();
         assert_eq!(file.fields, loaded.fields);
         assert_eq!(file.key(), loaded.key());
         assert_eq!(parse_seconds(Some(&json!("1h30m"))), Some(5400));

@@ -72,7 +72,8 @@ pub fn reach(
     }
     if is_requested(LiveKind::Patroni) {
         for cluster in patroni::rest_endpoints(set) {
-            let (mut server, shown) = (cluster.server, cluster.shown);
+            let mut server = cluster.server;
+            let shown = cluster.shown;
             if let Some(addresses) = given(LiveKind::Patroni, &server.name) {
                 server.addresses = addresses;
             }

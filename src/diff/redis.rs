@@ -117,7 +117,8 @@ pub(crate) fn node_addresses(set: &ArtifactSet) -> (Vec<Server>, Vec<String>) {
         .filter(|artifact| artifact.kind == ArtifactKind::Redis && !artifact.path.ends_with("/sentinel.conf"))
         .map(|artifact| artifact.path.as_str())
         .collect();
-    let (mut servers, mut inside) = (Vec::new(), Vec::new());
+    let mut servers = Vec::new();
+    let mut inside = Vec::new();
     for node in rendered_nodes(set) {
         if !hosts.contains(node.artifact.as_str()) {
             if !inside.contains(&node.artifact) {
@@ -131,8 +132,11 @@ pub(crate) fn node_addresses(set: &ArtifactSet) -> (Vec<Server>, Vec<String>) {
             .find_map(setting)
             .or_else(|| setting("bind"))
             .and_then(|hosts| hosts.split_whitespace().next());
-        let (port, tls) = (setting("tls-port").or_else(|| setting("port")), setting("tls-port").is_some());
-        if let (Some(host), Some(port)) = (host, port) {
+        let port = setting("tls-port").or_else(|| setting("port"));
+        let tls = setting("tls-port").is_some();
+        if let Some(host) = host
+            && let Some(port) = port
+        {
             let bracketed = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
             let name = node.region.clone().unwrap_or_default();
             servers.push(Server { name, addresses: vec![format!("{bracketed}:{port}")], tls });

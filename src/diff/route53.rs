@@ -74,7 +74,8 @@ fn check_change_budget(
     let there = keys.iter().filter(|(name, kind, _)| own.contains(&(&**name, &**kind))).count();
     let of_record =
         |what: &ChangeKind| differences.iter().filter(|d| d.subject.starts_with("Record ") && d.what == *what).count();
-    let (changed, gone) = (of_record(&ChangeKind::Changed), of_record(&ChangeKind::Left));
+    let changed = of_record(&ChangeKind::Changed);
+    let gone = of_record(&ChangeKind::Left);
     let touched = changed + gone;
     (there >= FEW && touched * 100 > there * budget).then(|| {
         format!(
@@ -91,7 +92,8 @@ fn check_change_budget(
 type RecordsAndChecks = (BTreeMap<RecordSetKey, RenderedDnsResource>, BTreeMap<String, RenderedDnsResource>);
 
 fn rendered_resources(set: &ArtifactSet) -> Result<RecordsAndChecks, String> {
-    let (mut records, mut checks) = (BTreeMap::new(), BTreeMap::new());
+    let mut records = BTreeMap::new();
+    let mut checks = BTreeMap::new();
     for artifact in set.values() {
         let parse =
             || serde_json::from_str::<Value>(&artifact.text).map_err(|error| format!("{}: {error}", artifact.path));
@@ -377,7 +379,7 @@ fn normalize_check(mut config: Value, references: &BTreeMap<&str, String>) -> Va
 
 /// The leaves that differ: where, what is deployed, what is rendered.
 fn diff_leaves(at: &str, wanted: &Value, live: &Value, found: &mut impl FnMut(String, Option<&Value>, Option<&Value>)) {
-    let (Value::Object(a), Value::Object(b)) = (wanted, live) else {
+    let Some((a, b)) = wanted.as_object().zip(live.as_object()) else {
         if wanted != live {
             found(at.to_owned(), Some(live), Some(wanted));
         }

@@ -62,7 +62,8 @@ fn moved_limits(cluster: &Postgres, change: &Change) -> Vec<(&'static str, Order
 }
 
 fn ordering_advice(cluster: &Postgres, moves: &[(&str, Ordering)]) -> Option<String> {
-    let (standbys, primary) = (cluster.standby_regions().join(", "), &cluster.primary_region);
+    let standbys = cluster.standby_regions().join(", ");
+    let primary = &cluster.primary_region;
     let regions = (!standbys.is_empty()).then(|| {
         [
             format!("change the standby regions ({standbys}) first, and {primary} when they have restarted"),

@@ -67,7 +67,9 @@ fn time_changes(former: &RecoveryTimes, now: &RecoveryTimes) -> Vec<TimeChange> 
                     .map_or(after.verdict > Verdict::Holds, |before| *after != Worst { target: after.target, ..before })
             };
             let Some(after) = after.filter(differs) else { continue };
-            let (scenario, of, hits) = (new.scenario.clone(), new.of.clone(), vec![new.hits.clone()]);
+            let scenario = new.scenario.clone();
+            let of = new.of.clone();
+            let hits = vec![new.hits.clone()];
             let change = TimeChange { scenario, of, figure, hits, before, after };
             match all.iter().position(|known| known.grouping_key() == change.grouping_key()) {
                 Some(at) => all[at].hits.extend(change.hits),

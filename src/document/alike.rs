@@ -83,7 +83,9 @@ fn fix_line(line: &str) -> Option<(Alike, String)> {
         fixed.push(if is_blank(c) { ' ' } else { c });
     }
     // Whether a value or an entry may begin here: behind `: `, `- `, a bracket or a comma, and at the beginning.
-    let (mut begins, mut last, mut quoted) = (true, ' ', false);
+    let mut begins = true;
+    let mut last = ' ';
+    let mut quoted = false;
     for (at, c) in rest.char_indices() {
         let next = rest[at + c.len_utf8()..].chars().next().unwrap_or(' ');
         let is_dash = at == 0 && matches!(c, '–' | '—' | '•') && (next == ' ' || is_blank(next));
@@ -110,7 +112,8 @@ fn fix_line(line: &str) -> Option<(Alike, String)> {
 /// Finds the lookalike that causes a parse error at byte `at`. `stops` returns the 0-based error line of another text.
 pub fn cause(text: &str, at: usize, stops: impl Fn(&str) -> Option<usize>) -> Option<Alike> {
     let line = text.get(..at)?.matches('\n').count();
-    let (mut nearest, mut start) = (None, 0);
+    let mut nearest = None;
+    let mut start = 0;
     let mut fixed = String::with_capacity(text.len());
     for (number, whole) in text.split_inclusive('\n').enumerate() {
         let shown = whole.trim_end_matches(['\n', '\r']);

@@ -36,10 +36,12 @@ pub fn set(document: &Document, path: &Path, value: &str) -> Option<Replacement>
 
 /// The deepest map on the way to a path, and the steps that are missing below it.
 fn deepest_map<'a, 'b>(root: &'a Node, path: &'b Path) -> Option<(&'a Node, &'b [Step])> {
-    let (mut node, mut steps) = (root, path.steps());
+    let mut node = root;
+    let mut steps = path.steps();
     while let [Step::Key(key), rest @ ..] = steps {
         let Some(next) = node.get(key) else { break };
-        (node, steps) = (next, rest);
+        node = next;
+        steps = rest;
     }
     // A list on the way has items to step over, which `get` does not.
     node.map().map(|_| (node, steps)).filter(|(_, steps)| !steps.is_empty())
@@ -81,9 +83,11 @@ pub fn apply(document: &Document, file: u32, replacements: &[Replacement]) -> Op
     let mut mine: Vec<&Replacement> = replacements.iter().filter(|r| r.span.file == file).collect();
     mine.sort();
     mine.dedup();
-    let (mut out, mut done) = (String::with_capacity(source.text.len()), 0);
+    let mut out = String::with_capacity(source.text.len());
+    let mut done = 0;
     for replacement in mine {
-        let (start, end) = (replacement.span.start as usize, replacement.span.end as usize);
+        let start = replacement.span.start as usize;
+        let end = replacement.span.end as usize;
         if start < done {
             continue;
         }

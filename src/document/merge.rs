@@ -40,7 +40,8 @@ impl Merge {
                 *entries = slots.into_entries();
             }
             (NodeKind::Map(_), _) | (_, NodeKind::Map(_)) => {
-                let (was, is) = (base.describe(), patch.describe());
+                let was = base.describe();
+                let is = patch.describe();
                 self.problems.push(
                     Diagnostic::error(
                         "BP004",
@@ -172,7 +173,9 @@ fn strip_nulls(node: &Node) -> Node {
 
 /// Reports the paths that two unordered overlays set to different values.
 pub fn conflicts(a: &Node, b: &Node, path: &Path, problems: &mut Vec<Diagnostic>) {
-    if let (NodeKind::Map(entries), NodeKind::Map(others)) = (&a.kind, &b.kind) {
+    if let NodeKind::Map(entries) = &a.kind
+        && let NodeKind::Map(others) = &b.kind
+    {
         let others = by_key(others);
         for entry in entries {
             if let Some(other) = others.get(&*entry.key) {

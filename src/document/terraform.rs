@@ -105,7 +105,8 @@ pub(crate) fn show_raw_state(text: &str) -> Option<String> {
     let state = serde_json::from_str::<Value>(text).ok().filter(|state| state["version"] == 4)?;
     let mut shown = Vec::new();
     for resource in state["resources"].as_array()? {
-        let (kind, name) = (resource["type"].as_str()?, resource["name"].as_str()?);
+        let kind = resource["type"].as_str()?;
+        let name = resource["name"].as_str()?;
         let mode = resource["mode"].as_str().unwrap_or("managed");
         let module = resource["module"].as_str().map(|path| format!("{path}.")).unwrap_or_default();
         for instance in resource["instances"].as_array()?.iter().filter(|it| it["deposed"].is_null()) {

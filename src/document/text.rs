@@ -83,7 +83,8 @@ fn decode_utf8(bytes: Vec<u8>) -> Result<String, Broken> {
 fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Broken> {
     let mut pairs = bytes.chunks_exact(2);
     let units: Vec<u16> = pairs.by_ref().map(|pair| unit([pair[0], pair[1]])).collect();
-    let (mut text, mut broken) = (String::with_capacity(units.len()), None);
+    let mut text = String::with_capacity(units.len());
+    let mut broken = None;
     for read in char::decode_utf16(units) {
         if read.is_err() {
             broken.get_or_insert(text.len());

@@ -425,7 +425,8 @@ impl YamlTreeBuilder {
                         self.roots
                             .push(Node { span: Span { end: separator.start, ..*begun }, kind: NodeKind::Map(before) });
                         self.problems.push(glued_documents_error(&name, key_span, separator));
-                        (begun.start, *seen) = (key_span.start, YamlKeySet::default());
+                        begun.start = key_span.start;
+                        *seen = YamlKeySet::default();
                         entries.push(Entry { key: name, key_span, key_plain, value: node });
                     } else if !limit::is_exceeded(&self.problems) {
                         // At the top level, a repeated key may be the remains of another object.

@@ -73,7 +73,8 @@ fn silence_panics() {
 /// Does the work, or gives it up.
 pub fn run<T: Send + 'static>(bounds: Bounds, work: impl FnOnce() -> T + Send + 'static) -> Result<T, GivenUp> {
     let (sender, receiver) = sync_channel(1);
-    let (began, before) = (Instant::now(), resident_bytes());
+    let began = Instant::now();
+    let before = resident_bytes();
     silence_panics();
     let spawned = spawn_worker(move || {
         // Nobody may be waiting any more.
@@ -94,7 +95,8 @@ pub fn run<T: Send + 'static>(bounds: Bounds, work: impl FnOnce() -> T + Send + 
         if began.elapsed() > bounds.time {
             return Err(GivenUp::Time);
         }
-        if let (Some(before), Some(now)) = (before, resident_bytes())
+        if let Some(before) = before
+            && let Some(now) = resident_bytes()
             && now.saturating_sub(before) > memory
         {
             return Err(GivenUp::Memory);

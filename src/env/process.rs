@@ -51,9 +51,11 @@ pub(crate) fn run(
         Ok(child) => child,
         Err(error) => return failed(ProcessExit::NotStarted, format!("cannot start {program}: {error}")),
     };
-    let (stdin, input) = (child.stdin.take(), input.to_owned());
+    let stdin = child.stdin.take();
+    let input = input.to_owned();
     std::thread::spawn(move || stdin.map(|mut pipe| pipe.write_all(input.as_bytes())));
-    let (out, error) = (spawn_reader(child.stdout.take()), spawn_reader(child.stderr.take()));
+    let out = spawn_reader(child.stdout.take());
+    let error = spawn_reader(child.stderr.take());
     let began = Instant::now();
     while began.elapsed().as_secs() < seconds {
         if let Ok(Some(status)) = child.try_wait() {

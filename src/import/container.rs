@@ -60,9 +60,11 @@ fn is_exact_size(text: &str) -> bool {
 }
 
 pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFields) {
-    let (mut all, mut converted) = (take_map(container, "resources"), JsonFields::new());
+    let mut all = take_map(container, "resources");
+    let mut converted = JsonFields::new();
     for part in ["requests", "limits"] {
-        let (mut own, mut amounts) = (take_map(&mut all, part), JsonFields::new());
+        let mut own = take_map(&mut all, part);
+        let mut amounts = JsonFields::new();
         insert_nonempty(
             &mut amounts,
             "cpu",
@@ -80,7 +82,8 @@ pub(super) fn import_resources(container: &mut JsonFields, fields: &mut JsonFiel
 
 /// A probe in the language, if rendering that gives the same one.
 fn convert_probe(container: &JsonFields, own: u64, (kind, probe): (&str, &Value)) -> Option<JsonFields> {
-    let (mut left, mut converted) = (probe.as_object()?.clone(), JsonFields::new());
+    let mut left = probe.as_object()?.clone();
+    let mut converted = JsonFields::new();
     let handler = ["httpGet", "tcpSocket", "grpc", "exec"].into_iter().find(|key| left.contains_key(*key))?;
     let mut action = take_map(&mut left, handler);
     remove_defaults(&mut action, &json!({"scheme": "HTTP", "service": ""}));
@@ -149,7 +152,8 @@ fn probe_remainder(probe: &Value) -> JsonFields {
 }
 
 pub(super) fn import_probes(container: &mut JsonFields, fields: &mut JsonFields) {
-    let (own, mut converted) = (fields.get("port").and_then(Value::as_u64).unwrap_or(0), JsonFields::new());
+    let own = fields.get("port").and_then(Value::as_u64).unwrap_or(0);
+    let mut converted = JsonFields::new();
     for kind in ["readiness", "liveness", "startup"] {
         let key = format!("{kind}Probe");
         let Some(found) = container.get(&key).and_then(|item| convert_probe(container, own, (kind, item))) else {
@@ -165,7 +169,9 @@ pub(super) fn import_probes(container: &mut JsonFields, fields: &mut JsonFields)
 pub(super) fn import_env(container: &mut JsonFields, fields: &mut JsonFields, rest: &mut JsonFields) {
     let all = container.shift_remove("env").unwrap_or_default();
     let names: Vec<&str> = array_or_empty(&all).iter().map(|item| str_or_empty(&item["name"])).collect();
-    let (mut plain, mut secrets, mut left) = (JsonFields::new(), JsonFields::new(), Vec::new());
+    let mut plain = JsonFields::new();
+    let mut secrets = JsonFields::new();
+    let mut left = Vec::new();
     for (variable, name) in array_or_empty(&all).iter().zip(&names) {
         let is_known = name.len() <= 128
             && name.starts_with(|c: char| !c.is_ascii_digit())

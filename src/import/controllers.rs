@@ -123,7 +123,8 @@ impl<'a> PodControllers<'a> {
 /// Whether the assessment of the owner covers an object, or the object serves nobody.
 fn is_part_of_owner(objects: &NamespaceObjects<'_>, object: &Value, owner: &Value) -> bool {
     const REVISED: [&str; 3] = ["Deployment", "Rollout", "DeploymentConfig"];
-    let (kind, name) = (str_or_empty(&owner["kind"]), str_or_empty(&owner["name"]));
+    let kind = str_or_empty(&owner["kind"]);
+    let name = str_or_empty(&owner["name"]);
     let exists = |kind: &str, name: &str| !objects.find(kind, name).is_null();
     let is_store = is_operated(owner) || is_listed_store(owner);
     let is_known = (has_pods(owner) || is_store) && exists(kind, name);
@@ -141,7 +142,8 @@ fn is_part_of_owner(objects: &NamespaceObjects<'_>, object: &Value, owner: &Valu
 
 /// The reason that hagen cannot render an object that nobody owns.
 fn find_fault(objects: &NamespaceObjects<'_>, object: &Value) -> Option<String> {
-    let (kind, version) = (str_or_empty(&object["kind"]), str_or_empty(&object["apiVersion"]));
+    let kind = str_or_empty(&object["kind"]);
+    let version = str_or_empty(&object["apiVersion"]);
     let spec = object.pointer("/spec/jobTemplate/spec").unwrap_or(&object["spec"]);
     let containers = array_or_empty(&spec["template"]["spec"]["containers"]).iter();
     let port = containers.flat_map(|it| array_or_empty(&it["ports"])).find_map(|it| it["containerPort"].as_str());
@@ -159,7 +161,8 @@ fn find_fault(objects: &NamespaceObjects<'_>, object: &Value) -> Option<String> 
 }
 
 fn to_known_kind(objects: &NamespaceObjects<'_>, object: &Value) -> Value {
-    let (metadata, spec) = (&object["metadata"], &object["spec"]);
+    let metadata = &object["metadata"];
+    let spec = &object["spec"];
     let (kind, mut spec) = match str_or_empty(&object["kind"]) {
         "CronJob" | "Job" => return object.clone(),
         kind @ ("Deployment" | "StatefulSet" | "DaemonSet") if spec.is_object() => (kind, spec.clone()),

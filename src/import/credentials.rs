@@ -41,14 +41,16 @@ impl CredentialExtractor<'_> {
     /// The text with variables in place of these parts, or in place of all of it if a blueprint would still refuse it.
     fn replace_ranges(&mut self, text: &str, ranges: &[Range<usize>], place: &str) -> String {
         let fill = |ranges: &[Range<usize>], first: usize| {
-            let (mut out, mut from) = (String::new(), 0);
+            let mut out = String::new();
+            let mut from = 0;
             for (at, range) in ranges.iter().enumerate() {
                 out.extend([&text[from..range.start], &format!("$(IMPORTED_{})", first + at)]);
                 from = range.end;
             }
             out + &text[from..]
         };
-        let (first, whole) = (self.parts.len() + 1, 0..text.len());
+        let first = self.parts.len() + 1;
+        let whole = 0..text.len();
         let ranges = if is_refused(&fill(ranges, first)) { std::slice::from_ref(&whole) } else { ranges };
         for number in first..first + ranges.len() {
             let variable = self.secret_variable(&format!("IMPORTED_{number}"), &format!(" (in {place})"));
@@ -59,7 +61,8 @@ impl CredentialExtractor<'_> {
 
     fn extract_from_env(&mut self, env: &mut [Value]) {
         for variable in env.iter_mut().filter(|entry| entry["value"].is_string() || entry["value"].is_number()) {
-            let (name, value) = (str_or_empty(&variable["name"]).to_owned(), to_strings([&variable["value"]]).concat());
+            let name = str_or_empty(&variable["name"]).to_owned();
+            let value = to_strings([&variable["value"]]).concat();
             let ranges = find_in_text(&value);
             let is_unfilled = credential::is_credential_name(&name) && credential::is_placeholder(&value);
             if is_unfilled

@@ -37,7 +37,9 @@ impl<'a> NamespaceObjects<'a> {
         let mut unknown = Vec::new();
         for SourceObject { value: object, span, .. } in objects.iter().copied() {
             let source = &files.sources[span.file as usize].name;
-            let key @ (kind, name) = (str_or_empty(&object["kind"]), str_or_empty(&object["metadata"]["name"]));
+            let kind = str_or_empty(&object["kind"]);
+            let name = str_or_empty(&object["metadata"]["name"]);
+            let key = (kind, name);
             if !name.is_empty() && is_unknown(object) && object["metadata"]["ownerReferences"][0].is_null() {
                 unknown.push(object);
             }

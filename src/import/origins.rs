@@ -117,7 +117,8 @@ fn field_span(object: &Node, field: &str) -> Option<Span> {
 
 /// Helm marks live objects itself. The output of `helm template` has only the labels that the chart sets.
 pub(super) fn is_managed_by_helm(object: &Value) -> bool {
-    let (labels, annotations) = (&object["metadata"]["labels"], &object["metadata"]["annotations"]);
+    let labels = &object["metadata"]["labels"];
+    let annotations = &object["metadata"]["annotations"];
     labels["app.kubernetes.io/managed-by"] == "Helm"
         || labels["heritage"] == "Helm"
         || labels["helm.sh/chart"].is_string()
@@ -125,7 +126,8 @@ pub(super) fn is_managed_by_helm(object: &Value) -> bool {
 }
 
 pub(super) fn helm_release(object: &Value) -> Option<&str> {
-    let (labels, annotations) = (&object["metadata"]["labels"], &object["metadata"]["annotations"]);
+    let labels = &object["metadata"]["labels"];
+    let annotations = &object["metadata"]["annotations"];
     let names = [&annotations["meta.helm.sh/release-name"], &labels["app.kubernetes.io/instance"], &labels["release"]];
     names.into_iter().find_map(Value::as_str).filter(|_| is_managed_by_helm(object))
 }

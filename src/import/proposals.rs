@@ -100,7 +100,8 @@ fn dns_sections(sets: &[Value]) -> Option<Value> {
         .find(|set| set["Type"] == "SOA")
         .map(name)
         .or_else(|| sets.iter().map(name).min_by_key(String::len))?;
-    let (mut records, mut regions) = (BTreeMap::new(), BTreeMap::new());
+    let mut records = BTreeMap::new();
+    let mut regions = BTreeMap::new();
     for set in sets.iter().filter(|set| set["Failover"].is_string() || set["GeoLocation"].is_object()) {
         let host = name(set);
         let label = host.strip_suffix(&format!(".{zone}")).unwrap_or("@").to_owned();

@@ -19,7 +19,8 @@ const INERT_FIELDS: [&str; 9] =
 
 /// The text without the refused values; `None` if no error lies in a service, a store or a claim.
 pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origins: &LocatedOrigins) -> Option<String> {
-    let (root, text) = (&document.root, &document.sources.first()?.text);
+    let root = &document.root;
+    let text = &document.sources.first()?.text;
     let mut refused: BTreeMap<(String, String), BTreeMap<Path, &str>> = BTreeMap::new();
     for problem in problems.iter().filter(|problem| problem.level == Level::Error && problem.id != limit::STOPPED) {
         let at = written_field(root, &problem.primary.place);
@@ -29,10 +30,12 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
             refused.entry((section.clone(), name.clone())).or_default().insert(at.clone(), &problem.id);
         }
     }
-    let (mut edits, mut unread) = (BTreeMap::new(), BTreeSet::new());
+    let mut edits = BTreeMap::new();
+    let mut unread = BTreeSet::new();
     for ((section, name), fields) in &refused {
         let entry = root.get(section)?.entry(name)?;
-        let (mut item, mut out) = (plain::json(&entry.value), CommentedYaml::default());
+        let mut item = plain::json(&entry.value);
+        let mut out = CommentedYaml::default();
         let object = origins.find(&path![section, name]).map(|it| format!("{}/{}", it.origin.kind, it.origin.name));
         for (at, id) in fields {
             let note = format!("`{at}` is left out, because hagen cannot use the value in the sources ({id})");
@@ -54,13 +57,15 @@ pub(crate) fn remove_refused(document: &Document, problems: &[Diagnostic], origi
         edits.insert(entry_lines(text, entry), out.into_text());
     }
     if !unread.is_empty() {
-        let (entry, mut out) = (root.entry("assessment"), CommentedYaml::default());
+        let entry = root.entry("assessment");
+        let mut out = CommentedYaml::default();
         let mut section = entry.map_or_else(|| json!({}), |entry| plain::json(&entry.value));
         unread.into_iter().for_each(|note| append_unread(&mut section, note));
         out.push_entry(0, "assessment", &section);
         edits.insert(entry.map_or((text.len(), text.len()), |entry| entry_lines(text, entry)), out.into_text());
     }
-    let (mut repaired, mut from) = (String::new(), 0);
+    let mut repaired = String::new();
+    let mut from = 0;
     for ((start, end), new) in &edits {
         repaired.extend([&text[from..*start], new]);
         from = *end;
@@ -152,7 +157,8 @@ fn entry_lines(text: &str, entry: &Entry) -> (usize, usize) {
 
 /// A key without entries would be null, which is no section.
 fn remove_empty_sections(text: &str) -> String {
-    let (mut kept, mut has_entries) = (Vec::new(), false);
+    let mut kept = Vec::new();
+    let mut has_entries = false;
     for line in text.split_inclusive('\n').rev() {
         let is_content = !line.trim().is_empty() && !line.trim_start().starts_with('#');
         if has_entries || !is_content || !line.ends_with(":\n") {

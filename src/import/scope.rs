@@ -139,9 +139,11 @@ pub(super) fn abridge<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> Stri
 
 /// One line for each unknown kind, and for each workload without a name.
 pub(super) fn describe_unknown(objects: &[SourceObject], scope: &ImportScope) -> Vec<String> {
-    let (mut kinds, mut lines) = (BTreeMap::<_, BTreeSet<&str>>::new(), Vec::new());
+    let mut kinds = BTreeMap::<_, BTreeSet<&str>>::new();
+    let mut lines = Vec::new();
     for object in objects.iter().map(|it| &it.value).filter(|object| scope.position(object).is_some()) {
-        let (kind, name) = (group_and_kind(object), object["metadata"]["name"].as_str().filter(|it| !it.is_empty()));
+        let kind = group_and_kind(object);
+        let name = object["metadata"]["name"].as_str().filter(|it| !it.is_empty());
         if name.is_some() && is_unknown(object) && object["metadata"]["ownerReferences"][0].is_null() {
             kinds.entry(kind).or_default().extend(name);
         } else if name.is_none() && kind.1 != "Job" && (is_workload(object) || is_operated(object)) {

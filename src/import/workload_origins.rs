@@ -36,7 +36,9 @@ fn add_workload_origins(origins: &mut Origins, name: &str, object: &Value, scale
     let within = |object: &Value, field: &str| {
         Origin::new(str_or_empty(&object["kind"]), str_or_empty(&object["metadata"]["name"]), field)
     };
-    let (kind, spec, at) = (str_or_empty(&object["kind"]), &object["spec"], path!["services", name]);
+    let kind = str_or_empty(&object["kind"]);
+    let spec = &object["spec"];
+    let at = path!["services", name];
     let pod = object.at(&pod_field(kind, ""));
     let in_pod = |field: &str| within(object, &pod_field(kind, field));
     origins.add(at.clone(), within(object, ""));

@@ -39,7 +39,8 @@ fn starts_with_reference(text: &str) -> bool {
 
 /// Whether the value that begins at this byte of a text only refers to a credential.
 pub(crate) fn is_reference(text: &str, at: usize) -> bool {
-    let (before, value) = (&text[text.ceil_char_boundary(at.saturating_sub(LOOKBACK))..at], &text[at..]);
+    let before = &text[text.ceil_char_boundary(at.saturating_sub(LOOKBACK))..at];
+    let value = &text[at..];
     starts_with_reference(value)
         || NAME.as_ref().and_then(|form| form.captures(value)).is_some_and(|name| is_fetched(before, &name[1]))
 }

@@ -55,7 +55,8 @@ impl Schedule {
         if !(limited(DAY) && limited(WEEKDAY)) {
             return Ok(Self { boxes: vec![sets] });
         }
-        let (mut by_day, mut by_weekday) = (sets.clone(), sets);
+        let mut by_day = sets.clone();
+        let mut by_weekday = sets;
         by_day[WEEKDAY] = full(WEEKDAY);
         by_weekday[DAY] = full(DAY);
         Ok(Self { boxes: vec![by_day, by_weekday] })
@@ -65,7 +66,8 @@ impl Schedule {
     pub fn longest_gap(&self) -> Option<Duration> {
         // The minutes of a day on which a set of boxes applies: many days share one.
         let mut by_boxes: BTreeMap<Vec<usize>, Vec<u64>> = BTreeMap::new();
-        let (mut last, mut longest) = (None::<u64>, None::<u64>);
+        let mut last = None::<u64>;
+        let mut longest = None::<u64>;
         // A schedule that ignores the date repeats every week, so two weeks hold all of its gaps.
         let weekly = self.boxes.iter().all(|times| times[DAY] == full(DAY) && times[MONTH] == full(MONTH));
         let daily = weekly && self.boxes.iter().all(|times| times[WEEKDAY] == full(WEEKDAY));

@@ -41,7 +41,8 @@ pub(crate) enum KeyMeaning {
 
 /// The words of `DB_HOST_1`, `db.host` or `dbHost`, in lower case.
 fn split_words(name: &str) -> Vec<String> {
-    let (mut spaced, mut after_lower) = (String::new(), false);
+    let mut spaced = String::new();
+    let mut after_lower = false;
     for c in name.chars() {
         spaced.extend((after_lower && c.is_ascii_uppercase()).then_some(' '));
         spaced.push(if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { ' ' });

@@ -108,7 +108,8 @@ pub(crate) fn haproxy_millis(text: &str) -> Option<u64> {
 
 /// Parses a duration of Kubernetes or Istio: `1m30s`, `1.5s`, `250ms`. Smaller units are not supported.
 pub(crate) fn go_duration(text: &str) -> Option<std::time::Duration> {
-    let (mut rest, mut millis) = (text, 0.0);
+    let mut rest = text;
+    let mut millis = 0.0;
     loop {
         let (digits, tail) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
         let (unit, tail) = split_unit(tail);
@@ -135,7 +136,9 @@ pub(crate) fn prometheus_duration(text: &str) -> Option<std::time::Duration> {
     if text == "0" {
         return Some(std::time::Duration::ZERO);
     }
-    let (mut rest, mut millis, mut remaining_units) = (text, 0u64, UNITS.into_iter());
+    let mut rest = text;
+    let mut millis = 0u64;
+    let mut remaining_units = UNITS.into_iter();
     loop {
         let (count, tail) = split_integer(rest)?;
         let (unit, tail) = split_unit(tail);

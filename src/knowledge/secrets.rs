@@ -184,7 +184,8 @@ pub(crate) fn find_in_args(words: &[String]) -> Vec<Vec<Range<usize>>> {
             true => std::iter::once(0..word.len()).collect(),
             false => inner.map(|range| range.start.max(start) - start..range.end.min(end) - start).collect(),
         });
-        (start, option) = (end + 1, if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" });
+        start = end + 1;
+        option = if word.starts_with('-') && !word.contains(['=', '$']) { word } else { "" };
     }
     found
 }

@@ -85,7 +85,8 @@ impl FromStr for Path {
         if text.is_empty() || text == "the blueprint" {
             return Ok(Self::root());
         }
-        let (mut steps, mut rest) = (Vec::new(), text);
+        let mut steps = Vec::new();
+        let mut rest = text;
         while !rest.is_empty() {
             if let Some(inside) = rest.strip_prefix('[') {
                 let (number, after) = inside.split_once(']').ok_or(PathError("a `[` is not closed"))?;
@@ -114,7 +115,8 @@ fn read_key(text: &str) -> Result<(String, &str), PathError> {
         let (key, after) = text.split_at(end);
         return if key.is_empty() { Err(PathError("a name is missing")) } else { Ok((key.to_owned(), after)) };
     };
-    let (mut key, mut chars) = (String::new(), inside.chars());
+    let mut key = String::new();
+    let mut chars = inside.chars();
     loop {
         match chars.next().ok_or(PathError("a quote is not closed"))? {
             '"' => return Ok((key, chars.as_str())),

@@ -180,7 +180,8 @@ pub(crate) fn iam_workloads<'a>(
     let mut all: BTreeMap<&str, IamWorkload<'_>> = BTreeMap::new();
     let mut grant = |arn: Option<&'a String>, origin: Path, accounts: &[String], store: &str| {
         let role = arn.and_then(|arn| IamRoleArn::parse(arn)).filter(|role| Some(role.account) == account);
-        let (is_bucket, queues) = (stores.contains_key(store), broker_queues(blueprint, store));
+        let is_bucket = stores.contains_key(store);
+        let queues = broker_queues(blueprint, store);
         let Some(role) = role.filter(|_| is_bucket || !queues.is_empty()) else { return };
         let new = || IamWorkload {
             role,

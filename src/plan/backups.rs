@@ -46,7 +46,8 @@ fn export_backup<'a>(blueprint: &'a Blueprint, export: &ScheduledExport<'a>) -> 
 }
 
 fn memorystore_backup<'a>(blueprint: &'a Blueprint, store: &'a Redis) -> Option<BackupSet<'a>> {
-    let (export, origin) = (buckets::memorystore_export(blueprint, store)?, path!["redis", store.name, "backup"]);
+    let export = buckets::memorystore_export(blueprint, store)?;
+    let origin = path!["redis", store.name, "backup"];
     let to = export.backup.to.get(..1)?;
     // One lifecycle rule expires the files of all regions.
     let prefix = |_: &Region, _: &Destination| export.directory.clone();
@@ -64,7 +65,8 @@ fn memorystore_backup<'a>(blueprint: &'a Blueprint, store: &'a Redis) -> Option<
 
 /// Reports two writers of one directory that BP256 cannot see: through another address, a replica or another store.
 pub(super) fn check_directories(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let (mut writers, mut problems) = (BTreeMap::new(), BTreeMap::new());
+    let mut writers = BTreeMap::new();
+    let mut problems = BTreeMap::new();
     for set in all_backups(blueprint) {
         for directory in set.directories {
             let index = set.to.iter().position(|to| to.parts().1 == directory.destination).unwrap_or_default();

@@ -21,7 +21,8 @@ pub(super) fn bucket_prerequisites(blueprint: &Blueprint) -> Vec<(Path, String)>
     let account = blueprint.spec.platform.aws.as_ref().map(|aws| aws.account.as_str());
     let mut all = Vec::new();
     for (name, bucket) in &blueprint.spec.storage {
-        let (at, own) = (path!["storage", name], bucket.bucket_name(name.as_str()));
+        let at = path!["storage", name];
+        let own = bucket.bucket_name(name.as_str());
         if !is_terraformed(blueprint, bucket) {
             let versions = bucket.versions.map(|time| format!(" It keeps replaced and deleted objects for {time:#}."));
             let within = bucket.replicate_within.map(|time| format!(" within {time:#}")).unwrap_or_default();

@@ -46,7 +46,8 @@ impl<'a> PlanBuilder<'a> {
 
     /// Pods that the scheduler spreads over the zones.
     pub(crate) fn pod_component(&self, kind: Kind, name: &str, origin: &Path, count: usize) -> Component {
-        let (zones, after) = (self.region.spec.zones.clone(), self.secrets_of(&secrets::registry_logins()));
+        let zones = self.region.spec.zones.clone();
+        let after = self.secrets_of(&secrets::registry_logins());
         Component { zones, runs: Runs::Pods(count), after, ..self.component(kind, name, origin) }
     }
 

@@ -83,12 +83,14 @@ impl<'a> ChaosRegion<'a> {
 
     /// All experiments; none where no pod runs.
     pub(crate) fn experiments(self) -> Vec<Experiment<'a>> {
-        let (blueprint, region) = (self.blueprint, self.region);
+        let blueprint = self.blueprint;
+        let region = self.region;
         let clusters: Vec<_> = blueprint.postgres_on_kubernetes_in(region).collect();
         let stores: Vec<_> = blueprint.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)).collect();
         let mut all = Vec::new();
         if self.running_services().next().is_some() {
-            let (drill, origin) = ("pod-loss", path!["services"]);
+            let drill = "pod-loss";
+            let origin = path!["services"];
             all.push(Experiment {
                 drill,
                 name: drill.to_owned(),
@@ -124,7 +126,8 @@ impl<'a> ChaosRegion<'a> {
 
     /// The loss of each zone, and of the region where DNS leaves it without a decision of people.
     fn location_experiments(self) -> Vec<Experiment<'a>> {
-        let (blueprint, region) = (self.blueprint, self.region);
+        let blueprint = self.blueprint;
+        let region = self.region;
         let services: Vec<_> = self.running_services().collect();
         let records = if services.is_empty() { Vec::new() } else { dns::records(&blueprint.spec, &blueprint.regions) };
         let own =

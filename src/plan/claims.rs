@@ -23,12 +23,17 @@ pub(crate) fn collect_claims(blueprint: &Blueprint) -> Claims {
 /// A ClusterSecretStore gives every namespace of its cluster the same entries.
 fn external_secrets(blueprint: &Blueprint, claims: &mut Claims) {
     let settings = &blueprint.spec.platform.secrets;
-    let (raw::SecretsBackend::ExternalSecrets, raw::SecretStoreKind::ClusterSecretStore, Some(store)) =
-        (settings.backend, settings.store_kind, &settings.store)
-    else {
+    if settings.backend != raw::SecretsBackend::ExternalSecrets {
+        return;
+    }
+    if settings.store_kind != raw::SecretStoreKind::ClusterSecretStore {
+        return;
+    }
+    let Some(store) = &settings.store else {
         return;
     };
-    let (at, other) = (path!["platform", "secrets", "store"], format!("{store}-{}", environment_name(blueprint)));
+    let at = path!["platform", "secrets", "store"];
+    let other = format!("{store}-{}", environment_name(blueprint));
     for region in blueprint.regions.iter().filter(|region| platform::has_objects(blueprint, region)) {
         let clients: Vec<_> = calls::kubernetes_workloads(blueprint)
             .map(|service| ServiceClient::new(blueprint, region, service))

@@ -14,7 +14,9 @@ use crate::path;
 
 /// Adds members, pool, the load balancers for other regions, and the scheduled backup.
 pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
-    let (at, spec, region) = (path!["postgres", &cluster.name], &cluster.spec, plan.region);
+    let at = path!["postgres", &cluster.name];
+    let spec = &cluster.spec;
+    let region = plan.region;
     let secrets = plan.secrets_of(&at);
     let source = plan.entry_points(&at.to_string(), Kind::Balancer, &cluster.primary_region);
     let stores = plan.backup_stores(spec.backup.iter().flat_map(|backup| &backup.to));
@@ -69,7 +71,8 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
 }
 
 fn member_traffic(flows: &PostgresTraffic<'_>) -> Traffic {
-    let (blueprint, cluster) = (flows.blueprint, flows.cluster);
+    let blueprint = flows.blueprint;
+    let cluster = flows.cluster;
     let peers = flow(flows.part_peer(Kind::Member), &[PORT, STATUS_PORT]);
     let mut inbound = vec![peers.clone()];
     inbound.extend(flows.client_flows(&[PORT]));

@@ -165,7 +165,9 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
     }
     adjust_for_supabase(blueprint, &mut connection);
     // A rendered store with a host name is on machines or in another region.
-    if let (Peer::Hosts(hosts), None) = (connection.peer.clone(), &connection.entry) {
+    if let Peer::Hosts(hosts) = connection.peer.clone()
+        && connection.entry.is_none()
+    {
         hosts.iter().for_each(|host| connection.add_namespace_of(blueprint, host));
     }
     connection
@@ -174,11 +176,13 @@ pub(super) fn connect(blueprint: &Blueprint, region: &Region, need: &Need) -> Co
 /// Corrects a pod's connection to the project: its poolers have a port and a form of user of their own (F-MS-160).
 fn adjust_for_supabase(blueprint: &Blueprint, to: &mut Connection) {
     let Some(project) = &blueprint.spec.platform.supabase else { return };
-    let (need, mut set) = (&to.need, Vec::new());
+    let need = &to.need;
+    let mut set = Vec::new();
     let is_function = |service: &Service| service.spec.platform == raw::ServicePlatform::EdgeFunction;
     if need.target == NeedTarget::Service && blueprint.service(&need.name).is_some_and(is_function) {
         set.extend([("URL", project.function_url(&need.name)), ("HOST", project.host()), ("PORT", "443".to_owned())]);
-        (to.peer, to.ports) = (Peer::Internet, vec![443]);
+        to.peer = Peer::Internet;
+        to.ports = vec![443];
         to.unknown.remove("HOST");
     }
     let cluster = blueprint
@@ -348,7 +352,8 @@ fn connect_postgres(blueprint: &Blueprint, region: &Region, (need, cluster): (&N
 
 /// Under CloudNativePG a service reaches the cluster of its own region, or for writes the primary region.
 fn connect_cnpg(blueprint: &Blueprint, region: &Region, (need, cluster): (&Need, &Postgres), to: &mut Connection) {
-    let (pooled, primary) = (calls::through_pool(blueprint, need), &cluster.primary_region);
+    let pooled = calls::through_pool(blueprint, need);
+    let primary = &cluster.primary_region;
     to.ports = vec![cluster.spec.ports.postgres];
     to.set("PORT", cluster.spec.ports.postgres);
     if region.is_primary() || need.spec.read == Some(raw::ReadFrom::Local) && cluster.role(region).is_some() {

@@ -185,7 +185,8 @@ fn count_rules(blueprint: &Blueprint) -> BTreeMap<(&'static str, String), usize>
 
 /// Every failure of every copy, by item.
 pub(crate) fn alert_coverage(blueprint: &Blueprint) -> Vec<Coverage> {
-    let (rules, mut all) = (count_rules(blueprint), Vec::new());
+    let rules = count_rules(blueprint);
+    let mut all = Vec::new();
     for (origin, mechanism) in data_copies(blueprint) {
         let item = origin.to_string();
         let origins = [item.clone(), origin.key("backup").to_string()];

@@ -84,7 +84,8 @@ impl CredentialSource {
 
 /// The connections to the destinations of a backup and to the sources of their credentials.
 pub(super) fn to_stores(blueprint: &Blueprint, to: &[raw::Reference]) -> Vec<Flow> {
-    let (mut flows, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut flows = Vec::new();
+    let mut seen = BTreeSet::new();
     let mut sources = BTreeSet::new();
     for destination in to.iter().filter_map(|reference| blueprint.spec.backup.get(reference.parts().1)) {
         let endpoint = destination.endpoint.as_ref().map(|endpoint| split_endpoint(endpoint.as_str()));

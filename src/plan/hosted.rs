@@ -34,7 +34,9 @@ pub(crate) fn secret_variable(secret: &SecretRef) -> String {
 
 /// The address of a service for callers outside Kubernetes.
 pub(crate) fn service_url(blueprint: &Blueprint, service: &Service) -> Option<String> {
-    if let (ServicePlatform::EdgeFunction, Some(project)) = (service.spec.platform, &blueprint.spec.platform.supabase) {
+    if service.spec.platform == ServicePlatform::EdgeFunction
+        && let Some(project) = &blueprint.spec.platform.supabase
+    {
         return Some(project.function_url(&service.name));
     }
     let path = service.spec.route.as_ref()?.path.as_str().trim_end_matches('/');
@@ -63,7 +65,8 @@ pub(crate) fn env_variables(blueprint: &Blueprint, service: &Service) -> BTreeMa
     let mut all = BTreeMap::new();
     for need in &service.needs {
         all.extend(need.spec.env.as_ref().map(ToString::to_string).zip(need_value(blueprint, need)));
-        let (to, prefix) = (connect(blueprint, blueprint.primary(), need), names::env_prefix(&need.name));
+        let to = connect(blueprint, blueprint.primary(), need);
+        let prefix = names::env_prefix(&need.name);
         let credential = to.secrets.into_iter().filter(|(key, _)| *key == "CREDENTIAL");
         all.extend(credential.map(|(key, secret)| (format!("{prefix}_{key}"), HostedEnvValue::Secret(secret))));
         let bucket = to.settings.into_iter().filter(|_| need.target == NeedTarget::Storage);
@@ -103,7 +106,8 @@ pub(crate) fn has_edge_config(blueprint: &Blueprint) -> bool {
 
 /// All edge functions of a project share their variables, so two values for one name cannot both arrive.
 pub(super) fn check_shared_variables(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let (mut seen, mut problems) = (BTreeMap::new(), Vec::new());
+    let mut seen = BTreeMap::new();
+    let mut problems = Vec::new();
     for function in blueprint.edge_functions() {
         for (name, value) in env_variables(blueprint, function) {
             let (owner, first) = seen.entry(name.clone()).or_insert_with(|| (&function.name, value.clone()));

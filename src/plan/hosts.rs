@@ -85,7 +85,8 @@ fn add_certificates(plan: &mut PlanBuilder<'_>, store: &Path, tls: Option<&raw::
 
 /// Adds a PostgreSQL cluster: etcd, members, routers, pools, timers.
 pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
-    let (at, spec) = (path!["postgres", &cluster.name], &cluster.spec);
+    let at = path!["postgres", &cluster.name];
+    let spec = &cluster.spec;
     let mut store = StoreOnHosts::new(&cluster.name, programs::postgres_programs(cluster, plan.region));
     store
         .zones
@@ -113,7 +114,8 @@ pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
 
 /// Adds a Redis store: nodes, sentinels, the step that joins them, the snapshot.
 pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, redis: &Redis) {
-    let (at, spec) = (path!["redis", &redis.name], &redis.spec);
+    let at = path!["redis", &redis.name];
+    let spec = &redis.spec;
     let mut programs = programs::redis_programs(redis, plan.region);
     // Any one host can take the snapshots; the plan names the first.
     let first = programs.first().map(|installed| installed.host.clone());

@@ -18,7 +18,8 @@ pub(super) fn plugin_prerequisites(blueprint: &Blueprint, regions: &[RegionPlan<
     let needed_by = |text: &str, needs: &dyn Fn(&Component) -> bool| {
         let regions = regions.iter().filter(|plan| plan.components.iter().any(needs));
         let regions: Vec<String> = regions.map(|plan| plan.region.name.clone()).collect();
-        let (origin, text) = (path!["platform", "kubernetes"], text.to_owned());
+        let origin = path!["platform", "kubernetes"];
+        let text = text.to_owned();
         (!regions.is_empty()).then_some(Prerequisite { layer: Layer::Cluster, text, origin, regions })
     };
     let agent = CredentialSource::PodIdentity.flow();

@@ -17,7 +17,10 @@ pub(crate) fn router_count(region: &Region) -> usize {
 
 /// Adds a PostgreSQL cluster: etcd, members, router, endpoint, pool, jobs.
 pub(super) fn add_postgres(plan: &mut PlanBuilder<'_>, cluster: &Postgres) {
-    let (at, name, spec, region) = (path!["postgres", &cluster.name], &cluster.name, &cluster.spec, plan.region);
+    let at = path!["postgres", &cluster.name];
+    let name = &cluster.name;
+    let spec = &cluster.spec;
+    let region = plan.region;
     let exporters = plan.blueprint.spec.prometheus().map(|monitoring| &monitoring.exporters);
     let secrets = plan.secrets_of(&at);
     let own_tls = spec.tls.as_ref().and_then(|tls| tls.secret.as_ref());
@@ -93,7 +96,8 @@ pub(super) fn add_balancer(
 ) -> Vec<Id> {
     let at = path!["postgres", &cluster.name, "crossRegion", field, &plan.region.name];
     let balancer = plan.component(Kind::Balancer, name, &at);
-    let (ports, zones) = (vec![cluster.spec.ports.postgres], plan.region.spec.zones.clone());
+    let ports = vec![cluster.spec.ports.postgres];
+    let zones = plan.region.spec.zones.clone();
     let mut way = vec![plan.add_after(Component { ports, zones, maker: Maker::Controller, ..balancer }, &[front])];
     if address.parse::<IpAddr>().is_err() {
         let record = Component { maker: Maker::Controller, ..plan.component(Kind::Record, address, &at) };
@@ -104,7 +108,8 @@ pub(super) fn add_balancer(
 
 /// Adds a Redis store: nodes, the Job that joins them, other jobs.
 pub(super) fn add_redis(plan: &mut PlanBuilder<'_>, store: &Redis) {
-    let (at, spec) = (path!["redis", &store.name], &store.spec);
+    let at = path!["redis", &store.name];
+    let spec = &store.spec;
     let exported = plan.blueprint.spec.prometheus().is_some_and(|m| m.exporters.redis.is_some());
     let secrets = plan.secrets_of(&at);
     let mut nodes = Vec::new();

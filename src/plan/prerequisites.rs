@@ -188,7 +188,9 @@ fn registry_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
 fn operator_entries(blueprint: &Blueprint) -> Vec<PrerequisiteEntry> {
     let mut all = Vec::new();
     let secrets = &blueprint.spec.platform.secrets;
-    if let (raw::SecretsBackend::ExternalSecrets, Some(store)) = (secrets.backend, &secrets.store) {
+    if secrets.backend == raw::SecretsBackend::ExternalSecrets
+        && let Some(store) = &secrets.store
+    {
         let kind = match secrets.store_kind {
             raw::SecretStoreKind::ClusterSecretStore => "ClusterSecretStore",
             raw::SecretStoreKind::SecretStore => "SecretStore",

@@ -38,7 +38,8 @@ pub(super) fn add_export_jobs(plan: &mut PlanBuilder<'_>) {
             if in_pods(blueprint) {
                 job.traffic.outbound = export.outbound_flows(blueprint);
             } else {
-                (job.runs, job.zones) = (Runs::No, Vec::new());
+                job.runs = Runs::No;
+                job.zones = Vec::new();
             }
             plan.add_after(job, &[&stores, &plan.secrets_of(&export.origin)]);
         }

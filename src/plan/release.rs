@@ -62,7 +62,8 @@ impl ReleaseOrder {
         let waiting: BTreeSet<&str> = jobs().flat_map(waiting_services).collect();
         let mut unvisited: BTreeMap<&str, &ServiceClient<'_>> =
             here.clients.iter().map(|client| (client.service.name.as_str(), client)).collect();
-        let (stores, mut reached) = (here.stores_in_pods(), BTreeMap::new());
+        let stores = here.stores_in_pods();
+        let mut reached = BTreeMap::new();
         while let Some(client) = pending.pop() {
             // A job that nobody waits for goes with the rollout, and must not pull services ahead of a migration.
             let precedes_rollout = !client.service.spec.is_job() || is_awaited(client.service);

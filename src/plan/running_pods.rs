@@ -48,7 +48,9 @@ impl RunningPods {
 
     /// The nodes of some pods with their counts, the fullest first. An unknown node may hold all pods of its zone.
     pub(crate) fn fullest_nodes(&self, counts: impl Fn(&PodPlace) -> bool) -> Vec<(&str, u64)> {
-        let (knows_nodes, knows_zones, mut all) = (self.knows_nodes(), self.knows_zones(), BTreeMap::new());
+        let knows_nodes = self.knows_nodes();
+        let knows_zones = self.knows_zones();
+        let mut all = BTreeMap::new();
         for pod in self.pods.iter().filter(|pod| counts(pod)) {
             let key = pod.node.as_deref().filter(|_| knows_nodes).or(pod.zone.as_deref().filter(|_| knows_zones));
             *all.entry(key.unwrap_or_default()).or_insert(0) += 1;

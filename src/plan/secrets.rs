@@ -176,7 +176,8 @@ impl SecretKeyCollector<'_> {
 
     fn add_postgres(&mut self, cluster: &Postgres) {
         self.user = path!["postgres", &cluster.name];
-        let (own, owner) = (&cluster.credentials, format!("PostgreSQL {}", cluster.name));
+        let own = &cluster.credentials;
+        let owner = format!("PostgreSQL {}", cluster.name);
         for (reference, role) in [
             (&own.superuser, "the superuser"),
             (&own.replication, "replication"),

@@ -20,7 +20,8 @@ const BALANCER: &str = "public";
 
 /// The pods that Istio makes of a Gateway.
 fn proxy_component(plan: &PlanBuilder<'_>, name: &str, field: &str) -> Component {
-    let (zones, runs) = (plan.region.spec.zones.clone(), Runs::Pods(edge::PROXIES as usize));
+    let zones = plan.region.spec.zones.clone();
+    let runs = Runs::Pods(edge::PROXIES as usize);
     Component { zones, runs, maker: Maker::Controller, ..plan.component(Kind::Proxy, name, &path!["edge", field]) }
 }
 
@@ -72,8 +73,10 @@ pub(super) fn add_services<'a>(plan: &mut PlanBuilder<'_>, clients: impl Iterato
 
 /// Adds the ingress proxies and the load balancer in front of them.
 pub(super) fn add_ingress(plan: &mut PlanBuilder<'_>) {
-    let (blueprint, region) = (plan.blueprint, plan.region);
-    let (ingress, gateway) = (edge::effective_ingress(blueprint), &blueprint.spec.edge.gateway);
+    let blueprint = plan.blueprint;
+    let region = plan.region;
+    let ingress = edge::effective_ingress(blueprint);
+    let gateway = &blueprint.spec.edge.gateway;
     if ingress == Ingress::None && region.spec.load_balancer.is_none() {
         return;
     }

@@ -20,7 +20,8 @@ pub(super) fn check_sync_order(blueprint: &Blueprint) -> Vec<Diagnostic> {
 }
 
 fn check_job_cycle(blueprint: &Blueprint, job: &Service, waiting: &BTreeSet<&str>) -> Option<Diagnostic> {
-    let (mut pending, mut seen) = (vec![job], BTreeSet::new());
+    let mut pending = vec![job];
+    let mut seen = BTreeSet::new();
     while let Some(caller) = pending.pop() {
         for need in caller.needs.iter().filter(|need| need.target == NeedTarget::Service) {
             if waiting.contains(need.name.as_str()) {

@@ -34,8 +34,8 @@ fn caller_peers(blueprint: &Blueprint, reference: &str, picks: impl Fn(&Need) ->
 
 /// The inbound flows of a service. Each has peers of one kind.
 pub(crate) fn to_service(blueprint: &Blueprint, service: &Service) -> Vec<Flow> {
-    let (callers, port) =
-        (caller_peers(blueprint, &ItemRef::Service(&service.name).to_string(), |_| true), service.exposed_ports());
+    let callers = caller_peers(blueprint, &ItemRef::Service(&service.name).to_string(), |_| true);
+    let port = service.exposed_ports();
     let waypoint = (!callers.is_empty() && edge::has_waypoint(blueprint)).then_some(Peer::Waypoint);
     // A Prometheus that the blueprint does not describe may scrape it, too.
     let scraper = Peer::Namespace(Some(blueprint.spec.platform.monitoring.namespace.to_string()));
@@ -83,7 +83,8 @@ impl PostgresTraffic<'_> {
     /// Direct connections from services, the pool and other regions. Other regions use unknown private addresses, so
     /// certificates and passwords control their access.
     pub(super) fn client_flows(&self, ports: &[u16]) -> [Flow; 2] {
-        let (spec, mut local) = (&self.cluster.spec, self.caller_peers(false));
+        let spec = &self.cluster.spec;
+        let mut local = self.caller_peers(false);
         if self.cluster.has_pool() {
             local.extend(self.part_peer(Kind::Pool));
         }
@@ -114,7 +115,8 @@ impl PostgresTraffic<'_> {
     }
 
     pub(crate) fn member_traffic(&self) -> Traffic {
-        let (spec, ports) = (&self.cluster.spec, self.cluster.spec.ports);
+        let spec = &self.cluster.spec;
+        let ports = self.cluster.spec.ports;
         let peers = flow(self.part_peer(Kind::Member), &[ports.postgres, ports.rest]);
         let mut inbound = vec![peers.clone()];
         if self.cluster.has_router() {
@@ -191,7 +193,8 @@ fn client_ports(store: &Redis) -> Vec<u16> {
 
 /// The traffic of a Redis node, which reaches the other nodes on these ports.
 pub(crate) fn redis_node(blueprint: &Blueprint, store: &Redis, between: &[u16]) -> Traffic {
-    let (ports, peers) = (client_ports(store), flow([Peer::Store(Kind::RedisNode, store.object())], between));
+    let ports = client_ports(store);
+    let peers = flow([Peer::Store(Kind::RedisNode, store.object())], between);
     let inbound = vec![
         flow(caller_peers(blueprint, &ItemRef::Redis(&store.name).to_string(), |_| true), &ports),
         peers.clone(),

@@ -63,7 +63,8 @@ pub fn load(texts: Vec<(String, String)>, data: Vec<serde_json::Value>) -> Resul
     let document = Document { sources, root };
     let mut found = Vec::new();
     let mut engine = new_engine();
-    let (mut packages, mut functions) = (Vec::new(), Functions::default());
+    let mut packages = Vec::new();
+    let mut functions = Functions::default();
     if let Err(error) = guards::install(&mut engine) {
         found.push(messages::evaluation_failed(&messages::parse_error(&error), Place::Span(Span::default()), "hagen"));
     }

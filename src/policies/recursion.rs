@@ -66,7 +66,8 @@ impl Functions {
 
     /// Whether a function calls another, by whatever way.
     fn can_reach(&self, from: &str, wanted: &str) -> bool {
-        let (mut open, mut seen) = (vec![from], BTreeSet::new());
+        let mut open = vec![from];
+        let mut seen = BTreeSet::new();
         while let Some(name) = open.pop() {
             if name == wanted {
                 return true;

@@ -27,7 +27,10 @@ pub(crate) fn scan_words(text: &str) -> Vec<RegoToken<'_>> {
 
 pub(crate) fn scan_policy(text: &str) -> RegoScan<'_> {
     let bytes = text.as_bytes();
-    let (mut words, mut at, mut depth, mut first) = (Vec::new(), 0, 0usize, true);
+    let mut words = Vec::new();
+    let mut at = 0;
+    let mut depth = 0usize;
+    let mut first = true;
     let mut deepest = (0, 0);
     // Consecutive minus signs each nest an expression.
     let mut minuses = 0usize;

@@ -11,7 +11,8 @@ use crate::assess::region as times;
 /// How many of a standby's archives the blueprint places in the lost region.
 fn count_lost_archives(here: SiteDatabase<'_>, lost: &str) -> usize {
     let blueprint = here.blueprint;
-    let (Some(region), Some(lost)) = (blueprint.region(&here.site.region), blueprint.region(lost)) else { return 0 };
+    let Some(region) = blueprint.region(&here.site.region) else { return 0 };
+    let Some(lost) = blueprint.region(lost) else { return 0 };
     let references = here.cluster.spec.backup.iter().flat_map(|backup| &backup.to);
     let destinations = references.filter_map(|to| blueprint.spec.backup.get(to.parts().1));
     destinations.filter(|to| region.near(to).region.is_some_and(|name| lost.is_called(name))).count()
@@ -20,7 +21,8 @@ fn count_lost_archives(here: SiteDatabase<'_>, lost: &str) -> usize {
 /// Adds the step after which a standby waits for no archive. Every standby with backups has it, because a bucket
 /// elsewhere may still depend on the lost region, for its credentials or its network.
 pub(super) fn add_replay_step(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>) {
-    let (Some(archives), Some(lost)) = (SiteArchives::new(here), &script.intent.lost) else { return };
+    let Some(archives) = SiteArchives::new(here) else { return };
+    let Some(lost) = &script.intent.lost else { return };
     let id = here.site.step_id(here.step_id(StepKind::PgReplay));
     let mut step = RecoveryStep::new(id, format!("Make {} skip WAL archives that do not answer", here.title()))
         .at_site(here.site)

@@ -5,7 +5,8 @@ use super::step_id::StepKind;
 
 /// The outage has begun long before the decision, so this is the first step. No other step waits for it.
 pub(super) fn add_tell_step(script: &mut ProcedureBuilder<'_>) {
-    let (blueprint, intent) = (script.blueprint, script.intent);
+    let blueprint = script.blueprint;
+    let intent = script.intent;
     let Some(lost) = &intent.lost else { return };
     let mut step = script.manual_step(StepKind::Tell, "Announce the incident").note(
         "Send the first messages now; the rendered tree has them in runbooks/incident.md. The recovery \

@@ -14,7 +14,8 @@ pub(crate) fn release_role_step(
     here: CnpgDatabase<'_>,
     stage: RecoveryStage,
 ) -> RecoveryStep {
-    let (database, epoch) = (here.0, script.epoch(stage));
+    let database = here.0;
+    let epoch = script.epoch(stage);
     let applied = here.get(r"jsonpath={.metadata.annotations.hagen\.dev/epoch}");
     let token = here.get("go-template={{if .spec.replica.promotionToken}}token{{end}}");
     let description = "the Cluster has no promotion token, and the command prints nothing";
@@ -32,7 +33,8 @@ pub(crate) fn release_role_step(
 /// A replica cluster has another `archive_mode` than a primary, so a promotion ends with a restart of every member
 /// (F-CN-132).
 pub(crate) fn await_restart_step(here: CnpgDatabase<'_>) -> RecoveryStep {
-    let (database, healthy) = (here.0, "Cluster in healthy state");
+    let database = here.0;
+    let healthy = "Cluster in healthy state";
     let mode = database.sql_command("archive_mode", "SHOW archive_mode");
     let phase = here
         .get("jsonpath={.status.phase}")
@@ -65,7 +67,8 @@ pub(crate) fn start_backup_step(
     step: StepKind,
     stage: RecoveryStage,
 ) -> Option<RecoveryStep> {
-    let (database, (backup, create)) = (here.0, here.backup_command(script.epoch(stage))?);
+    let database = here.0;
+    let (backup, create) = here.backup_command(script.epoch(stage))?;
     let exists =
         database.site.kubectl(&["get", &backup, "--output=name"]).into_check(Expect::Succeeds, "the Backup exists");
     let step = RecoveryStep::new(database.step_id(step), format!("Start a full backup of {}", database.title()))
@@ -80,7 +83,8 @@ pub(crate) fn await_backup_step(
     (started, step): (StepKind, StepKind),
     stage: RecoveryStage,
 ) -> Option<RecoveryStep> {
-    let (database, (backup, _)) = (here.0, here.backup_command(script.epoch(stage))?);
+    let database = here.0;
+    let (backup, _) = here.backup_command(script.epoch(stage))?;
     let get = |template: &str| database.site.kubectl(&["get", &backup, &format!("--output={template}")]);
     let phase = concat!(
         r#"go-template={{if eq (print .status.phase) "completed"}}Complete"#,

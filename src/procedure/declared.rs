@@ -48,7 +48,8 @@ pub(crate) fn list_moves<'a>(blueprint: &'a Blueprint, intent: &Intent) -> Vec<S
     let lost: Vec<Region> = lost.map(|(name, spec)| Region { name: name.clone(), spec: spec.clone() }).collect();
     let lost: Vec<&Region> = lost.iter().collect();
     let plan = |(name, store): (&'a str, &'a DeclaredStore)| {
-        let (from, mut to) = (region_key(blueprint, store.region.as_ref().unwrap_or(primary)), target.clone());
+        let from = region_key(blueprint, store.region.as_ref().unwrap_or(primary));
+        let mut to = target.clone();
         let method = match declared_recovery(LostRegions::new(blueprint, &lost), name, store) {
             _ if intent.lost.is_none() && from == primary => planned_method(blueprint, name, store, target),
             DeclaredRecovery::Unaffected => StoreMethod::Stay,
@@ -167,7 +168,8 @@ pub(super) fn add_takeovers(script: &mut ProcedureBuilder<'_>) {
 }
 
 fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Option<RecoveryStep> {
-    let (item, StoreMove { name, store, from, to, method, .. }) = (change.item(), change);
+    let item = change.item();
+    let StoreMove { name, store, from, to, method, .. } = change;
     let is_planned = script.intent.lost.is_none();
     let step = match method {
         StoreMethod::Stay if is_planned && *from == script.blueprint.primary().name => {
@@ -208,7 +210,8 @@ fn takeover_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>) -> Optio
 
 /// Holds the run until a person accepts the loss. It has no time, so that other services keep their figures.
 fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requirement) -> RecoveryStep {
-    let (item, StoreMove { name, from, to, .. }) = (change.item(), change);
+    let item = change.item();
+    let StoreMove { name, from, to, .. } = change;
     let step = script
         .manual_step(StepKind::StoreLost.qualified(name), format!("Continue without the data of {item}?"))
         .note(format!("hagen knows no way to bring it back: {}.", need.reason))
@@ -224,7 +227,8 @@ fn loss_step(script: &ProcedureBuilder<'_>, change: &StoreMove<'_>, need: &Requi
 pub(super) fn add_protection(script: &mut ProcedureBuilder<'_>) {
     let intent = script.intent;
     for change in list_moves(script.blueprint, intent) {
-        let (item, StoreMove { name, store, from, to, method, .. }) = (change.item(), &change);
+        let item = change.item();
+        let StoreMove { name, store, from, to, method, .. } = &change;
         let mut step = script.manual_step(
             StepKind::StoreProtect.qualified(name),
             format!("Set up the backups and standbys of {item} again"),

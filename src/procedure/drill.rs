@@ -22,7 +22,8 @@ fn push_metrics(
     metrics: &str,
 ) -> Option<RecoveryStep> {
     let address = script.blueprint.spec.prometheus()?.exporters.pushgateway.as_deref()?;
-    let ((host, port), namespace) = (address.rsplit_once(':')?, script.blueprint.namespace.as_str());
+    let (host, port) = address.rsplit_once(':')?;
+    let namespace = script.blueprint.namespace.as_str();
     let name = if script.intent.restore.is_some() { RESTORE } else { NAME };
     let path = format!("metrics/job/hagen_drill/namespace/{namespace}/drill/{name}");
     let service = match host.split('.').collect::<Vec<_>>()[..] {

@@ -47,7 +47,8 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
 /// The stage names the replica of each lost bucket. People see that every service gets it, and that nothing overwrites
 /// it.
 fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
-    let (blueprint, stage) = (script.blueprint, script.first_stage().name());
+    let blueprint = script.blueprint;
+    let stage = script.first_stage().name();
     let Some(region) = blueprint.region(&lost.region) else { return };
     for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, it)| region.is_called(it.home_region(blueprint))) {
         let Some(replica) = &bucket.replica_bucket else { continue };
@@ -69,7 +70,8 @@ fn add_bucket_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
 
 /// Adds the step that asks the witnesses, and counts them.
 fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> usize {
-    let (blueprint, mut checks) = (script.blueprint, Vec::new());
+    let blueprint = script.blueprint;
+    let mut checks = Vec::new();
     // Until then, a region that comes back stops the failover.
     let mut point_of_no_return =
         StepId::from(if script.intent.to.is_some() { StepKind::PgClients } else { StepKind::NewBase });
@@ -85,7 +87,9 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
         );
     }
     let balancer = blueprint.region(&lost.region).and_then(|region| region.spec.load_balancer.as_ref());
-    if let (Some(balancer), Some(record)) = (balancer, script.dns_records().first()) {
+    if let Some(balancer) = balancer
+        && let Some(record) = script.dns_records().first()
+    {
         let description = format!("the load balancer of {} does not serve", lost.region);
         checks.push(
             edge::health_request(record, Some(balancer.dns_name.as_str())).into_check(Expect::Silent, description),
@@ -134,7 +138,8 @@ fn add_witness_step(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) -> u
             ),
             false => step,
         };
-        let (hold, confirm) = (blueprint.spec.operations.recovery.witness.secs(), Some(lost.region.clone()));
+        let hold = blueprint.spec.operations.recovery.witness.secs();
+        let confirm = Some(lost.region.clone());
         script.add_step(RecoveryStep { mode: Mode::Incident, hold, confirm, ..step.with_mark(Mark::Witnesses) });
     }
     count
@@ -178,7 +183,8 @@ fn add_decision(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, witnesse
 fn add_database_steps(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
     let blueprint = script.blueprint;
     for cluster in &blueprint.postgres {
-        let (here, old) = (script.database(cluster, site), script.database(cluster, lost));
+        let here = script.database(cluster, site);
+        let old = script.database(cluster, lost);
         let in_pods = cluster.is_self_hosted() && cluster.on_kubernetes();
         match script.initial_role(cluster, site) {
             Some(PostgresRole::Primary) => drop_slot(script, here, lost),
@@ -249,7 +255,9 @@ fn note_position(here: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep {
         match here.cluster.runtime() {
             PostgresRuntime::Cnpg => {
                 // The operator's metrics have no WAL position.
-                let (region, namespace, object) = (&lost.region, &lost.namespace, here.cluster.object());
+                let region = &lost.region;
+                let namespace = &lost.namespace;
+                let object = here.cluster.object();
                 let primary = format!(
                     "cnpg_pg_replication_in_recovery{{region=\"{region}\",namespace=\"{namespace}\",\
                      pod=~\"{object}-[0-9]+\"}} == 0"
@@ -261,7 +269,8 @@ fn note_position(here: SiteDatabase<'_>, lost: &RecoverySite) -> RecoveryStep {
                 step = step.with_action(StepAction::Note("seen".to_owned(), seen));
             }
             PostgresRuntime::Patroni | PostgresRuntime::External => {
-                let (region, scope) = (&lost.region, here.cluster.scope());
+                let region = &lost.region;
+                let scope = here.cluster.scope();
                 let written =
                     format!("max(max_over_time(patroni_xlog_location{{region=\"{region}\",scope=\"{scope}\"}}[6h]))");
                 let seen = format!(

@@ -91,7 +91,8 @@ fn stop_workloads(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
 /// Puts the stopped region into git. That cannot come before the promotion, because the stage also changes the roles.
 pub(super) fn publish_fence(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite) {
     let Some(tool) = script.blueprint.spec.operations.gitops.as_ref().filter(|_| lost.on_kubernetes) else { return };
-    let (region, stage) = (&lost.region, script.first_stage());
+    let region = &lost.region;
+    let stage = script.first_stage();
     let step = script
         .manual_step(
             StepKind::GitFence,

@@ -64,7 +64,9 @@ pub(super) fn add_suspend_steps(script: &mut ProcedureBuilder<'_>) {
 
 /// The branch that the tool applies holds the tree of a stage. The lock has the digest of every file.
 pub(crate) fn check_merged(gitops: &GitOps, stage: RecoveryStage) -> [StepCheck; 2] {
-    let (branch, path, name) = (&gitops.branch, &gitops.path, stage.name());
+    let branch = &gitops.branch;
+    let path = &gitops.path;
+    let name = stage.name();
     let fetch =
         CommandCall::new(&["git", "fetch", "--quiet", "origin", &format!("+{branch}:refs/remotes/origin/{branch}")]);
     let same = CommandCall::new(&["git", "rev-parse", &format!("origin/{branch}:{path}/hagen.lock.json")])

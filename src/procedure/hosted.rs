@@ -49,13 +49,15 @@ fn database_item(blueprint: &Blueprint) -> String {
 
 /// The switches that are on while the database is replaced.
 fn maintenance_switches(blueprint: &Blueprint) -> Vec<(&Name, &Switch)> {
-    let (item, applies) = (database_item(blueprint), replaces_project(blueprint));
+    let item = database_item(blueprint);
+    let applies = replaces_project(blueprint);
     blueprint.spec.switches.iter().filter(|(_, it)| applies && it.during.iter().any(|to| to.as_str() == item)).collect()
 }
 
 /// There is no stage that would give the services the replica of a lost bucket.
 fn switch_buckets(script: &mut ProcedureBuilder<'_>) {
-    let (blueprint, lost) = (script.blueprint, script.blueprint.primary());
+    let blueprint = script.blueprint;
+    let lost = script.blueprint.primary();
     for (name, bucket) in blueprint.spec.storage.iter().filter(|(_, it)| lost.is_called(it.home_region(blueprint))) {
         let Some(replica) = &bucket.replica_bucket else { continue };
         let step = script
@@ -71,7 +73,8 @@ fn section_note(number: u8) -> String {
 
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let blueprint = script.blueprint;
-    let (Some(lost), Some(new)) = (script.find_site(SiteRole::Lost), script.find_site(SiteRole::New)) else { return };
+    let Some(lost) = script.find_site(SiteRole::Lost) else { return };
+    let Some(new) = script.find_site(SiteRole::New) else { return };
     // Without a reserve or --as, people choose.
     let region = if script.intent.rebuilds_in_place() { "REGION" } else { &new.region };
     script.add_step(script.loss_decision(&lost.region).note(
@@ -134,7 +137,8 @@ fn turn_switches_on(script: &mut ProcedureBuilder<'_>) {
 }
 
 fn copy_project(script: &mut ProcedureBuilder<'_>, region: &str) {
-    let (blueprint, mut all) = (script.blueprint, exports::all_exports(script.blueprint));
+    let blueprint = script.blueprint;
+    let mut all = exports::all_exports(script.blueprint);
     all.retain(|export| backup_locations(&blueprint.spec, export.to).iter().any(|it| !it.is_in(blueprint.primary())));
     let create = script
         .manual_step(StepKind::ProjectCreate, "Create an empty Supabase project")

@@ -34,7 +34,8 @@ impl StepRegions {
 
     /// One for each time that a step runs. A move to a reserve on Cloud Run leaves every running region.
     fn list(script: &ProcedureBuilder<'_>, phase: OwnPhase) -> Vec<Self> {
-        let (blueprint, Some(regions)) = (script.blueprint, Self::find(script)) else { return Vec::new() };
+        let blueprint = script.blueprint;
+        let Some(regions) = Self::find(script) else { return Vec::new() };
         if !blueprint.spec.is_serverless() || script.intent.to.is_some() {
             return vec![regions];
         }
@@ -85,7 +86,8 @@ pub(super) fn fence_ids(script: &ProcedureBuilder<'_>) -> Vec<StepId> {
 
 /// Adds the steps of one phase, in the order of the blueprint.
 pub(super) fn add_steps(script: &mut ProcedureBuilder<'_>, phase: OwnPhase) {
-    let (blueprint, all) = (script.blueprint, StepRegions::list(script, phase));
+    let blueprint = script.blueprint;
+    let all = StepRegions::list(script, phase);
     for (index, own) in blueprint.spec.operations.recovery.steps.iter().enumerate().filter(|it| it.1.phase == phase) {
         let field = path!["operations", "recovery", "steps"].index(index).key("timeout");
         for regions in &all {
@@ -125,7 +127,9 @@ pub(super) fn add_promotions(script: &mut ProcedureBuilder<'_>) {
 }
 
 fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &StepRegions) -> RecoveryStep {
-    let (from, to, seconds) = (&regions.from.region, &regions.to.region, own.timeout.secs());
+    let from = &regions.from.region;
+    let to = &regions.to.region;
+    let seconds = own.timeout.secs();
     let (kind, mark, effect) = match own.phase {
         OwnPhase::Fence => (StepKind::FenceOwn, Some(Mark::Stops), format!("fences {from}")),
         OwnPhase::Demote => (StepKind::Own, Some(Mark::Stops), format!("stops the writes in {from}")),
@@ -134,7 +138,8 @@ fn own_step(script: &ProcedureBuilder<'_>, own: &OwnStep, name: &str, regions: &
         OwnPhase::Rebuild => (StepKind::Own, Some(Mark::Redundant), format!("prepares {}", regions.new.region)),
         OwnPhase::Finish => (StepKind::Own, None, "is done".to_owned()),
     };
-    let (id, title) = (kind.qualified(name), format!("Your step {} {effect}", own.name));
+    let id = kind.qualified(name);
+    let title = format!("Your step {} {effect}", own.name);
     let mut step = match regions.command(&own.run, seconds) {
         Some(call) => RecoveryStep::new(id, title)
             .with_action(StepAction::Run(call.clone()))

@@ -16,7 +16,10 @@ use crate::blueprint::{PostgresRuntime, names};
 pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     let blueprint = script.blueprint;
     // The primary region is the first of the live ones.
-    let (Some(site), Some(home)) = (script.find_site(SiteRole::Primary), script.find_site(SiteRole::Living)) else {
+    let Some(site) = script.find_site(SiteRole::Primary) else {
+        return;
+    };
+    let Some(home) = script.find_site(SiteRole::Living) else {
         return;
     };
     let clusters = script.standby_clusters(&site);

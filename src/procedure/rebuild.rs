@@ -20,8 +20,10 @@ use crate::plan::{Kind, Layer, Maker, RegionPlan};
 
 pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     script.phase = Phase::Rebuild;
-    let (Some(site), Some(model)) = (script.find_site(SiteRole::New), script.new_region()) else { return };
-    let (blueprint, primary) = (script.blueprint, script.find_site(SiteRole::Primary));
+    let Some(site) = script.find_site(SiteRole::New) else { return };
+    let Some(model) = script.new_region() else { return };
+    let blueprint = script.blueprint;
+    let primary = script.find_site(SiteRole::Primary);
     let clusters: Vec<&Postgres> =
         blueprint.postgres.iter().filter(|p| runs_store(model, "postgres", &p.name)).collect();
     let streams = |cluster: &&Postgres| {
@@ -57,7 +59,8 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
             script.add_step(restore::restore_step(script, here).with_mark(Mark::Redundant));
             continue;
         }
-        let (region, name) = (&site.region, &cluster.name);
+        let region = &site.region;
+        let name = &cluster.name;
         let what = match (&primary, &cluster.spec.backup) {
             (Some(_), _) => {
                 format!("Start it and wait until it has the data; see joining/{region}/patroni/{name}/README.md.")
@@ -249,7 +252,8 @@ fn new_archive(script: &mut ProcedureBuilder<'_>, source: CnpgDatabase<'_>) {
 }
 
 fn add_seed_steps(script: &mut ProcedureBuilder<'_>, here: SiteDatabase<'_>, source: SiteDatabase<'_>) {
-    let (site, cluster) = (here.site, here.cluster);
+    let site = here.site;
+    let cluster = here.cluster;
     let labels = waves::database_selector(cluster);
     let step = RecoveryStep::new(
         here.step_id(StepKind::PgSeed),

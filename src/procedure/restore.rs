@@ -28,7 +28,8 @@ pub(super) fn clusters_to_restore<'a>(script: &ProcedureBuilder<'a>, site: &Reco
 
 /// Builds the stores that the surviving region lacks. The lost region is the model for what they need.
 pub(super) fn in_survivor(script: &mut ProcedureBuilder<'_>, lost: &RecoverySite, site: &RecoverySite) {
-    let (blueprint, clusters) = (script.blueprint, clusters_to_restore(script, site));
+    let blueprint = script.blueprint;
+    let clusters = clusters_to_restore(script, site);
     let Some(model) = script.plan.regions.first().filter(|home| home.region.name == lost.region) else { return };
     let is_absent =
         |store| blueprint.region(&site.region).is_some_and(|here| restore::is_recreated(blueprint, store, here));

@@ -65,7 +65,9 @@ impl<'a> ProcedureBuilder<'a> {
         let regions =
             plan.regions.iter().filter(is_concerned).map(|here| site(here, part(&here.region.name))).collect();
         let mut script = Self { plan, blueprint, intent, inputs, phase: Phase::Failover, steps: Vec::new(), regions };
-        if let (Some(new), Some(model)) = (&intent.new, script.new_region()) {
+        if let Some(new) = &intent.new
+            && let Some(model) = script.new_region()
+        {
             let mut new_site = RecoverySite { region: new.name.clone(), ..site(model, SiteRole::New) };
             if inputs.joining.is_some_and(|joining| !joining.blueprint.has_zone_labels(model.region)) {
                 new_site.zones.clear();
@@ -244,7 +246,8 @@ impl<'a> ProcedureBuilder<'a> {
         stage: RecoveryStage,
         labels: Option<&str>,
     ) -> RecoveryStep {
-        let (epoch, objects) = (self.epoch(stage), self.stage_objects(site, stage, labels));
+        let epoch = self.epoch(stage);
+        let objects = self.stage_objects(site, stage, labels);
         let not_later =
             site.epoch_query().into_check(Expect::Epoch(0, epoch), format!("the namespace has no epoch above {epoch}"));
         let reached = site
@@ -266,8 +269,8 @@ impl<'a> ProcedureBuilder<'a> {
 
     /// Rates what the stage `joining` changes in a living region.
     fn low_risk(&self, site: &RecoverySite) -> StepCheck {
-        let (region, former) =
-            (format!("--region={}", site.region), format!("--against={}", RecoveryStage::Alone.name()));
+        let region = format!("--region={}", site.region);
+        let former = format!("--against={}", RecoveryStage::Alone.name());
         let diff = CommandCall::new(&["hagen", "diff", "--no-config"])
             .with_args(&(self.inputs.arguments)(RecoveryStage::Joining))
             .with_args(&[former.as_str(), &region, "--exit-zero", "--format=json"])

@@ -174,7 +174,8 @@ pub(crate) fn clients_write(here: SiteDatabase<'_>, primary: &RecoverySite) -> V
 
 /// Applies the stage in the new primary region and the other living ones, and waits for the services.
 pub(crate) fn redirect_clients(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let (blueprint, stage) = (script.blueprint, script.first_stage());
+    let blueprint = script.blueprint;
+    let stage = script.first_stage();
     if blueprint.postgres.iter().any(|cluster| cluster.uses_patroni() && !cluster.on_kubernetes()) {
         let step =
             script.manual_step(StepKind::HostsFiles, format!("Install the files of {}/ on the hosts", stage.name()));
@@ -232,7 +233,8 @@ pub(crate) fn stops_services_last(script: &ProcedureBuilder<'_>) -> bool {
 
 /// Leads the other living regions to the primary region.
 pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: &RecoverySite) {
-    let (blueprint, stage) = (script.blueprint, script.first_stage());
+    let blueprint = script.blueprint;
+    let stage = script.first_stage();
     for site in script.sites_with_roles(&[SiteRole::Living]).iter().filter(|site| site.on_kubernetes) {
         let title = format!("Make {} follow {}", site.region, primary.region);
         let mut step = RecoveryStep::new(StepKind::PgFollow.qualified(&site.region), title);
@@ -241,7 +243,8 @@ pub(crate) fn repoint_other_regions(script: &mut ProcedureBuilder<'_>, primary: 
         let mut clusters = script.standby_clusters(primary);
         clusters.retain(|cluster| script.initial_role(cluster, site).is_some());
         for cluster in clusters {
-            let (here, there) = (script.database(cluster, site), script.database(cluster, primary));
+            let here = script.database(cluster, site);
+            let there = script.database(cluster, primary);
             super::archive::add_replay_step(script, here);
             step = step.before([there.check_writer(), here.check_no_divergence(there)]);
             // Under the operator, the stage itself names the source.
@@ -275,7 +278,8 @@ pub(crate) fn release_roles(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
 
 /// Waits until the public names answer from the living regions, and makes the records say so.
 pub(crate) fn public_names(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
-    let (records, is_lost) = (script.dns_records(), script.intent.lost.is_some());
+    let records = script.dns_records();
+    let is_lost = script.intent.lost.is_some();
     if records.is_empty() {
         return;
     }
@@ -403,7 +407,8 @@ pub(crate) fn start_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySi
 pub(crate) fn await_backups(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     for cluster in new_writers(script, site) {
         let here = script.database(cluster, site);
-        let (ids, stage) = ((StepKind::PgBackup, StepKind::PgSaved), script.first_stage());
+        let ids = (StepKind::PgBackup, StepKind::PgSaved);
+        let stage = script.first_stage();
         if let Some(step) = here.as_cnpg().and_then(|cnpg| cnpg::await_backup_step(script, cnpg, ids, stage)) {
             script.add_step(step);
             continue;

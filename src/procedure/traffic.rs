@@ -17,7 +17,8 @@ const BURN: f64 = 14.4;
 
 pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
     script.phase = Phase::Traffic;
-    let (new, primary) = (script.find_site(SiteRole::New), script.find_site(SiteRole::Primary));
+    let new = script.find_site(SiteRole::New);
+    let primary = script.find_site(SiteRole::Primary);
     if let Some(site) = &new {
         let has_records = !script.dns_records().is_empty();
         if has_records {
@@ -53,7 +54,9 @@ pub(crate) fn add_steps(script: &mut ProcedureBuilder<'_>) {
         restore::forget_archives(script, site, last);
     }
     gitops::add_resume_steps(script, last);
-    if let (Some(new), Some(primary)) = (new, primary) {
+    if let Some(new) = new
+        && let Some(primary) = primary
+    {
         let step = script.manual_step(StepKind::DecideHome, format!("Keep the primary in {}?", primary.region));
         script.add_step(step.note(format!("To move it later without loss, plan with --planned --to {}.", new.region)));
     }
@@ -82,7 +85,8 @@ fn add_balancer_steps(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
         ])),
         Ingress::None | Ingress::GoogleGlobal => None,
     };
-    let (name, title) = (known.unwrap_or("BALANCER"), format!("Add the load balancer of {} to the plan", site.region));
+    let name = known.unwrap_or("BALANCER");
+    let title = format!("Add the load balancer of {} to the plan", site.region);
     let by_hand = "Plan again with --again --balancer and the DNS name of the load balancer.";
     match address {
         Some(command) => {
@@ -142,7 +146,8 @@ fn shift_traffic(script: &mut ProcedureBuilder<'_>, site: &RecoverySite) {
     );
     let ids: Vec<StepId> =
         SHARES.iter().map(|percent| StepKind::DnsShare.qualified(percent)).chain([StepKind::DnsApply.into()]).collect();
-    let (survives, shares) = (script.intent.to.is_some(), shares_traffic(script.blueprint, script.intent));
+    let survives = script.intent.to.is_some();
+    let shares = shares_traffic(script.blueprint, script.intent);
     if survives {
         let earlier = script.steps.iter().map(|step| step.id.clone());
         let needs = earlier.filter(|id| matches!(id.kind(), Some(StepKind::DnsOut | StepKind::GateClose))).collect();

@@ -66,7 +66,8 @@ impl Procedure {
 
 pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDatabase> {
     let Some(lost) = script.find_site(SiteRole::Lost) else { return Vec::new() };
-    let (blueprint, living) = (script.blueprint, script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]));
+    let blueprint = script.blueprint;
+    let living = script.sites_with_roles(&[SiteRole::Primary, SiteRole::Living]);
     let scenario = Some(Scenario::RegionLoss);
     let watch = |cluster: &Postgres| {
         let was_primary = script.initial_role(cluster, &lost)? == PostgresRole::Primary;
@@ -78,7 +79,8 @@ pub(super) fn list_databases(script: &ProcedureBuilder<'_>) -> Vec<WatchedDataba
             };
             sites.map(copy).collect::<Vec<_>>()
         };
-        let (old, spec) = (script.database(cluster, &lost), &cluster.spec);
+        let old = script.database(cluster, &lost);
+        let spec = &cluster.spec;
         let rpo = blueprint.targets(&spec.objectives, spec.tier.as_ref(), scenario).rpo;
         // A logical subscriber takes writes in normal operation, so its members tell nothing.
         let is_physical = script.initial_role(cluster, &lost) != Some(PostgresRole::Subscriber);

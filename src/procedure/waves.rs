@@ -79,7 +79,9 @@ pub(crate) fn add_redis_steps(
         script.add_step(script.manual_step(id(StepKind::RedisForm), title).note(format!("Follow {page}.")));
     }
     let lost = script.intent.lost.as_deref().and_then(|name| script.blueprint.region(name));
-    if let (Some(backup), Some(lost)) = (store.spec.backup.as_ref(), lost) {
+    if let Some(backup) = store.spec.backup.as_ref()
+        && let Some(lost) = lost
+    {
         let mut step = script.manual_step(id(StepKind::RedisData), format!("Start Redis {} empty?", store.name));
         step = step.note(format!("Approve to start it empty. Otherwise restore a snapshot first: {page}."));
         for name in backup.to.iter().map(|to| to.parts().1) {

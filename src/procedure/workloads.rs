@@ -36,7 +36,8 @@ impl<'a> SiteWorkloads<'a> {
             site.on_kubernetes && service.on_kubernetes() && service.unmanaged_object().is_none() && is_picked(service)
         };
         for service in blueprint.services.iter().filter(is_here) {
-            let (name, pods) = (&service.name, service.replicas(region).0);
+            let name = &service.name;
+            let pods = service.replicas(region).0;
             match service.spec.adopted.as_ref().map(|rest| rest.kind).unwrap_or_default() {
                 WorkloadKind::Deployment => all.scaled.entry(pods).or_default().push(format!("Deployment/{name}")),
                 WorkloadKind::StatefulSet => all.scaled.entry(pods).or_default().push(format!("StatefulSet/{name}")),
@@ -94,7 +95,8 @@ impl<'a> SiteWorkloads<'a> {
     /// Prints `line` for each workload that is not stopped, with `$id` as its `Kind/name`. It lists whole kinds,
     /// because a request for each object could take so long that the cluster would count as silent.
     fn list_running(&self, line: &str) -> CommandCall {
-        let (mut kinds, mut conditions) = (Vec::new(), Vec::new());
+        let mut kinds = Vec::new();
+        let mut conditions = Vec::new();
         for (objects, runs) in [
             (&self.scaled_objects(), ".spec.replicas"),
             (&self.daemons, ".status.desiredNumberScheduled"),
@@ -106,7 +108,8 @@ impl<'a> SiteWorkloads<'a> {
         }
         if self.runs_jobs {
             let has = |key: &str, value: &str| format!("(eq (index .metadata.labels {key:?} | print) {value:?})");
-            let (system, component) = (has(names::PART_OF, &self.site.system), has(names::COMPONENT, "service"));
+            let system = has(names::PART_OF, &self.site.system);
+            let component = has(names::COMPONENT, "service");
             kinds.push("jobs".to_owned());
             conditions.push(format!("(and (eq .kind \"Job\") .status.active .metadata.labels {system} {component})"));
         }

@@ -48,8 +48,8 @@ fn parse_pushed_drills(answer: &Value) -> Vec<HistoryEvent> {
     for series in array_or_empty(&answer["data"]["result"]) {
         let mut labels = series["metric"].as_object().cloned().unwrap_or_default();
         let slot = usize::from(labels.shift_remove("__name__").is_none_or(|name| name != METRIC_DRILL));
-        let (source, name) =
-            (Value::Object(labels).to_string(), series["metric"]["drill"].as_str().unwrap_or_default());
+        let source = Value::Object(labels).to_string();
+        let name = series["metric"]["drill"].as_str().unwrap_or_default();
         for sample in array_or_empty(&series["values"]) {
             let value =
                 sample[1].as_str().and_then(|text| text.parse::<f64>().ok()).map(|seconds| (seconds * 1000.0) as u64);

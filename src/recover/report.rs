@@ -157,7 +157,8 @@ pub(crate) fn outage_began(procedure: &Procedure, journal: &RecoveryJournal) -> 
 
 /// The periods in which the machine worked on a step, or people had it.
 fn active_periods(step: &RecoveryStep, journal: &RecoveryJournal) -> Vec<(u64, u64)> {
-    let (mut all, mut open) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut open = None;
     for entry in journal.step_entries(&step.id) {
         match entry.event {
             JournalEvent::Began => open = open.or(Some(entry.at)),
@@ -346,7 +347,8 @@ impl RecoveryReport {
 
     /// The last rows of the table of targets, and what qualifies them.
     fn describe_losses(&self) -> String {
-        let (mut text, target) = (String::new(), self.rpo_target.map_or_else(|| "-".to_owned(), format_millis));
+        let mut text = String::new();
+        let target = self.rpo_target.map_or_else(|| "-".to_owned(), format_millis);
         for loss in &self.losses {
             let time = match (loss.at_most, loss.at_most_if_down) {
                 (Some(time), _) => format!("at most {}", format_millis(time)),
@@ -377,7 +379,8 @@ impl RecoveryReport {
         if self.kind == RunKind::Incident && !self.signs_of_life.is_empty() {
             text.push_str("\n| sign of life at | wanted | seen |\n|---|---|---|\n");
             for Sighting { sign, at, detail } in &self.signs_of_life {
-                let (at, wanted) = (clock::format_timestamp(*at), escape_cell(&sign.absence()));
+                let at = clock::format_timestamp(*at);
+                let wanted = escape_cell(&sign.absence());
                 let _ = writeln!(text, "| {at}Z | {wanted} | {} |", escape_cell(detail));
             }
         }
@@ -388,7 +391,9 @@ impl RecoveryReport {
     fn measured_overrides(&self) -> String {
         let date = clock::format_date(self.started.unwrap_or_default() / 86_400_000);
         let line = |step: &StepTiming| {
-            let (id, kind, worst) = (&step.id, self.kind.name(), Duration::from_secs(step.measured?.div_ceil(1000)));
+            let id = &step.id;
+            let kind = self.kind.name();
+            let worst = Duration::from_secs(step.measured?.div_ceil(1000));
             Some(format!("    {STEP}{id}: {{worst: {worst}, basis: measured, date: {date}, source: {kind}}}\n"))
         };
         let lines: String = self.steps.iter().filter_map(line).collect();

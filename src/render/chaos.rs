@@ -94,12 +94,14 @@ fn render_region(ground: ChaosRegion<'_>, jobs: &mut Jobs<'_>) {
     let seconds = |limit: Option<Duration>| limit.map(|limit| limit.secs().to_string()).unwrap_or_default();
     let mut experiments = Vec::new();
     for Experiment { drill, name, fault, limit, url, origin } in ground.experiments() {
-        let (description, mut spec) = (describe_fault(&fault), fault_spec(blueprint, &fault));
+        let description = describe_fault(&fault);
+        let mut spec = fault_spec(blueprint, &fault);
         spec["duration"] = json!(format!("{}s", limit.map_or(0, |limit| limit.secs()) + SLACK_SECONDS));
         let kind = if matches!(fault, ChaosFault::Pod) { "PodChaos" } else { "NetworkChaos" };
         let object = ChaosObject { name: &name, what: &description, kind, namespace, spec };
         jobs.push(file(&format!("{name}.yaml"), ArtifactKind::Text, "chaos/fault.yaml.tera", origin), &object);
-        let (limit, url) = (seconds(limit), url.unwrap_or_default());
+        let limit = seconds(limit);
+        let url = url.unwrap_or_default();
         experiments.push(ExperimentRow {
             name,
             drill,
@@ -225,7 +227,8 @@ fn leader_lookup(ground: ChaosRegion<'_>, fault: &ChaosFault<'_>) -> Option<Lead
                 }
                 PostgresRuntime::Patroni | PostgresRuntime::External => {
                     let scheme = if cluster.spec.tls.is_some() { "https" } else { "http" };
-                    let (port, role) = (cluster.spec.ports.rest, if is_standby { "standby-leader" } else { "primary" });
+                    let port = cluster.spec.ports.rest;
+                    let role = if is_standby { "standby-leader" } else { "primary" };
                     let command = format!("curl -fsk -m 3 -o /dev/null {scheme}://127.0.0.1:{port}/{role}");
                     Some(LeaderLookup { selector, container: "patroni", question: command })
                 }

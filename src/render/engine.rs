@@ -170,7 +170,8 @@ fn compile_templates(syntax: Syntax, set: BTreeMap<&str, &str>) -> Result<Tera, 
 
 /// An embedded template and all that it includes.
 fn with_includes(template: &str) -> BTreeMap<&'static str, &'static str> {
-    let (mut set, mut pending) = (BTreeMap::new(), vec![template]);
+    let mut set = BTreeMap::new();
+    let mut pending = vec![template];
     while let Some(next) = pending.pop() {
         if let Some((path, text)) = embedded_templates().find(|(path, _)| *path == next)
             && set.insert(path, text).is_none()

@@ -11,7 +11,8 @@ pub(super) fn stamp_epoch(blueprint: &Blueprint, artifact: &mut Artifact) {
     if artifact.kind != ArtifactKind::Kubernetes || (epoch == 0 && blueprint.regions.len() == 1) {
         return;
     }
-    let (mut text, epoch) = (String::new(), format!("'{epoch}'"));
+    let mut text = String::new();
+    let epoch = format!("'{epoch}'");
     for mut object in manifest::split_documents(&artifact.text) {
         if object.is_namespaced() || object.kind() == "Namespace" {
             object.add_annotation(EPOCH, &epoch);

@@ -37,11 +37,13 @@ pub(super) struct FenceObjects {
 
 impl GuardedPool<'_> {
     pub(super) fn build_fence(&self, jobs: &mut Jobs<'_>) -> Option<FenceObjects> {
-        let (blueprint, cluster) = (self.blueprint, self.cluster);
+        let blueprint = self.blueprint;
+        let cluster = self.cluster;
         if !blueprint.has_fence(cluster) {
             return None;
         }
-        let (object, login) = (cluster.object(), &cluster.credentials.application);
+        let object = cluster.object();
+        let login = &cluster.credentials.application;
         let name = format!("{object}.fence");
         let mut volumes = vec![
             json!({"name": "fence", "configMap": {"name": name, "defaultMode": 0o555}}),

@@ -44,7 +44,8 @@ pub(super) struct SyncRules<'a> {
 
 impl<'a> SyncRules<'a> {
     pub(super) fn new(blueprint: &Blueprint, region_plan: &'a RegionPlan<'_>) -> Self {
-        let (order, stores) = (ReleaseOrder::new(region_plan), region_plan.stores_in_pods());
+        let order = ReleaseOrder::new(region_plan);
+        let stores = region_plan.stores_in_pods();
         let postgres = blueprint.postgres.iter().map(|cluster| (path!["postgres", &cluster.name], &cluster.spec.tier));
         let redis = blueprint.redis.iter().map(|cluster| (path!["redis", &cluster.name], &cluster.spec.tier));
         let tiers = postgres.chain(redis).filter(|(store, _)| stores.contains(store)).flat_map(|(_, tier)| tier);
@@ -78,7 +79,8 @@ impl<'a> SyncRules<'a> {
             return;
         }
         let Some(item) = artifact.origins.first() else { return };
-        let (owner, mut text) = (self.find_owner(item), String::new());
+        let owner = self.find_owner(item);
+        let mut text = String::new();
         for mut object in manifest::split_documents(&artifact.text) {
             // With `postBuild`, Flux expands `${NAME}` and turns `$$` into `$`, in scripts and users' text alike.
             if object.text().contains("${") || object.text().contains("$$") {

@@ -232,7 +232,8 @@ impl HclBlock {
         if self.entries.is_empty() {
             return text + "}";
         }
-        let (mut lines, mut previous) = (Vec::new(), None);
+        let mut lines = Vec::new();
+        let mut previous = None;
         for entry in &self.entries {
             // An empty line sets off each inner block and each comment.
             let needs_blank_line = match previous {
@@ -308,7 +309,8 @@ pub(crate) fn quote_string(text: &str) -> String {
 }
 
 fn format_interpolated(parts: &[Expr]) -> String {
-    let (mut output, mut text) = (String::new(), String::new());
+    let mut output = String::new();
+    let mut text = String::new();
     for part in parts {
         if let Expr::Text(more) = part {
             text.push_str(more);

@@ -74,7 +74,8 @@ pub(crate) fn render_assessed(
     engine: &Engine,
     selection: &Selection,
 ) -> Result<ArtifactSet, Vec<TemplateError>> {
-    let (plan, blueprint) = (&assessed.plan, assessed.plan.blueprint);
+    let plan = &assessed.plan;
+    let blueprint = assessed.plan.blueprint;
     let renderer = Renderer { engine, selection };
     let (times, mut jobs) = rayon::join(|| docs::render_times(assessed, renderer), || render_families(plan, renderer));
     jobs.extend(times);
@@ -83,7 +84,8 @@ pub(crate) fn render_assessed(
     docs::render_kustomizations(blueprint, renderer, &mut jobs);
     jobs.sort_by(|a, b| a.path.cmp(&b.path));
     docs::render_readme(plan, renderer, &mut jobs);
-    let (mut set, mut errors) = (ArtifactSet::new(), Vec::new());
+    let mut set = ArtifactSet::new();
+    let mut errors = Vec::new();
     let mut results: Vec<_> = jobs.into_iter().filter_map(Job::into_artifact).collect();
     let sync_rules: Vec<_> =
         plan.regions.iter().map(|region_plan| gitops::SyncRules::new(blueprint, region_plan)).collect();

@@ -100,7 +100,8 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     for region in &blueprint.regions {
         let name = &region.name;
         let mut push = |page: &str, intent: Intent, commands: Vec<String>| {
-            let (path, origins) = (format!("runbooks/{page}-{name}.md"), vec![path!["regions", name]]);
+            let origins = vec![path!["regions", name]];
+            let path = format!("runbooks/{page}-{name}.md");
             let file = File { path, kind: ArtifactKind::Markdown, region: None, template: TEMPLATE, origins };
             jobs.push(
                 file,
@@ -194,7 +195,8 @@ fn build_page(procedure: &Procedure) -> RecoveryPage {
         phase: (phase.replace(step.phase) != Some(step.phase)).then(|| step.phase.name()),
         ..step_view(step)
     });
-    let (outage, forecast) = (procedure.expected_outage(), procedure.forecast.as_ref());
+    let outage = procedure.expected_outage();
+    let forecast = procedure.forecast.as_ref();
     let loss = forecast.and_then(|forecast| forecast.loss.as_ref());
     let steps_time = procedure.expected_time(&[Mark::Writes, Mark::Serves], false);
     let steps_time = steps_time.filter(|sum| outage.as_ref().is_some_and(|outage| outage.seconds != sum.seconds));

@@ -30,7 +30,8 @@ pub(super) fn render_region(
     epoch: u32,
     Renderer { engine, selection }: Renderer<'_>,
 ) -> Result<Vec<Artifact>, TemplateError> {
-    let (name, plan) = (&stopped.name, Plan::new(&stopped.former));
+    let name = &stopped.name;
+    let plan = Plan::new(&stopped.former);
     let is_picked = selection.regions.is_empty() || selection.regions.contains(name);
     let Some(region_plan) = plan.regions.iter().find(|here| is_picked && here.region.name == *name) else {
         return Ok(Vec::new());
@@ -42,7 +43,8 @@ pub(super) fn render_region(
     if region_plan.on_kubernetes {
         kubernetes::render_namespace(&guarded, region_plan.region, &mut namespace);
     }
-    let (directory, namespace) = (format!("{name}/kubernetes/"), namespace.done());
+    let directory = format!("{name}/kubernetes/");
+    let namespace = namespace.done();
     let mut jobs = super::render_families(&plan, renderer);
     jobs.retain(|job| {
         job.kind == ArtifactKind::Kubernetes
@@ -76,11 +78,14 @@ impl Artifact {
 }
 
 fn render_readme(region_plan: &RegionPlan<'_>, files: &[Job], renderer: Renderer<'_>) -> Vec<Job> {
-    let (region, mut jobs) = (region_plan.region, Jobs::new(Family::Docs, renderer));
+    let region = region_plan.region;
+    let mut jobs = Jobs::new(Family::Docs, renderer);
     let has = |kind| files.iter().any(|job| job.kind == kind);
-    let (kubernetes, terraform) = (has(ArtifactKind::Kubernetes), has(ArtifactKind::Terraform));
+    let kubernetes = has(ArtifactKind::Kubernetes);
+    let terraform = has(ArtifactKind::Terraform);
     if kubernetes || terraform {
-        let (path, template) = (format!("{}/README.md", region.name), "docs/stopped.md.tera");
+        let path = format!("{}/README.md", region.name);
+        let template = "docs/stopped.md.tera";
         jobs.push(
             File { path, kind: ArtifactKind::Markdown, region: Some(region), template, origins: Vec::new() },
             &StoppedReadme { region: &region.name, kubernetes, terraform },

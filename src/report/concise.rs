@@ -13,8 +13,12 @@ pub(crate) fn render(sections: &[Section<'_>]) -> String {
         let environment = section.environment.map(|name| format!(" (in `{}`)", one_line(name))).unwrap_or_default();
         for finding in section.findings.iter().filter(|finding| finding.counts()) {
             let at = locate_label(section, &finding.primary);
-            let (file, line, column) = (one_line(at.file), at.line, at.column);
-            let (level, id, title) = (finding.level.name(), one_line(&finding.id), one_line(&finding.title));
+            let file = one_line(at.file);
+            let line = at.line;
+            let column = at.column;
+            let level = finding.level.name();
+            let id = one_line(&finding.id);
+            let title = one_line(&finding.title);
             let _ = writeln!(out, "{file}:{line}:{column}: {level}[{id}]: {title}{environment}");
         }
     }

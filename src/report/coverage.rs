@@ -111,7 +111,8 @@ pub(crate) fn summarize_gaps(gaps: &[LocatedGap]) -> Option<String> {
 pub(crate) fn list_gaps(gaps: &[LocatedGap], places: Places) -> String {
     let mut out = String::new();
     for group in group_gaps(gaps) {
-        let (lines, next) = (group.lines(places).join("\n  - "), group.first.reason.next_step());
+        let lines = group.lines(places).join("\n  - ");
+        let next = group.first.reason.next_step();
         let _ = write!(out, "not judged: {}\n  - {lines}\n  = help: {next}\n\n", group.heading());
     }
     out

@@ -39,7 +39,8 @@ pub(crate) fn render(sections: &[Section<'_>], look: Look) -> String {
 pub(crate) fn render_grouped(sections: &[Section<'_>], look: Look, places: Places) -> String {
     let renderer = snippet_renderer(look);
     let redactions: Vec<Redactions> = sections.iter().map(Redactions::new).collect();
-    let (mut out, mut is_whole) = (String::new(), true);
+    let mut out = String::new();
+    let mut is_whole = true;
     for kind in kinds::group_findings(sections) {
         let Some((section, finding)) = kind.first() else { continue };
         let Some(redactions) =
@@ -155,7 +156,8 @@ fn render_finding(
         diagnostics::Level::Warning => Level::WARNING,
         diagnostics::Level::Info => Level::INFO,
     };
-    let (title, id) = (one_line(&finding.title), one_line(&finding.id));
+    let title = one_line(&finding.title);
+    let id = one_line(&finding.id);
     let environment = section.environment.map(|name| format!("in the environment `{}`", one_line(name)));
     let mut group: Group<'_> = level.primary_title(title.as_str()).id(id.as_str()).elements(build_snippets(
         section.document,
@@ -188,7 +190,8 @@ type Window<'a> = (Range<usize>, usize, Vec<&'a Marked<'a>>);
 
 /// An excerpt without the credentials in it: what is printed may end up in a log that others read.
 fn redact_excerpt<'a>(redactions: &Redactions, file: u32, whole: &'a str, range: Range<usize>) -> Cow<'a, str> {
-    let (text, start) = (whole.get(range.clone()).unwrap_or(""), range.start);
+    let text = whole.get(range.clone()).unwrap_or("");
+    let start = range.start;
     // A window begins with a line; a value of several lines may begin before it.
     let secrets = &redactions.refused;
     let first = secrets.partition_point(|span| (span.file, span.start as usize) < (file, start)).saturating_sub(1);
@@ -198,7 +201,8 @@ fn redact_excerpt<'a>(redactions: &Redactions, file: u32, whole: &'a str, range:
     let data = redactions.data.get(&file).map(Vec::as_slice).unwrap_or_default();
     let mut out = Cow::Borrowed(text);
     for span in spans.chain(secrets::find(whole, range, data)) {
-        let (from, to) = (span.start.max(start) - start, span.end.max(start) - start);
+        let from = span.start.max(start) - start;
+        let to = span.end.max(start) - start;
         let Some(secret) = out.get(from..to.min(text.len())) else { continue };
         // As many bytes and lines as before, so that every place stays where it is.
         let stars: String = secret.bytes().map(|b| if b == b'\n' { '\n' } else { '*' }).collect();

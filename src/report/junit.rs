@@ -55,7 +55,9 @@ fn write_gaps(out: &mut String, gaps: &[&LocatedGap]) {
     }
     let _ = writeln!(out, "  <testsuite name=\"not judged\" tests=\"{count}\" failures=\"0\" skipped=\"{count}\">");
     for gap in gaps {
-        let (file, title, next) = (escaped(&gap.file), escaped(&gap.title()), escaped(gap.reason.next_step()));
+        let file = escaped(&gap.file);
+        let title = escaped(&gap.title());
+        let next = escaped(gap.reason.next_step());
         let _ = writeln!(
             out,
             "    <testcase classname=\"not-judged\" name=\"{file}: {title}\" file=\"{file}\" line=\"{}\">\

@@ -50,7 +50,9 @@ pub(crate) fn render(sections: &[Section<'_>], gaps: &[LocatedGap], places: Plac
 fn render_gaps(gaps: &[LocatedGap], places: Places) -> impl Iterator<Item = String> {
     group_gaps(gaps).map(move |group| {
         let lines: Vec<String> = group.lines(places).iter().map(|line| escape_text(line)).collect();
-        let (heading, lines, next) = (group.heading(), lines.join("\n- "), group.first.reason.next_step());
+        let heading = group.heading();
+        let lines = lines.join("\n- ");
+        let next = group.first.reason.next_step();
         format!("\n<details><summary>not judged: {heading}</summary>\n\n- {lines}\n\n**Next**: {next}\n\n</details>\n")
     })
 }

@@ -196,7 +196,8 @@ pub(crate) fn summary_with_gaps(sections: &[Section<'_>], gaps: &[LocatedGap]) -
         let findings = sections.iter().flat_map(|section| section.findings);
         findings.filter(|finding| finding.waived.is_none() && finding.past == Some(baseline)).count()
     };
-    let (recorded, unchanged) = (baseline(BaselineState::Recorded), baseline(BaselineState::Unchanged));
+    let recorded = baseline(BaselineState::Recorded);
+    let unchanged = baseline(BaselineState::Unchanged);
     if parts.is_empty() {
         parts.push(if recorded + unchanged > 0 { "nothing new" } else { "nothing found" }.to_owned());
     }

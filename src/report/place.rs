@@ -27,7 +27,8 @@ pub(crate) fn locate_label<'a>(section: &Section<'a>, label: &Label) -> LabelPos
     let Some(source) = section.document.sources.get(span.file as usize) else {
         return LabelPosition { file: "", line: 1, column: 1, end_line: 1, end_column: 1 };
     };
-    let (start, end) = (source.position(span.start), source.position(span.end));
+    let start = source.position(span.start);
+    let end = source.position(span.end);
     LabelPosition {
         file: &source.name,
         line: start.line,

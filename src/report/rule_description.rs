@@ -20,7 +20,9 @@ pub(crate) fn describe_rule(id: &str) -> RuleDescription {
     if let Some(rule) = rules::find(id) {
         let summary = rule.summary().split_whitespace().collect::<Vec<_>>().join(" ");
         let tags = std::iter::once(rule.group.name()).chain(rule.security.then_some("security")).collect();
-        let (name, fix, help) = (rule.name.to_owned(), rule.section("Fix"), rule.doc().replace("\n# ", "\n## "));
+        let name = rule.name.to_owned();
+        let fix = rule.section("Fix");
+        let help = rule.doc().replace("\n# ", "\n## ");
         return RuleDescription { id: rule.id.to_owned(), name, summary, fix, help, tags };
     }
     if policy::is_rego(id) {

@@ -20,7 +20,8 @@ const fn describe_inputs(rule: &Rule) -> &'static str {
 pub fn table() -> String {
     let mut out = String::new();
     for rule in rules::all() {
-        let (level, group) = (rule.level.name(), rule.group.name());
+        let level = rule.level.name();
+        let group = rule.group.name();
         let _ = writeln!(out, "{}  {level:7}  {group:10}  {}", rule.id, one_line(rule.summary()));
     }
     out
@@ -131,7 +132,9 @@ pub fn json() -> String {
         .into_iter()
         .flat_map(|group| elsewhere::of(group).map(move |entry| (group, entry)))
         .map(|(group, entry)| {
-            let (group, why, note) = (group.name(), entry.why.name(), entry.note);
+            let group = group.name();
+            let why = entry.why.name();
+            let note = entry.note;
             json!({"id": entry.id, "group": group, "why": why, "meaning": entry.why.meaning(), "note": note})
         })
         .collect();

@@ -12,7 +12,8 @@ pub(super) fn secret_values(source: &Source, file: u32, known: &[Range<usize>]) 
     }
     let is_known = |at: usize| known.get(known.partition_point(|own| own.end <= at)).is_some_and(|own| own.start <= at);
     let documents = yaml::parse_foreign(source, file).0;
-    let (mut spans, mut open) = (Vec::new(), documents.iter().map(|node| (node, false)).collect::<Vec<_>>());
+    let mut spans = Vec::new();
+    let mut open = documents.iter().map(|node| (node, false)).collect::<Vec<_>>();
     while let Some((node, is_hidden)) = open.pop() {
         match &node.kind {
             NodeKind::Scalar(scalar) if scalar.text.contains('\n') && is_known(node.span.start as usize) => {}

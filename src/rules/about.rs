@@ -114,7 +114,8 @@ fn subject_in_tree(tree: &Node, span: Span) -> String {
 
 /// A path of a blueprint, with the names of the items of lists in place of their numbers.
 fn subject_at_path(root: &Node, path: &Path) -> String {
-    let (mut node, mut steps) = (Some(root), Vec::new());
+    let mut node = Some(root);
+    let mut steps = Vec::new();
     for step in path.steps() {
         match step {
             Step::Key(key) => {

@@ -72,7 +72,9 @@ const fn group_table(group: Group) -> &'static str {
 pub fn of(group: Group) -> impl Iterator<Item = Elsewhere> {
     group_table(group).lines().filter_map(|line| {
         let mut parts = line.splitn(3, " | ");
-        let (id, why, note) = (parts.next()?, parts.next()?, parts.next()?);
+        let id = parts.next()?;
+        let why = parts.next()?;
+        let note = parts.next()?;
         let all = [Why::Language, Why::Renderer, Why::Document, Why::Assessment, Why::Open];
         Some(Elsewhere { id, why: all.into_iter().find(|known| known.name() == why)?, note })
     })

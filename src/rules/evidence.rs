@@ -80,7 +80,8 @@ struct Doubts<'a> {
 
 impl<'a> Doubts<'a> {
     fn new(view: &'a View<'_>) -> Self {
-        let (files, places): (&FileSet, _) = (view, Arc::clone(view.places()));
+        let files: &FileSet = view;
+        let places = Arc::clone(view.places());
         let kustomize = Kustomize::from_files(files);
         Self {
             files,
@@ -159,7 +160,8 @@ pub(super) fn apply_common_limits(view: &View<'_>, findings: &mut [Diagnostic]) 
     if findings.is_empty() || !view.is_hand_written() {
         return;
     }
-    let (owned, mut conditions) = (controller_owned_objects(view), BTreeMap::new());
+    let owned = controller_owned_objects(view);
+    let mut conditions = BTreeMap::new();
     let of_kind = |kind| view.of(kind).map(|tree| tree.span.file);
     let patroni: BTreeSet<u32> = of_kind(Kind::Patroni).collect();
     // In a script, `$NAME` is a variable that the rule has followed.

@@ -39,7 +39,8 @@ pub(super) fn doubted(mut finding: Diagnostic, reason: &str) -> Diagnostic {
 
 pub(super) fn unresolved_finding(rule: &Rule, reference: &UnresolvedName<'_>, effect: &str) -> Diagnostic {
     let UnresolvedName { from, name, kind } = reference;
-    let (owner, target) = (from.name().escape_debug(), name.value.escape_debug());
+    let owner = from.name().escape_debug();
+    let target = name.value.escape_debug();
     let finding = rule
         .finding(name.place(), format!("{} `{owner}` names the {kind} `{target}`, which was not found", from.kind()))
         .because(effect)

@@ -33,7 +33,8 @@ pub struct Waiver {
 
 /// All waivers of a document: those of `policy.waive`, then those in comments; and what is wrong with the comments.
 pub fn all(policy: &raw::Policy, document: &Document) -> (Vec<Waiver>, Vec<Diagnostic>) {
-    let (mut waivers, mut problems) = (Vec::new(), Vec::new());
+    let mut waivers = Vec::new();
+    let mut problems = Vec::new();
     for (index, written) in policy.waive.iter().enumerate() {
         let Ok(at) = written.path() else { continue };
         waivers.push(Waiver {
@@ -252,7 +253,9 @@ fn parse_waiver(text: &str) -> Result<(String, Waived), String> {
     if rule.is_empty() || rule.contains('=') {
         return Err("it names no rule".to_owned());
     }
-    let (mut reason, mut owner, mut until) = (None, None, None);
+    let mut reason = None;
+    let mut owner = None;
+    let mut until = None;
     // The previous key, if its value was unquoted.
     let mut bare: Option<&str> = None;
     loop {

@@ -76,14 +76,16 @@ pub(crate) fn read_matchers<'a>(owner: &'a Node, prefix: &str) -> Vec<AlertMatch
     let mut matchers = Vec::new();
     for (key, operator) in [("match", "="), ("match_re", "=~")] {
         for entry in owner.get(&format!("{prefix}{key}")).and_then(Node::map).unwrap_or_default() {
-            let (node, value) = (&entry.value, text_at(&entry.value, &[]).unwrap_or_default());
+            let node = &entry.value;
+            let value = text_at(&entry.value, &[]).unwrap_or_default();
             matchers.push(AlertMatcher { node, label: &entry.key, operator, value, pattern: OnceLock::new() });
         }
     }
     for node in list_at(owner, &[&format!("{prefix}matchers")]) {
         let text = text_at(node, &[]).unwrap_or("?").trim();
         let inside = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
-        let (mut is_quoted, mut previous) = (false, ' ');
+        let mut is_quoted = false;
+        let mut previous = ' ';
         let parts = inside.filter(|inside| !inside.starts_with('{')).unwrap_or(text).split(|c| {
             is_quoted ^= std::mem::replace(&mut previous, c) != '\\' && c == '"';
             c == ',' && !is_quoted
@@ -188,7 +190,8 @@ impl<'a> AlertRouting<'a> {
     }
 
     fn add_route(&mut self, node: &'a Node, parent: Option<usize>) {
-        let (at, matchers) = (self.routes.len(), read_matchers(node, ""));
+        let at = self.routes.len();
+        let matchers = read_matchers(node, "");
         if let Some(parent) = parent {
             let key = matchers.iter().find(|own| own.operator == "=" && !own.is_templated());
             let (label, value) = key.map_or(("", ""), |key| (key.label, key.value));
@@ -232,7 +235,8 @@ impl<'a> AlertRouting<'a> {
 
     /// The routes at which an alert with these labels may end.
     pub(crate) fn deliver(&self, labels: &KnownLabels<'_>) -> Vec<&AlertRoute<'a>> {
-        let (mut ends, mut open) = (Vec::new(), Vec::from_iter(self.routes.first()));
+        let mut ends = Vec::new();
+        let mut open = Vec::from_iter(self.routes.first());
         while let Some(route) = open.pop() {
             let mut candidates: Vec<usize> = Vec::new();
             for (label, by_value) in &route.children {

@@ -110,7 +110,8 @@ fn literal_block<'a>(source: &'a Source, span: Span, value: &str) -> Option<(u32
 
 /// Parses the YAML in a scalar. Its nodes keep their own spans in a literal block, and otherwise get the scalar's.
 pub(crate) fn parse_inline_yaml(sources: &[Source], scalar: &Node) -> Vec<Node> {
-    let (whole, text) = (scalar.span, scalar.scalar().map_or("", |scalar| &scalar.text));
+    let whole = scalar.span;
+    let text = scalar.scalar().map_or("", |scalar| &scalar.text);
     let parse = |text: &str| yaml::parse_foreign(&Source::new("inline", text), whole.file);
     let block = sources.get(whole.file as usize).and_then(|source| literal_block(source, whole, text));
     // An indented `---` separates no documents.

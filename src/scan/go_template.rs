@@ -71,7 +71,8 @@ impl<'a> TemplateParser<'a> {
             return require(self.eat("}}") || self.eat(" -}}"), "a comment must end with `*/}}`");
         }
         self.skip_space();
-        let (start, outer_variables) = (self.rest, self.variables.len());
+        let start = self.rest;
+        let outer_variables = self.variables.len();
         match self.take_name(0) {
             keyword @ ("if" | "range" | "with") => {
                 self.blocks.push(TemplateBlock { keyword, outer_variables });
@@ -123,7 +124,8 @@ impl<'a> TemplateParser<'a> {
 
     /// Takes `$a :=`, or in a `range` also `$a, $b :=`.
     fn parse_declaration(&mut self, is_range: bool) {
-        let (start, count) = (self.rest, self.variables.len());
+        let start = self.rest;
+        let count = self.variables.len();
         for _ in 0..=usize::from(is_range) {
             self.skip_space();
             if !self.rest.starts_with('$') {
@@ -211,7 +213,8 @@ impl<'a> TemplateParser<'a> {
     }
 
     fn parse_quoted(&mut self, quote: char) -> TemplateResult<'a> {
-        let (mut chars, mut length) = (self.rest[1..].chars(), 0);
+        let mut chars = self.rest[1..].chars();
+        let mut length = 0;
         loop {
             match chars.next().filter(|c| *c != '\n' || quote == '`') {
                 None => return Err(TemplateFault::Syntax("a closing quote is missing")),

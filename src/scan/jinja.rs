@@ -55,7 +55,9 @@ fn mask_tags(line: &str) -> Option<String> {
     let first = ["{{", "{%"].iter().filter_map(|mark| line.find(mark)).min();
     let Some(start) = first.filter(|_| !line.trim_start().starts_with('#')) else { return Some(line.to_owned()) };
     let end = ["}}", "%}"].iter().filter_map(|mark| line.rfind(mark)).max()? + 2;
-    let (before, open, behind) = (line.get(..start)?, line.get(start..end)?, line.get(end..)?);
+    let before = line.get(..start)?;
+    let open = line.get(start..end)?;
+    let behind = line.get(end..)?;
     let filler = if before.trim().is_empty() {
         let word = open.strip_prefix("{%")?.trim_start_matches(['-', '+']).split_whitespace().next()?;
         (matches!(word, "for" | "endfor" | "set") && !open.contains("{{")).then_some(" ")?
@@ -67,7 +69,8 @@ fn mask_tags(line: &str) -> Option<String> {
 
 /// Restores the original text of masked values, because messages quote it.
 fn unmask_values(node: &mut Node, masked: &str, written: &str) {
-    let (start, end) = (node.span.start as usize, node.span.end as usize);
+    let start = node.span.start as usize;
+    let end = node.span.end as usize;
     match &mut node.kind {
         NodeKind::Scalar(scalar) => {
             let at = masked.get(start..end).and_then(|text| text.find(&*scalar.text));

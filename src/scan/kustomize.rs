@@ -41,7 +41,8 @@ impl<'a> Kustomize<'a> {
                 .map(|(file, _)| *file)
                 .collect()
         };
-        let (renaming, mut indirect) = (having(&["namePrefix", "nameSuffix"]), having(&["transformers"]));
+        let renaming = having(&["namePrefix", "nameSuffix"]);
+        let mut indirect = having(&["transformers"]);
         for object in self.kustomizations.values().flatten().filter(|_| !renaming.is_empty()) {
             indirect.extend(self.included_files(*object).intersection(&renaming));
         }
@@ -66,7 +67,8 @@ impl<'a> Kustomize<'a> {
     /// The files that a Kustomization includes, transitively. A directory contributes its Kustomization, or all its
     /// files if it has none.
     pub(crate) fn included_files(&self, object: Object<'a>) -> BTreeSet<u32> {
-        let (mut reached, mut waiting) = (BTreeSet::new(), vec![object]);
+        let mut reached = BTreeSet::new();
+        let mut waiting = vec![object];
         while let Some(object) = waiting.pop() {
             let keys = ["resources", "bases", "components"];
             for path in keys.into_iter().flat_map(|key| list_at(object.node, &[key])).filter_map(|node| node.scalar()) {
@@ -154,7 +156,8 @@ impl<'a> Kustomize<'a> {
                 || list_at(object.node, &["labels"]).any(|own| own.get("fields").is_some())
                 || has("namespace") && is_mixed(*object)
         };
-        let (mut files, mut components) = (BTreeSet::new(), BTreeSet::new());
+        let mut files = BTreeSet::new();
+        let mut components = BTreeSet::new();
         for object in self.kustomizations.values().flatten().filter(|object| rewrites(object)) {
             files.extend(self.included_files(*object));
             files.extend(self.patch_files(*object));

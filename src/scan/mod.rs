@@ -120,8 +120,11 @@ impl FileSet {
         let mut picked: Vec<usize> = (0..sources.len()).filter(|at| picks(*at)).collect();
         let outputs = terraform::TerraformOutputs::take(&mut sources, &mut picked);
         let read: Vec<ParsedSource> = picked.into_par_iter().map(|at| parse_source(&sources[at], at as u32)).collect();
-        let (mut files, mut problems, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut syntax_kinds, mut misread) = (SideTable::default(), Vec::new());
+        let mut files = Vec::new();
+        let mut problems = Vec::new();
+        let mut unknown = Vec::new();
+        let mut syntax_kinds = SideTable::default();
+        let mut misread = Vec::new();
         let mut untyped = Vec::new();
         for of_source in read {
             if of_source.files.is_empty() {
@@ -261,7 +264,8 @@ fn parse_source(source: &Source, index: u32) -> ParsedSource {
                     || yaml::parse_foreign_with_kinds(source, index),
                     |tree| ParsedYaml { documents: vec![tree], ..ParsedYaml::default() },
                 );
-            let (mut inside, mut misread) = (Vec::new(), Vec::new());
+            let mut inside = Vec::new();
+            let mut misread = Vec::new();
             let mut skipped = Vec::new();
             for document in documents
                 .into_iter()

@@ -39,7 +39,8 @@ impl<'a> OperatorSelection<'a> {
     /// The labels that Kustomizations add to an object.
     pub(crate) fn added_labels(&self, object: Object<'_>) -> LabelPairs<'a> {
         let added = self.added_labels.get_or_init(|| {
-            let (kustomize, mut added) = (Kustomize::from_files(self.files), BTreeMap::<_, LabelPairs<'a>>::new());
+            let kustomize = Kustomize::from_files(self.files);
+            let mut added = BTreeMap::<_, LabelPairs<'a>>::new();
             for list in objects_of_kind(self.files, "Kustomization") {
                 let maps = list_at(list.node, &["labels"]).map(|own| own.get("pairs"));
                 let labels: LabelPairs<'a> = maps.chain([list.node.get("commonLabels")]).flat_map(string_map).collect();

@@ -16,7 +16,8 @@ pub(crate) struct MountingContainer<'a> {
 /// The ConfigMap or Secret that embeds a file.
 pub(crate) fn find_holder<'a>(files: &'a FileSet, file: &Node) -> Option<Object<'a>> {
     let holds = |object: &Object<'_>| {
-        let (outer, inner) = (object.node.span, file.span);
+        let outer = object.node.span;
+        let inner = file.span;
         outer.file == inner.file && outer.start <= inner.start && inner.start < outer.end
     };
     objects_of_kind(files, "ConfigMap").chain(objects_of_kind(files, "Secret")).find(holds)

@@ -57,7 +57,9 @@ impl<'a> Patches<'a> {
             written.add_keys(object.node);
             alike.entry((object.kind(), object.name())).or_default().push((object, written));
         }
-        let (named, several, called) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
+        let named = BTreeMap::new();
+        let several = Vec::new();
+        let called = BTreeSet::new();
         let mut patches = Self {
             partial_objects: alike,
             named,
@@ -88,7 +90,8 @@ impl<'a> Patches<'a> {
     }
 
     fn add_kustomization(&mut self, file_set: &FileSet, object: Object<'a>, files: &Kustomize<'a>) {
-        let (list, reached) = (object.node.span.file, OnceCell::new());
+        let list = object.node.span.file;
+        let reached = OnceCell::new();
         let reached = || {
             let files = reached.get_or_init(|| Arc::new(files.included_files(object)));
             (object.kind() == "Kustomization" && !files.is_empty()).then(|| Arc::clone(files))
@@ -159,7 +162,8 @@ impl<'a> Patches<'a> {
     ) {
         for document in &text.documents {
             let Some(name) = text_at(document, &["metadata", "name"]) else { continue };
-            let (kind, written) = (text_at(document, &["kind"]), text.collect_writes(std::slice::from_ref(document)));
+            let kind = text_at(document, &["kind"]);
+            let written = text.collect_writes(std::slice::from_ref(document));
             self.add_target(
                 Some(name.to_owned()),
                 PatchTarget { list, kind: kind.map(str::to_owned), files: reached(), written },

@@ -64,7 +64,8 @@ pub(crate) fn is_in_tag(text: &str, offset: usize) -> bool {
     // Bounds the search, which may run for every line of a file.
     const REACH: usize = 4096;
     let Some((before, behind)) = text.as_bytes().split_at_checked(offset) else { return false };
-    let (before, behind) = (&before[offset.saturating_sub(REACH)..], &behind[..behind.len().min(REACH)]);
+    let before = &before[offset.saturating_sub(REACH)..];
+    let behind = &behind[..behind.len().min(REACH)];
     let last = |part: &[u8], mark: &str| part.windows(2).rposition(|two| two == mark.as_bytes());
     [("{#", "#}"), ("{{", "}}"), ("{%", "%}"), ("<%", "%>")]
         .iter()
@@ -77,7 +78,8 @@ pub(crate) fn conditional_ranges(text: &str) -> Vec<Range<usize>> {
         Regex::new(r"(?:\{%|\{\{|<%|#@)[-+]?\s*(@?\w+(?:/end)?)(?:[^%\n]{0,200}\s(do)\b[^%\n]{0,200}%>)?").ok()
     });
     // For each open block, its start if it is a condition.
-    let (mut open, mut found) = (Vec::new(), Vec::<Range<usize>>::new());
+    let mut open = Vec::new();
+    let mut found = Vec::<Range<usize>>::new();
     for tag in TAG.iter().flat_map(|tag| tag.captures_iter(text)) {
         let Some(word) = tag.get(1) else { continue };
         match word.as_str() {

@@ -26,7 +26,8 @@ fn quoted_length(text: &str) -> Option<usize> {
 /// A line of Redis or HAProxy with spaces in place of the quotes that change nothing, so that offsets stay valid.
 /// HAProxy's comment is cut off; Redis reads a comment as arguments (R-RD-02).
 pub(super) fn unquote_words(kind: Kind, line: &str) -> String {
-    let (mut plain, mut rest) = (String::with_capacity(line.len()), line);
+    let mut plain = String::with_capacity(line.len());
+    let mut rest = line;
     while let Some(first) = rest.chars().next().filter(|c| *c != '#' || kind != Kind::Haproxy) {
         let starts_word = plain.chars().next_back().is_none_or(char::is_whitespace);
         let (part, after) =
@@ -74,7 +75,8 @@ pub(super) fn misquoted_value<'a>(kind: Kind, key: &str, value: &'a str) -> Opti
 
 /// The message never shows the value, which may be a credential.
 pub(super) fn misquoted_problem(kind: Kind, (key, inside): (&str, &str), span: Span) -> Diagnostic {
-    let (place, key) = (Place::Span(span), key.escape_debug().to_string());
+    let place = Place::Span(span);
+    let key = key.escape_debug().to_string();
     if kind == Kind::Postgres {
         return Diagnostic::error("BP305", place, format!("the value of `{key}` is in double quotes"))
             .because("PostgreSQL takes only single quotes, and does not start with this line")

@@ -342,7 +342,8 @@ fn is_numbered(line: &str) -> bool {
 
 /// Whether a text is YAML whatever its name is: most lines that are not indented are keys, and there are two of them.
 fn is_mostly_yaml(text: &str) -> bool {
-    let (mut keys, mut others) = (0usize, 0usize);
+    let mut keys = 0usize;
+    let mut others = 0usize;
     for line in text.lines().filter(|line| !line.starts_with([' ', '\t', '#', '-', '{', '}', ']'])) {
         let key = line.split_once(':').filter(|(key, rest)| {
             let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '"');

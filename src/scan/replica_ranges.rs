@@ -18,7 +18,8 @@ pub(crate) fn scaler_ranges(
     places: &Places,
     scaler: Scaler<'_>,
 ) -> BTreeMap<usize, Option<ScalerRange>> {
-    let (object, bounds) = (scaler.object, scaler.bound_keys());
+    let object = scaler.object;
+    let bounds = scaler.bound_keys();
     let is_open = patches.has_file(object.node.span.file) || patches.is_patched_by_flux(object, &bounds);
     let redirected = patches.patching_files(object, &["scaleTargetRef"]).flat_map(|list| places.builds(list));
     let redirected: BTreeSet<usize> = redirected.collect();

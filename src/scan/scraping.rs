@@ -77,7 +77,8 @@ impl Scraping {
                 let is_set = |path: &[&str]| {
                     list_at(&root, path).next().is_some() || text_at(&root, path).is_some_and(|own| own.contains(GAP))
                 };
-                let (loads_rules, has_alertmanager) = (is_set(&["rule_files"]), is_set(&["alerting", "alertmanagers"]));
+                let loads_rules = is_set(&["rule_files"]);
+                let has_alertmanager = is_set(&["alerting", "alertmanagers"]);
                 self.servers.push(PrometheusServer { loads_rules, has_alertmanager });
                 self.has_unnamed_jobs |= root.get("scrape_config_files").is_some();
             }

@@ -228,7 +228,9 @@ fn find_runner<'a>(
     let named = words.iter().position(|word| basename(word) == &*entry.key);
     let program = named.and_then(|named| words[..named].iter().rposition(|word| is_shell(word)));
     let mut options = ShellOptions::default();
-    if let (Some(program), Some(named)) = (program, named) {
+    if let Some(program) = program
+        && let Some(named) = named
+    {
         options.apply_flags(words[program + 1..named].iter().copied());
     }
     Some((*home, options, program.map(|program| resolve_shell(words[program], home.container))))
@@ -272,7 +274,9 @@ impl<'a> Script<'a> {
     /// Records the container and adds its environment variables.
     fn attach_container(&mut self, home: Home<'a>) {
         for variable in list_at(home.container, &["env"]) {
-            if let (Some(name), Some(value)) = (text_at(variable, &["name"]), text_at(variable, &["value"])) {
+            if let Some(name) = text_at(variable, &["name"])
+                && let Some(value) = text_at(variable, &["value"])
+            {
                 self.variables.entry(name.to_owned()).or_insert_with(|| value.to_owned());
             }
         }

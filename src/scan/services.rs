@@ -110,7 +110,8 @@ impl<'a> Cluster<'a> {
     pub fn read(files: &'a FileSet) -> Self {
         let mut namespaces = BTreeMap::<&str, Namespace<'_>>::new();
         let kustomize = Kustomize::from_files(files);
-        let (patches, added) = (kustomize.all_patch_files(), added_labels(files, &kustomize));
+        let patches = kustomize.all_patch_files();
+        let added = added_labels(files, &kustomize);
         let all = all_objects(files).filter_map(|object| {
             let template = object.template()?;
             Some(Pods {

@@ -164,7 +164,8 @@ pub(super) fn read_blobs(
     let named: Vec<&&str> = names.iter().filter(|name| !name.contains('\n')).collect();
     let request: String = named.iter().map(|name| format!("{revision}:{name}\n")).collect();
     let out = git_output(source, &[options, &["cat-file", "--batch"]].concat(), request.as_bytes())?;
-    let (mut found, mut rest) = (BTreeMap::new(), out.as_slice());
+    let mut found = BTreeMap::new();
+    let mut rest = out.as_slice();
     for name in named {
         let Some(end) = rest.iter().position(|byte| *byte == b'\n') else { break };
         let header = String::from_utf8_lossy(&rest[..end]).into_owned();

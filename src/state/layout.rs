@@ -75,7 +75,8 @@ pub(crate) fn parse_shards(value: &Value) -> Option<Vec<Member>> {
         let slots: Option<Vec<u16>> =
             shard.get("slots")?.as_array()?.iter().map(|slot| slot.as_u64()?.try_into().ok()).collect();
         let nodes: Option<Vec<BTreeMap<&str, &Value>>> = shard.get("nodes")?.as_array()?.iter().map(to_map).collect();
-        let (slots, nodes) = (slots?, nodes?);
+        let slots = slots?;
+        let nodes = nodes?;
         let text = |node: &BTreeMap<&str, &Value>, key: &str| {
             node.get(key).and_then(|v| v.as_str()).unwrap_or_default().to_owned()
         };
@@ -134,8 +135,10 @@ pub(crate) fn parse_replicas(text: &str) -> Option<Vec<Member>> {
     let mut primaries: BTreeMap<String, Member> = BTreeMap::new();
     let mut fields: BTreeMap<&str, &str> = BTreeMap::new();
     let mut finish = |replica: &BTreeMap<&str, &str>| -> Option<()> {
-        let (host, port) = (*replica.get("ip")?, *replica.get("port")?);
-        let (primary_host, primary_port) = (*replica.get("master-host")?, *replica.get("master-port")?);
+        let host = *replica.get("ip")?;
+        let port = *replica.get("port")?;
+        let primary_host = *replica.get("master-host")?;
+        let primary_port = *replica.get("master-port")?;
         let primary = node_id(primary_host, primary_port);
         let down = |flag: &str| matches!(flag, "s_down" | "o_down" | "disconnected");
         members.push(Member {
@@ -204,7 +207,8 @@ mod tests {
 
     #[test]
     fn nodes_and_shards_agree() {
-        let (a, b) = ("a".repeat(40), "b".repeat(40));
+        let a = "a".repeat(40);
+        let b = "b".repeat(40);
         let text = format!(
             "{a} 10.0.0.1:6379@16379,one.example.com myself,master - 0 0 1 connected 0-5460 5462 [5461->-{b}]\n\
              {b} 10.0.0.2:6379@16379 slave,fail {a} 0 0 1 connected\n"

@@ -209,7 +209,9 @@ pub(crate) fn read_all(
     sources: &[String],
     owner: TreeOwner<'_>,
 ) -> (State, Vec<terraform::TerraformSource>, Vec<SourceError>) {
-    let (mut state, mut terraform, mut errors) = (State::default(), Vec::new(), Vec::new());
+    let mut state = State::default();
+    let mut terraform = Vec::new();
+    let mut errors = Vec::new();
     for found in sources.iter().flat_map(|source| read_source(source, owner)) {
         match found {
             Ok(SourceContent::Deployed(deployed)) => state.deployed.push(deployed),

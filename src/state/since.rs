@@ -95,8 +95,11 @@ fn read_changes(revision: &str, directory: &Path, renames: &str) -> Result<Since
 
 /// The files of `git diff --name-status`, each with the name that it had; none for a new one.
 fn parse_name_status(words: &[String]) -> Vec<(String, Option<String>)> {
-    let (mut words, mut changes) = (words.iter().cloned(), Vec::new());
-    while let (Some(status), Some(name)) = (words.next(), words.next()) {
+    let mut words = words.iter().cloned();
+    let mut changes = Vec::new();
+    while let Some(status) = words.next()
+        && let Some(name) = words.next()
+    {
         match status.as_bytes().first() {
             Some(b'A') => changes.push((name, None)),
             Some(b'R') => changes.extend(words.next().map(|new| (new, Some(name)))),

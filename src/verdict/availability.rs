@@ -21,13 +21,16 @@ fn find_frequency<'a>(blueprint: &'a Blueprint, (id, row): Outage<'_>) -> Option
 
 fn expected_downtime(blueprint: &Blueprint, outages: &[Outage<'_>], budget: Millis) -> Option<Expected> {
     let window = levels::slo_window(blueprint).millis() as f64;
-    let (mut events, mut uncounted, mut guessed) = (Vec::new(), Vec::new(), false);
+    let mut events = Vec::new();
+    let mut uncounted = Vec::new();
+    let mut guessed = false;
     for &(scenario, row) in outages {
         let Some((key, own)) = find_frequency(blueprint, (scenario, row)) else {
             uncounted.push(scenario);
             continue;
         };
-        let (once, share) = (row.outage.derivation.time, own.share.unwrap_or(Percent::whole(100)));
+        let once = row.outage.derivation.time;
+        let share = own.share.unwrap_or(Percent::whole(100));
         let weight = window / own.every.millis().max(1) as f64 * levels::percent_value(share) / 100.0;
         let [best, typical, worst] =
             [once.best, once.typical, once.worst].map(|time| (time.0 as f64 * weight).round() as u64);
@@ -79,7 +82,8 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
         }
     }
     let system = &unplanned_system(blueprint);
-    let (routes, window) = (levels::request_paths(system), levels::slo_window(blueprint));
+    let routes = levels::request_paths(system);
+    let window = levels::slo_window(blueprint);
     let stores = system
         .postgres()
         .map(|part| (part.spec.objectives.availability, part.targets, part.item))
@@ -88,12 +92,15 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
         .filter(|(own, _, item)| own.is_some() || system.callers(item).is_empty())
         .map(|(_, targets, item)| (targets, item))
         .chain(system.services().map(|part| (part.targets, part.item)));
-    let (mut all, mut alike) = (Vec::<Availability>::new(), BTreeMap::new());
+    let mut all = Vec::<Availability>::new();
+    let mut alike = BTreeMap::new();
     for (targets, item) in items {
-        let (Some(target), Some(route)) = (targets.availability, routes.get(&item)) else { continue };
+        let Some(target) = targets.availability else { continue };
+        let Some(route) = routes.get(&item) else { continue };
         let outages = outages.get(item.as_str()).map_or(&[][..], Vec::as_slice);
         let budget = Millis(levels::downtime_budget(target, window).millis());
-        let (expected, worst_event) = (expected_downtime(blueprint, outages, budget), worst_event(blueprint, outages));
+        let expected = expected_downtime(blueprint, outages, budget);
+        let worst_event = worst_event(blueprint, outages);
         let key = (
             target,
             route,
@@ -102,8 +109,8 @@ pub(crate) fn assess_availability(blueprint: &Blueprint, assessment: &Assessment
         );
         let at = *alike.entry(key).or_insert(all.len());
         if at == all.len() {
-            let (source, levels) =
-                (format!("(100% − {target}) × {window:#} (X-AV-6)"), route.composite_level(blueprint));
+            let source = format!("(100% − {target}) × {window:#} (X-AV-6)");
+            let levels = route.composite_level(blueprint);
             all.push(Availability {
                 items: Vec::new(),
                 target: levels::percent_value(target),

@@ -27,7 +27,10 @@ impl LagCondition {
     /// The condition of a figure whose only open step is a lag that pages within the target.
     pub(super) fn find(derivation: &Derivation, target: Millis) -> Option<Self> {
         let mut open = derivation.counted_steps().filter(|step| step.time.bound != Bound::Known);
-        let (Some(lag), None) = (open.next(), open.next()) else { return None };
+        let lag = open.next()?;
+        if open.next().is_some() {
+            return None;
+        }
         let other_steps = derivation.time.worst.0.saturating_sub(lag.time.worst.0);
         let lag_under = Millis(target.0.checked_sub(other_steps)?);
         let watch = lag.watch.filter(|watch| watch.pages_at <= lag_under)?;

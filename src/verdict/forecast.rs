@@ -80,7 +80,8 @@ fn store_forecasts(rows: &[Row]) -> Vec<StoreForecast> {
 fn worst_figure<'a>(figures: impl Iterator<Item = &'a Figure> + Clone) -> Option<ForecastFigure> {
     let time_of = |figure: &Figure| if figure.condition.is_some() { Time::default() } else { figure.derivation.time };
     let worst = figures.clone().max_by_key(|figure| time_of(figure))?;
-    let (time, includes_lag) = (time_of(worst), figures.clone().any(|figure| figure.condition.is_some()));
+    let time = time_of(worst);
+    let includes_lag = figures.clone().any(|figure| figure.condition.is_some());
     let target = |figure: &Figure| figure.target.as_ref().map(|target| target.seconds.0.div_ceil(1000));
     let missed = figures.clone().filter(|figure| figure.verdict == Verdict::Fails).filter_map(target).min();
     Some(ForecastFigure {

@@ -126,7 +126,8 @@ fn rows_with_risks(
     risks: &ScenarioRisks<'_>,
 ) -> Vec<Row> {
     let impacts = propagate_impacts(system, case);
-    let (mut rows, mut alike) = (Vec::<Row>::new(), BTreeMap::<_, usize>::new());
+    let mut rows = Vec::<Row>::new();
+    let mut alike = BTreeMap::<_, usize>::new();
     let mut caveats = CaveatSets::default();
     for (item, impact) in &impacts {
         let loss = impact.own.and_then(|own| own.loss.as_ref());

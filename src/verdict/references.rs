@@ -9,7 +9,9 @@ use crate::plan::calls::needs_with_fallbacks;
 
 /// The entries of every service's `unread`, and then one for each other service that waits for such a service.
 pub(super) fn find_unread_references(blueprint: &Blueprint, graph: &CallGraph) -> Vec<UnreadReference> {
-    let (mut all, mut starts, mut fields) = (Vec::new(), Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut starts = Vec::new();
+    let mut fields = Vec::new();
     for service in blueprint.services.iter().chain(blueprint.jobs.iter().filter(|job| !job.is_helm_hook())) {
         let (field, unread) = match (&service.spec.adopted, &service.block) {
             (Some(adopted), _) if !adopted.unread.is_empty() => ("adopted", &adopted.unread),
@@ -45,7 +47,8 @@ pub(super) fn find_uncalled_stores(blueprint: &Blueprint) -> Vec<String> {
         }
     }
     let uncalled = blueprint.extensions().stores.iter().filter_map(|(name, store)| {
-        let (item, members) = (format!("stores.{name}"), Vec::from_iter(store.services.iter().map(|it| it.as_str())));
+        let item = format!("stores.{name}");
+        let members = Vec::from_iter(store.services.iter().map(|it| it.as_str()));
         let entries = members.iter().map(|member| ItemRef::Service(member).to_string()).chain([item.clone()]);
         let is_called = entries.filter_map(|entry| callers.get(&entry)).flatten().any(|it| !members.contains(it));
         // Without an engine, it is the volume of an application, which is its own caller.

@@ -76,7 +76,8 @@ impl RecoveryTimes {
         for scenario in &assessment.scenarios {
             let mut worst = BTreeMap::new();
             for row in &scenario.rows {
-                let (outage, loss) = (Worst::new(&row.outage), row.loss.as_ref().map(Worst::new));
+                let outage = Worst::new(&row.outage);
+                let loss = row.loss.as_ref().map(Worst::new);
                 for hits in row.items.iter().map(|item| groups.get(item).unwrap_or(item)).collect::<BTreeSet<_>>() {
                     let known = worst.entry((&row.of, hits)).or_insert((outage, loss));
                     known.0 = outage.or_worse(known.0);

@@ -221,7 +221,8 @@ impl Tunable {
 
     /// The distance from the current value, in thousandths of the larger amount.
     pub(crate) fn distance(&self, position: u64) -> u64 {
-        let (now, then) = (self.amount_at(self.now), self.amount_at(position));
+        let now = self.amount_at(self.now);
+        let then = self.amount_at(position);
         now.abs_diff(then).saturating_mul(1000) / now.max(then).max(1)
     }
 }

@@ -129,9 +129,14 @@ impl TargetBlock<'_> {
         if self.members.is_empty() {
             return Some(UNUSED_TIER.to_owned());
         }
-        let (at, mut other, mut missing) = (self.at.key("availability"), None, None);
+        let at = self.at.key("availability");
+        let mut other = None;
+        let mut missing = None;
         for member in &self.members {
-            let (Some(group), Some(item)) = (groups.get(member), Item::from_reference(blueprint, member)) else {
+            let Some(group) = groups.get(member) else {
+                continue;
+            };
+            let Some(item) = Item::from_reference(blueprint, member) else {
                 continue;
             };
             let applies = targets::availability_path(blueprint, &item);
@@ -161,7 +166,8 @@ impl TargetBlock<'_> {
 
 /// The targets that a complete assessment has not used.
 pub(super) fn find_unjudged(blueprint: &Blueprint, assessment: &Assessment) -> Vec<UnjudgedTarget> {
-    let (objectives, items) = (&blueprint.spec.objectives, items_with_targets(blueprint));
+    let objectives = &blueprint.spec.objectives;
+    let items = items_with_targets(blueprint);
     let general = Tier {
         availability: objectives.availability,
         rto: objectives.rto,

@@ -41,7 +41,8 @@ fn derive_answer(system: &System<'_>, plan: &Plan<'_>, losses: &[Loss], load: Op
     // An external service counts through its callers, which may do without it.
     let is_own = |item: &String| ItemRef::external_name(item).is_none();
     let aftermath = Aftermath::new(plan, losses);
-    let (mut rows, mut judged) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut judged = Vec::new();
     for ChosenCase { region, scenario, case, is_total } in chosen_cases(system, &aftermath, losses) {
         rows.extend(case_rows(system, scenario, &case));
         let impacts = propagate_impacts(system, &case).into_iter().filter(|(item, _)| is_own(item));

@@ -28,7 +28,9 @@ pub(crate) fn duplicate_sections(text: &str) -> Vec<Fault> {
 
 /// Returns the options, the faults of single lines and options, and those of repeated sections.
 fn parse_entries(text: &str) -> (Vec<IniEntry<'_>>, Vec<Fault>, Vec<Fault>) {
-    let (mut entries, mut faults, mut duplicates) = (Vec::new(), Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut faults = Vec::new();
+    let mut duplicates = Vec::new();
     let mut section = "";
     let mut seen: BTreeMap<(&str, &str), u32> = BTreeMap::new();
     let mut sections: BTreeMap<&str, u32> = BTreeMap::new();
@@ -53,7 +55,8 @@ fn parse_entries(text: &str) -> (Vec<IniEntry<'_>>, Vec<Fault>, Vec<Fault>) {
             faults.push(Fault::at(number, format!("this line is neither a section nor an option: {content}")));
             continue;
         };
-        let (key, value) = (key.trim(), value.trim());
+        let key = key.trim();
+        let value = value.trim();
         if section.is_empty() {
             faults.push(Fault::at(number, format!("`{key}` appears before the first section")));
         }
@@ -128,7 +131,9 @@ pub(crate) fn verify_pgbouncer(text: &str) -> Vec<Fault> {
 
 /// The words of a connection string; quotes hold blanks together.
 fn split_words(text: &str) -> Vec<&str> {
-    let (mut words, mut start, mut quoted) = (Vec::new(), None, false);
+    let mut words = Vec::new();
+    let mut start = None;
+    let mut quoted = false;
     for (at, c) in text.char_indices() {
         match c {
             '\'' => {

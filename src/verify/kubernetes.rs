@@ -27,7 +27,9 @@ const CLUSTER_WIDE: [&str; 11] = [
 
 /// Checks one object.
 pub(crate) fn verify_object(node: &Node<'_>, faults: &mut Vec<Fault>) {
-    let (Some(version), Some(kind)) = (node.text_at(&["apiVersion"]), node.text_at(&["kind"])) else {
+    let version = node.text_at(&["apiVersion"]);
+    let kind = node.text_at(&["kind"]);
+    let Some((version, kind)) = version.zip(kind) else {
         faults.push(Fault::at(node.line, "this is not a Kubernetes object: `apiVersion` or `kind` is missing"));
         return;
     };

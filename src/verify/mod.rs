@@ -118,7 +118,9 @@ pub fn verify(blueprint: &Blueprint, set: &ArtifactSet, selection: &Selection) -
     for (artifact, index) in artifacts.iter().zip(0..) {
         by_region.entry(artifact.region.as_deref()).or_default().push(index);
     }
-    let (mut verified, mut problems, mut lists) = (Verified::default(), Vec::new(), Vec::new());
+    let mut verified = Verified::default();
+    let mut problems = Vec::new();
+    let mut lists = Vec::new();
     // A tree takes several times the memory of its text, so only the objects of one region are held at a time.
     for (region, indices) in by_region {
         release_memory(set);

@@ -25,7 +25,9 @@ const OWN: [&str; 4] = ["listen_addresses", "port", "cluster_name", "hot_standby
 pub(crate) fn verify_config(node: &Node<'_>, faults: &mut Vec<Fault>) {
     if let Some(dcs) = node.at(&["bootstrap", "dcs"]) {
         let number = |key: &str| dcs.get(key).and_then(Node::int).unwrap_or_default();
-        let (ttl, wait, retry) = (number("ttl"), number("loop_wait"), number("retry_timeout"));
+        let ttl = number("ttl");
+        let wait = number("loop_wait");
+        let retry = number("retry_timeout");
         if wait + 2 * retry > ttl {
             faults.push(Fault::at(
                 dcs.line,
@@ -111,7 +113,8 @@ pub(crate) fn verify_embedded(text: &str) -> Vec<Fault> {
 /// Checks an etcd configuration.
 pub(crate) fn verify_etcd(node: &Node<'_>, faults: &mut Vec<Fault>) {
     let number = |key: &str| node.get(key).and_then(Node::int);
-    let (beat, election) = (number("heartbeat-interval").unwrap_or(100), number("election-timeout").unwrap_or(1000));
+    let beat = number("heartbeat-interval").unwrap_or(100);
+    let election = number("election-timeout").unwrap_or(1000);
     if election < 5 * beat {
         faults.push(Fault::at(
             node.line,

@@ -26,7 +26,8 @@ pub(crate) fn verify_changes(node: &Node<'_>, faults: &mut Vec<Fault>) {
             .map(str::len)
             .sum::<usize>();
         let policies: Vec<&str> = POLICIES.into_iter().filter(|policy| record.get(policy).is_some()).collect();
-        let (name, kind) = (text("Name").trim_end_matches('.').to_ascii_lowercase(), text("Type"));
+        let name = text("Name").trim_end_matches('.').to_ascii_lowercase();
+        let kind = text("Type");
         if policies.len() > 1 {
             faults.push(Fault::at(
                 record.line,

@@ -36,7 +36,8 @@ struct Contents {
 
 impl Contents {
     fn parse(text: &str) -> Result<Self, Fault> {
-        let (body, mut contents) = (parse_hcl(text)?, Self::default());
+        let body = parse_hcl(text)?;
+        let mut contents = Self::default();
         for block in body.blocks() {
             let labels = block.labels.iter().map(|label| label.as_str()).collect::<Vec<_>>().join(".");
             let address = match block.ident.as_str() {

@@ -147,7 +147,8 @@ fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJo
     write(PREPARED, &to_json(&prepared), false)?;
     write(TRY, b"", false)?;
     for directory in &prepared.tried {
-        let (ours, theirs) = (stage.join(TRY), root.join(directory).join(PROBE));
+        let ours = stage.join(TRY);
+        let theirs = root.join(directory).join(PROBE);
         env.rename(&ours, &theirs).map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
         env.rename(&theirs, &ours).map_err(|e| WriteError::io("write into", &root.join(directory), e))?;
     }
@@ -170,7 +171,8 @@ fn prepare_stage(env: &dyn Env, root: &Path, plan: &Plan<'_>, journal: &CommitJo
     if let Some(text) = &plan.lock {
         write(NEW_LOCK, text.as_bytes(), false)?;
     }
-    let (from, to) = (stage.join(NEW_JOURNAL), root.join(JOURNAL));
+    let from = stage.join(NEW_JOURNAL);
+    let to = root.join(JOURNAL);
     env.write(&from, &to_json(journal), false).map_err(|e| WriteError::io("write", &to, e))?;
     for path in [&from, &stage] {
         env.sync(path).map_err(|e| WriteError::io("write", path, e))?;
@@ -252,7 +254,8 @@ fn replay_journal(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Result
     }
     let mut ready: BTreeSet<String> = BTreeSet::new();
     for (number, rename) in journal.renames.iter().enumerate() {
-        let (from, to) = (stage.join(number.to_string()), root.join(&rename.path));
+        let from = stage.join(number.to_string());
+        let to = root.join(&rename.path);
         if env.look(&from).map_err(|e| WriteError::io("read", &from, e))?.is_none() {
             continue;
         }
@@ -262,7 +265,8 @@ fn replay_journal(env: &dyn Env, root: &Path, journal: &CommitJournal) -> Result
     for remove in last {
         remove_with_directories(env, root, &remove.path)?;
     }
-    let (from, to) = (stage.join(NEW_LOCK), root.join(LOCK));
+    let from = stage.join(NEW_LOCK);
+    let to = root.join(LOCK);
     if journal.lock && env.look(&from).map_err(|e| WriteError::io("read", &from, e))?.is_some() {
         env.rename(&from, &to).map_err(|e| WriteError::io("write", &to, e))?;
     }

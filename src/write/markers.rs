@@ -13,14 +13,19 @@ pub(crate) fn split_sides(text: &str) -> Option<[String; 2]> {
     if !text.contains("<<<<<<<") {
         return None;
     }
-    let (mut sides, mut part, mut width) = ([String::new(), String::new()], ConflictSection::Both, None);
+    let mut sides = [String::new(), String::new()];
+    let mut part = ConflictSection::Both;
+    let mut width = None;
     for line in text.split_inclusive('\n') {
         let word = line.split([' ', '\n']).next().unwrap_or_default();
         // A base may hold conflicts of its own, which have longer markers.
         let fits = width.map_or(word.len() >= MIN_MARKER_WIDTH, |width| word.len() == width);
         let marker = word.chars().next().filter(|marker| fits && word.chars().all(|c| c == *marker));
         match (part, marker) {
-            (ConflictSection::Both, Some('<')) => (part, width) = (ConflictSection::Ours, Some(word.len())),
+            (ConflictSection::Both, Some('<')) => {
+                part = ConflictSection::Ours;
+                width = Some(word.len());
+            }
             (ConflictSection::Ours, Some('|')) => part = ConflictSection::Base,
             (ConflictSection::Ours | ConflictSection::Base, Some('=')) => part = ConflictSection::Theirs,
             (ConflictSection::Theirs, Some('>')) => part = ConflictSection::Both,

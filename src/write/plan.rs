@@ -212,7 +212,8 @@ fn update_lock<'a>(request: &Request<'_>, state: &'a State) -> Result<LockUpdate
         })
         .collect();
     let rendered: BTreeSet<String> = picked.iter().map(|file| file.path.clone()).collect();
-    let (mut kept, mut removed) = (Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut removed = Vec::new();
     for file in old_lock.iter().flat_map(|lock| &lock.files) {
         if rendered.contains(file.path.as_str()) {
             continue;
@@ -303,7 +304,8 @@ pub(crate) fn unified_diff(artifact: &Artifact, found: &Found) -> String {
         return String::new();
     };
     let diff = TextDiff::from_lines(text.as_str(), artifact.text.as_str());
-    let (there, rendered) = (format!("{} (there)", artifact.path), format!("{} (rendered)", artifact.path));
+    let there = format!("{} (there)", artifact.path);
+    let rendered = format!("{} (rendered)", artifact.path);
     diff.unified_diff().context_radius(3).header(&there, &rendered).to_string()
 }
 

@@ -117,7 +117,8 @@ fn read_lock(env: &dyn Env, root: &Path, force: bool) -> Result<(Vec<Lock>, Stri
     }
     let bytes = env.read(&path).map_err(|e| WriteError::io("read", &path, e))?;
     let text = with_line_feeds(decode(bytes).unwrap_or_else(|broken| broken.text));
-    let (mut locks, mut damage) = (Vec::new(), None);
+    let mut locks = Vec::new();
+    let mut damage = None;
     for side in markers::split_sides(&text).map_or_else(|| vec![text.clone()], Vec::from) {
         match Lock::parse(side.as_bytes()) {
             Ok(lock) => locks.push(lock),

@@ -55,7 +55,8 @@ fn only_a_target_that_names_the_scenario_applies() {
     assert!(found["outage"]["target"].is_null() && found["loss"]["target"].is_null());
 
     let target = |fields: &str| format!("scenarios: {{account-loss: {{{fields}}}}}");
-    let (day, tight) = (target("rto: 1d, rpo: 1d"), target("rpo: 5s"));
+    let day = target("rto: 1d, rpo: 1d");
+    let tight = target("rpo: 5s");
     let service = format!("services: {{api: {{objectives: {{{}}}}}}}", target("rto: 7h"));
     let tiers = format!("tiers: {{gold: {{{tight}}}, idle: {{{tight}}}}}");
     let shell = Shell::with_overlay(BASE, &format!("{OUTSIDE}\n{own}\n{service}\nobjectives: {{{day}, {tiers}}}"));

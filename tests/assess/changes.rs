@@ -22,7 +22,8 @@ fn diff_json(shell: &Shell) -> Value {
 #[test]
 fn a_slower_decision_shows_in_every_format() {
     let shell = render_then_change("operations: {decision: {regionFailover: 20m}}");
-    let (report, assessed) = (diff_json(&shell), assess_json(&shell, ""));
+    let report = diff_json(&shell);
+    let assessed = assess_json(&shell, "");
     let change = &report["recovery_times"][0];
     let seconds = |side: &str| change[side]["seconds"].as_u64().unwrap();
     assert_eq!(row(&assessed, "region-loss", "rows", "postgres.main")["outage"]["worst"], seconds("after"));

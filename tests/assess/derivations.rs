@@ -107,7 +107,8 @@ fn a_restore_from_a_daily_backup_is_mostly_replay() {
 
 #[test]
 fn pods_leave_by_their_probes_and_return_after_their_toleration() {
-    let (item, own) = ("services.l01-data-layer", |text: &str| format!("services: {{l01-data-layer: {{{text}}}}}"));
+    let item = "services.l01-data-layer";
+    let own = |text: &str| format!("services: {{l01-data-layer: {{{text}}}}}");
     let probes = own("probes: {readiness: {timeout: 1s}, liveness: {timeout: 1s}}, shutdown: {grace: 30s}");
     let outage = &derive_row(&probes, "process-hang", item)["outage"];
     assert_terms(outage, &[("readiness", 10., 16.), ("liveness", 20., 31.), ("grace", 0., 30.)]);

@@ -47,7 +47,8 @@ fn the_page_never_overwrites_an_input() {
         ("", ".hagen.yaml"),
         ("--config own.yaml", "own.yaml"),
     ] {
-        let (line, before) = (format!("assess {inputs} --html {file}"), shell.read(file));
+        let line = format!("assess {inputs} --html {file}");
+        let before = shell.read(file);
         let stdin = std::fs::File::open(shell.path().join("b.yaml")).unwrap();
         RunResult::new(&line, shell.command(&line).stdin(stdin).output().unwrap())
             .exits(2)
@@ -69,7 +70,8 @@ fn a_run_that_cannot_work_leaves_no_page() {
 #[test]
 fn the_page_has_every_figure_of_the_json() {
     let shell = Shell::with_overlay(LARGE, "");
-    let (all, page) = (assess_json(&shell, "--html p.html"), page_data(&shell)["assessment"].take());
+    let all = assess_json(&shell, "--html p.html");
+    let page = page_data(&shell)["assessment"].take();
     let shared = |index: &Value| &page["shared"][index.as_u64().unwrap() as usize];
     let rows = |of: &Value| -> Vec<Value> {
         list(&of["scenarios"]).iter().flat_map(|one| [list(&one["rows"]), list(&one["second"])].concat()).collect()

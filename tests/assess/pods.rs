@@ -73,7 +73,8 @@ fn only_an_isolated_backup_of_a_claim_survives_the_account() {
 
 #[test]
 fn all_pods_of_a_block_volume_wait_for_another_node_of_its_zone() {
-    let (app, zonal) = (format!("replicas: {{min: 3}}, {CLAIM}"), "claims: {files: {scope: zone}}");
+    let app = format!("replicas: {{min: 3}}, {CLAIM}");
+    let zonal = "claims: {files: {scope: zone}}";
     let all = assess(&app, zonal);
     assert_eq!(step(outage(&all, "node-loss"), "volume-detach")["role"], "decides");
     assert_eq!(outage(&all, "bad-deployment")["verdict"], "unknown");
@@ -85,7 +86,8 @@ fn all_pods_of_a_block_volume_wait_for_another_node_of_its_zone() {
 fn the_pods_of_a_statefulset_return_with_their_volumes() {
     let time = format!("{{worst: 1m, {MEASURED}}}");
     let stated = format!("assessment: {{constants: {{provider-failover: {time}, provider-loss: {time}}}}}");
-    let (one, three) = (assess(STATEFUL, &stated), format!("replicas: {{min: 3}}, {STATEFUL}"));
+    let one = assess(STATEFUL, &stated);
+    let three = format!("replicas: {{min: 3}}, {STATEFUL}");
     assert_eq!(verdicts(&one, "outage"), "holds fails fails");
     assert_eq!(step(outage(&one, "node-loss"), "intervention")["by"], "people");
     assert_eq!(verdicts(&assess(&three, ""), "outage"), "holds unknown fails");

@@ -24,7 +24,8 @@ fn shipped() -> Vec<String> {
 #[test]
 fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown() {
     let schema: Value = serde_json::from_str(&Shell::new().run("schema --assessment").out).unwrap();
-    let (schema, mut ids) = (jsonschema::validator_for(&schema).unwrap(), BTreeSet::new());
+    let schema = jsonschema::validator_for(&schema).unwrap();
+    let mut ids = BTreeSet::new();
     let id = regex_lite::Regex::new("[FXR]-[A-Z0-9]{2}-[0-9]+").unwrap();
     let runs: Vec<_> = shipped().into_iter().map(|text| (text, "")).chain([(LARGE.to_owned(), "-e staging")]).collect();
     assert!(runs.len() > 10);
@@ -73,7 +74,9 @@ fn every_figure_of_the_shipped_blueprints_has_a_source_and_no_target_is_unknown(
 fn each_page_takes_as_long_as_the_rendered_alert_says() {
     let shell = Shell::with_overlay(LARGE, "postgres: {main: {failover: {ttl: 70s}}}\nmonitoring: {interval: 20s}");
     shell.run("render b.yaml o.yaml -o out").exits(0);
-    let (page, all, mut seen) = (shell.read("out/global/alerts/README.md"), assess_json(&shell, ""), BTreeSet::new());
+    let page = shell.read("out/global/alerts/README.md");
+    let all = assess_json(&shell, "");
+    let mut seen = BTreeSet::new();
     walk(&all, &mut |object| {
         if let Some(name) = object["what"].as_str().and_then(|what| what.strip_suffix(" fires")) {
             seen.insert((name, Duration::from_secs(best_and_worst(object).1 as u64 + 30)));

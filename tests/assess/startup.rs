@@ -100,7 +100,8 @@ fn imported_containers_are_judged_and_mirrored() {
 
 #[test]
 fn cloud_run_needs_its_registry_only_to_deploy() {
-    let (home, global) = ("us-central1-docker.pkg.dev", "us-docker.pkg.dev");
+    let home = "us-central1-docker.pkg.dev";
+    let global = "us-docker.pkg.dev";
     let regional = RELAY.replace(&format!("image: {global}"), &format!("image: {home}"));
     let shell = Shell::with_overlay(&regional, "");
     assert_eq!(status(&shell, "services.relay", "images"), "assumed");

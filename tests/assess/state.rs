@@ -98,7 +98,8 @@ fn postgres_follows_its_quorum_and_its_replication() {
         let shell = Shell::with_overlay(base, &format!("postgres: {{main: {{{fields}}}}}"));
         item(&state(&shell, flags), "postgres.main")["outcome"].clone()
     };
-    let (etcd, zones) = ("--lose host=etcd-1 --lose host=etcd-2", "--lose zone=zone-a --lose zone=zone-b");
+    let etcd = "--lose host=etcd-1 --lose host=etcd-2";
+    let zones = "--lose zone=zone-a --lose zone=zone-b";
     assert_eq!(outcome(HOSTS, "failover: {failsafe: true}", etcd), "holds");
     assert_eq!(outcome(HOSTS, "failover: {failsafe: false}", etcd), "fails");
     assert_eq!(outcome(MINIMAL, "replication: asynchronous", zones), "holds");
@@ -230,7 +231,8 @@ fn the_requests_are_those_of_the_rendered_pods() {
         let parts = list(&state["regions"][0]["parts"]);
         // Istio makes the pods of the proxies.
         let proxies = 3 * parts.iter().filter(|it| it["name"].as_str().unwrap().starts_with("edge.")).count() as u64;
-        let (mut cpu, mut memory) = (proxies * 100, proxies * (128 << 20));
+        let mut cpu = proxies * 100;
+        let mut memory = proxies * (128 << 20);
         for file in shell.files(&format!("out/{region}/kubernetes")).iter().filter(|file| file.ends_with(".yaml")) {
             let text = shell.read(file);
             let all: Vec<_> =

@@ -65,7 +65,8 @@ fn mail_is_no_page() {
 #[test]
 fn only_a_measured_notice_beats_the_alert() {
     let worst = |overlay: &str| best_and_worst(&deployment_outage(overlay)).1;
-    let (paged, unmonitored) = (worst(NOTICE), format!("{NOTICE}\nmonitoring: null"));
+    let paged = worst(NOTICE);
+    let unmonitored = format!("{NOTICE}\nmonitoring: null");
     assert_eq!(worst(&unmonitored), paged);
     assert!(worst(&unmonitored.replace("guess", "measured")) < paged);
 }
@@ -83,7 +84,8 @@ fn a_lost_need_has_its_own_row_and_finding_and_no_faster_setting() {
     };
     let claims = ["left", "right"].map(|name| service(name, &format!("volumes: {{/data: {{claim: {name}}}}}")));
     let shell = Shell::with_overlay(BASE, &format!("services:\n{}", claims.concat()));
-    let (all, findings) = (assess_json(&shell, "--explain region-loss"), shell.run("check b.yaml o.yaml -v"));
+    let all = assess_json(&shell, "--explain region-loss");
+    let findings = shell.run("check b.yaml o.yaml -v");
     for item in ["services.left", "services.right"] {
         let own = row(&all, "region-loss", "rows", item);
         assert_eq!(list(&own["items"]).len(), 1);

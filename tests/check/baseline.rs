@@ -195,7 +195,8 @@ fn broken_yaml_without_an_extension_is_reported_at_its_line() {
 fn a_piped_manifest_in_a_markdown_fence_is_reported_at_its_line() {
     let shell = Shell::new();
     shell.write("copied", &format!("```yaml\n{}```\n", ingress("a", NOW)));
-    let (line, input) = ("check --files -", std::fs::File::open(shell.path().join("copied")).unwrap());
+    let line = "check --files -";
+    let input = std::fs::File::open(shell.path().join("copied")).unwrap();
     RunResult::new(line, shell.command(line).stdin(input).output().unwrap())
         .exits(1)
         .prints("error[BP001]")

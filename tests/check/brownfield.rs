@@ -38,7 +38,8 @@ fn what_is_marked_in_files_that_grew_by_hand_is_found_and_nothing_else() {
     let mut failures = Vec::new();
     for entry in std::fs::read_dir(root).unwrap() {
         let path = entry.unwrap().path();
-        let (found, expected) = (finding_locations(&path), marks(&path));
+        let found = finding_locations(&path);
+        let expected = marks(&path);
         assert!(!expected.is_empty(), "{}: nothing is marked", path.display());
         failures
             .extend(expected.difference(&found).map(|(file, line, id)| format!("{file}:{line}: {id} is not found")));
@@ -147,7 +148,8 @@ fn a_removed_parameter_is_judged_by_the_version() {
 
 #[test]
 fn a_missing_archive_is_an_error_where_it_is_certain() {
-    let (off, backups) = ("data_directory = /data\narchive_mode = off\n", "[main]\npg1-path=/data\n");
+    let off = "data_directory = /data\narchive_mode = off\n";
+    let backups = "[main]\npg1-path=/data\n";
     let files =
         [("a/postgresql.conf", off), ("a/pgbackrest.conf", backups), ("b/postgresql.conf", "archive_mode = off\n")];
     assert_eq!(levels("PG014", &files), [Level::Error]);

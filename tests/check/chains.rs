@@ -26,7 +26,8 @@ fn assert_findings(files: Files, expected: &[(&str, Level)]) {
 fn config_maps_are_linked_like_files() {
     let embed = |files: Files| -> Files {
         let maps = files.iter().enumerate().map(|(at, (name, text))| {
-            let (key, text) = (name.rsplit('/').next().unwrap(), text.trim_end().replace('\n', "\n    "));
+            let key = name.rsplit('/').next().unwrap();
+            let text = text.trim_end().replace('\n', "\n    ");
             format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: c{at}}}\ndata:\n  {key}: |\n    {text}\n")
         });
         [("all.yaml".to_owned(), maps.collect::<Vec<_>>().join("---\n"))].into()

@@ -105,7 +105,9 @@ fn a_base_is_judged_only_in_the_environments_that_build_it() {
 fn an_environment_that_only_one_service_has_is_checked() {
     let service =
         |name: &str| format!("{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {{ports: []}}}}");
-    let (a, b, broken) = (service("a"), service("b"), web(2, "", "").replacen("app: web", "app: other", 1));
+    let a = service("a");
+    let b = service("b");
+    let broken = web(2, "", "").replacen("app: web", "app: other", 1);
     let files =
         [("a/eu/a.yaml", &*a), ("a/us/a.yaml", &a), ("b/eu/b.yaml", &b), ("b/us/b.yaml", &b), ("b/za/b.yaml", &b)];
     assert_eq!(levels("K8001", &[&files[..], &[("b/za/web.yaml", &broken)]].concat()), [Error]);

@@ -176,7 +176,8 @@ fn an_exported_workload_always_has_a_count() {
 
 #[test]
 fn an_unrelated_script_excuses_no_open_redis() {
-    let (pods, redis) = (web(2, "", ""), "port 6379\nprotected-mode no\n");
+    let pods = web(2, "", "");
+    let redis = "port 6379\nprotected-mode no\n";
     let start = ("start.sh", "redis-server --requirepass \"$1\"\n");
     let files = [("a/w.yaml", &*pods), ("b/w.yaml", &*pods), ("a/redis.conf", redis), ("b/redis.conf", redis), start];
     assert_eq!((levels("RD018", &files[..4]).len(), levels("RD018", &files).len()), (2, 2));
@@ -356,7 +357,8 @@ fn an_alert_that_names_its_pods_may_meet_no_job() {
 fn advice_that_rests_on_a_release_or_a_default_is_an_info() {
     let rules = |expr: &str| format!("groups:\n- name: a\n  rules:\n  - alert: A\n    expr: {expr}\n");
     for (metric, level) in [("pg_replication_lag", Warning), ("pg_replication_lag_seconds", Info)] {
-        let (alert, query) = (rules(&format!("{metric} > 30")), "query: now() - pg_last_xact_replay_timestamp()");
+        let alert = rules(&format!("{metric} > 30"));
+        let query = "query: now() - pg_last_xact_replay_timestamp()";
         assert_eq!(levels("AL006", &[("a.yml", &alert), ("queries.yml", query)]), [level]);
         assert_eq!(levels("AL006", &[("a.yml", &alert)]), [Info]);
     }

@@ -132,7 +132,8 @@ fn records_promise_only_what_they_say() {
     assert_levels("DN003", "a.yaml", &alias, &[("ZONE_ID", None), ("Z1OWN", Some(Error))]);
     let alias = batch(&["AliasTarget: {DNSName: VALUE.elb.amazonaws.com}"]);
     assert_levels("DN004", "a.yaml", &alias, &[("a.REGION", None), ("a", Some(Error))]);
-    let (plain, both) = (batch(&["TTL: 1"]), batch(&["TTL: 1", "Weight: 1"]));
+    let plain = batch(&["TTL: 1"]);
+    let both = batch(&["TTL: 1", "Weight: 1"]);
     assert_eq!(levels("DN006", &[("a.yaml", &plain), ("b.yaml", &batch(&["Weight: 1"]))]), [Warning]);
     assert_eq!(levels("DN006", &[("a.yaml", &plain), ("b.yaml", &both)]), [Error]);
 }
@@ -253,8 +254,8 @@ fn another_monitor_may_watch_what_no_alert_rule_does() {
     let public = "{apiVersion: networking.k8s.io/v1, kind: Ingress, spec: {tls: [{hosts: [shop.org]}]}}";
     let alerts = "groups: [{name: a, rules: [{alert: A, expr: 'pg_up == 0'}]}]";
     let of = |id, other| levels(id, &[("a.yaml", public), ("b.yaml", alerts), other]).len();
-    let (gatus, charm) =
-        (("c.yaml", "conditions: ['[CERTIFICATE_EXPIRATION] > 48h']"), ("charmcraft.yaml", "type: charm"));
+    let gatus = ("c.yaml", "conditions: ['[CERTIFICATE_EXPIRATION] > 48h']");
+    let charm = ("charmcraft.yaml", "type: charm");
     assert_eq!([of("AL011", charm), of("AL011", gatus)], [1, 0]);
 }
 

@@ -62,7 +62,8 @@ impl Random {
     fn rename_directories(&mut self, files: &Files) -> Files {
         let is_listed = |part: &str| files.iter().any(|(name, text)| is_kustomization(name) && text.contains(part));
         let mut free: Vec<&str> = NAMES.split(' ').filter(|name| !is_listed(name)).collect();
-        let (mut names, mut renamed) = (BTreeMap::new(), Files::new());
+        let mut names = BTreeMap::new();
+        let mut renamed = Files::new();
         for (path, text) in files {
             let mut parts: Vec<&str> = path.split('/').collect();
             for part in parts.iter_mut().rev().skip(1).filter(|part| !is_listed(part)) {
@@ -137,7 +138,8 @@ fn difference(way: &str, expected: &[String], found: &[String]) -> Option<String
 
 #[test]
 fn a_system_gets_the_same_findings_in_every_way() {
-    let (mut random, mut differences) = (Random::from_environment(), Vec::new());
+    let mut random = Random::from_environment();
+    let mut differences = Vec::new();
     for round in 0..ROUNDS {
         let files = random.faulty_system();
         let checkout = Checkout::new(&files);
@@ -175,7 +177,8 @@ fn a_pipe_gets_the_findings_of_its_files() {
         difference(name, &checkout.check(&format!("--files {name}")), &checkout.check_piped(text))
     };
     let mut differences: Vec<String> = others.iter().filter_map(compare).collect();
-    let (checkout, stream) = (Checkout::new(&manifests), manifests.into_values().collect::<Vec<_>>().join("---\n"));
+    let checkout = Checkout::new(&manifests);
+    let stream = manifests.into_values().collect::<Vec<_>>().join("---\n");
     differences.extend(difference("manifests", &checkout.check("--files ."), &checkout.check_piped(&stream)));
     assert!(differences.is_empty(), "{}", differences.join("\n"));
 }

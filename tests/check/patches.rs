@@ -243,7 +243,8 @@ fn a_second_object_without_its_kind_is_not_to_be_deleted() {
 
 #[test]
 fn an_environment_keeps_the_shared_files_that_flux_gives_it() {
-    let (pods, own) = (web(2, "", ""), "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: []}}");
+    let pods = web(2, "", "");
+    let own = "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {ports: []}}";
     let flux = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, spec: {path: ./shared}}";
     let files = [
         ("shared/a.yaml", &*pods),

@@ -59,7 +59,8 @@ pub fn faults() -> Vec<Fault> {
                 edits.push(Edit { file: file.to_owned(), ..Edit::default() });
                 continue;
             }
-            let (edit, text) = (edits.last_mut().expect(&origin), line.strip_prefix(['-', '+', ' ']).expect(&origin));
+            let edit = edits.last_mut().expect(&origin);
+            let text = line.strip_prefix(['-', '+', ' ']).expect(&origin);
             if !line.starts_with('+') {
                 edit.old.extend([text, "\n"]);
             }
@@ -119,7 +120,8 @@ fn the_healthy_system_is_quiet() {
 
 #[test]
 fn each_planted_fault_is_found() {
-    let (system, only) = (healthy_system(), std::env::var("HAGEN_FAULTS").unwrap_or_default());
+    let system = healthy_system();
+    let only = std::env::var("HAGEN_FAULTS").unwrap_or_default();
     let mut faults = faults();
     faults.retain(|fault| fault.origin.starts_with(&only) || fault.rule.starts_with(&only));
     assert!(!faults.is_empty(), "no fault matches `{only}`");

@@ -89,10 +89,12 @@ fn every_rule_finds_what_its_fixtures_say_and_nothing_else() {
         };
         let mut paths: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
         paths.sort();
-        let (mut pass, mut fail) = (0, 0);
+        let mut pass = 0;
+        let mut fail = 0;
         for path in paths {
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
-            let (mut found, expected) = (run_rule(&path, rule.id), expected_locations(&path, rule.id));
+            let mut found = run_rule(&path, rule.id);
+            let expected = expected_locations(&path, rule.id);
             found.sort();
             for (file, line, message) in &found {
                 let place = if *file == name { name.clone() } else { format!("{name}/{file}") };
@@ -151,7 +153,8 @@ fn the_catalogue_is_whole() {
     let mut ids = BTreeSet::new();
     let mut listed = BTreeSet::new();
     for rule in rules::all() {
-        let (id, file) = (rule.id, format!("{}/{}.rs", rule.group.name(), rule.name.replace('-', "_")));
+        let id = rule.id;
+        let file = format!("{}/{}.rs", rule.group.name(), rule.name.replace('-', "_"));
         assert!(ids.insert(id), "{id} stands twice");
         assert!(id.len() == 5 && id.starts_with(rule.group.prefix()), "{id} is in {}", rule.group.name());
         assert!(source.join(&file).is_file(), "{id}: no {file}");
@@ -237,7 +240,8 @@ const OF_FILES: [&str; 1] = ["RT004"];
 #[test]
 fn what_an_example_shows_is_of_the_language_and_is_found() {
     let base = std::fs::read_to_string(root().join("base.yaml")).unwrap();
-    let (mut failures, mut held) = (Vec::new(), 0);
+    let mut failures = Vec::new();
+    let mut held = 0;
     let mut left_out = BTreeSet::new();
     for rule in rules::all() {
         let (language, text) = example(rule);

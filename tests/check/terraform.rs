@@ -47,7 +47,8 @@ fn no_format_shows_an_attribute_that_is_not_read() {
             shell.run(&format!("check --files tf.json --verbose --format {format}")).prints("BK160").lacks("canary");
         }
         let before = text.split("false").next().unwrap();
-        let (line, column) = (before.lines().count(), before.lines().last().unwrap().chars().count() + 1);
+        let line = before.lines().count();
+        let column = before.lines().last().unwrap().chars().count() + 1;
         shell.run(CHECK).prints(&format!("tf.json:{line}:{column}:")).prints("module.b.aws_db_instance.main[0]");
     }
 }
@@ -69,7 +70,8 @@ fn real_output_is_read_from_a_file_and_from_a_pipe() {
         let shell = shell_with(text);
         shell.run("check --files tf.json --fail-on warning").exits(0).lacks("canary");
         shell.edit("tf.json", "\"skip_final_snapshot\":false", "\"skip_final_snapshot\":true");
-        let (line, input) = (CHECK.replace("tf.json", "-"), std::fs::File::open(shell.path().join("tf.json")).unwrap());
+        let line = CHECK.replace("tf.json", "-");
+        let input = std::fs::File::open(shell.path().join("tf.json")).unwrap();
         let piped = RunResult::new(&line, shell.command(&line).stdin(input).output().unwrap()).prints("BK161");
         assert_eq!(piped.out, shell.run(CHECK).out.replace("tf.json", "-"));
     }
@@ -77,7 +79,8 @@ fn real_output_is_read_from_a_file_and_from_a_pipe() {
 
 #[test]
 fn the_baseline_of_a_state_fits_its_plan_but_no_other_instance() {
-    let (eu, us) = ("aws_db_instance.main[\"eu\"]", "aws_db_instance.main[\"us\"]");
+    let eu = "aws_db_instance.main[\"eu\"]";
+    let us = "aws_db_instance.main[\"us\"]";
     let line = "check --files tf.json --fail-on warning --baseline old.txt";
     let shell = shell_with(state(eu, unprotected()));
     shell.run("check --files tf.json --write-baseline --baseline old.txt").exits(0);

@@ -31,7 +31,8 @@ fn every_format_has_every_item_and_every_need() {
 
 #[test]
 fn the_picture_in_the_docs_is_current() {
-    let (shell, path) = (with_shop(), concat!(env!("CARGO_MANIFEST_DIR"), "/docs/images/shop.svg"));
+    let shell = with_shop();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/images/shop.svg");
     shell.run("graph b.yaml -o g.svg").exits(0);
     if crate::support::is_blessing() {
         std::fs::write(path, shell.read("g.svg")).unwrap();

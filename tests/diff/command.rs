@@ -439,9 +439,11 @@ fn the_layout_of_redis_is_compared_by_who_serves_what() {
     let nodes = |swapped: Option<usize>| {
         let mut text = String::new();
         for node in roles["nodes"].as_array().unwrap() {
-            let (name, shard) = (node["name"].as_str().unwrap(), node["shard"].as_u64().unwrap() as usize);
+            let name = node["name"].as_str().unwrap();
+            let shard = node["shard"].as_u64().unwrap() as usize;
             let of = &roles["shards"][shard];
-            let (mut primary, mut replica) = (of["primary"].as_str().unwrap(), of["replicas"][0].as_str().unwrap());
+            let mut primary = of["primary"].as_str().unwrap();
+            let mut replica = of["replicas"][0].as_str().unwrap();
             if swapped == Some(shard) {
                 std::mem::swap(&mut primary, &mut replica);
             }

@@ -28,7 +28,8 @@ impl RecordingServer {
         let log = server.log.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (tls, log) = (tls.clone(), log.clone());
+                let tls = tls.clone();
+                let log = log.clone();
                 std::thread::spawn(move || serve_connection(stream, tls, &log));
             }
         });
@@ -137,7 +138,8 @@ fn a_cluster_is_reached_through_each_kind_of_proxy() {
 
 #[test]
 fn a_kubeconfig_list_may_have_missing_files() {
-    let (shell, server) = (Shell::new(), RecordingServer::start(None));
+    let shell = Shell::new();
+    let server = RecordingServer::start(None);
     write_kubeconfig(&shell, &format!("server: 'http://{}'", server.address), "");
     shell.write("blank", "current-context: ''\n");
     run_with(&shell, "KUBECONFIG=missing::blank:.kube/config", IMPORT);
@@ -150,7 +152,8 @@ fn a_kubeconfig_list_may_have_missing_files() {
 
 #[test]
 fn a_login_runs_once_and_within_the_timeout() {
-    let (shell, server) = (with_platform(), RecordingServer::start(None));
+    let shell = with_platform();
+    let server = RecordingServer::start(None);
     let plugin = "exec: {command: sh, args: [login], env: [{name: WORD, value: c4nary}]}";
     write_kubeconfig(&shell, &format!("server: 'http://{}'", server.address), plugin);
     shell.write("login", "echo run >> runs; echo \"status: {token: $WORD}\"");
@@ -188,7 +191,8 @@ fn aws_is_reached_with_a_private_authority_and_a_proxy() {
 
 #[test]
 fn mimir_gets_its_tenant_through_a_proxy() {
-    let (shell, server) = (with_platform(), RecordingServer::start(None));
+    let shell = with_platform();
+    let server = RecordingServer::start(None);
     for scheme in ["http", "socks5"] {
         let variables = format!("HAGEN_PROMETHEUS_TENANT=shop HTTP_PROXY={scheme}://{}", server.address);
         run_with(

@@ -17,9 +17,12 @@ fn compare_loaded(shell: &Shell, flags: &str, change: impl Fn(&mut Value, &str))
             for group in rendered["groups"].as_array_mut().unwrap() {
                 for rule in group["rules"].as_array_mut().unwrap() {
                     let fields = rule.as_object_mut().unwrap();
-                    let (query, name) = (fields.remove("expr"), fields.remove("alert").or(fields.remove("record")));
-                    (rule["query"], rule["name"]) = (json!(query), json!(name));
-                    (rule["state"], rule["health"]) = (json!("inactive"), json!("ok"));
+                    let query = fields.remove("expr");
+                    let name = fields.remove("alert").or(fields.remove("record"));
+                    rule["query"] = json!(query);
+                    rule["name"] = json!(name);
+                    rule["state"] = json!("inactive");
+                    rule["health"] = json!("ok");
                     change(rule, replica);
                 }
                 groups.push(group.take());
@@ -31,7 +34,8 @@ fn compare_loaded(shell: &Shell, flags: &str, change: impl Fn(&mut Value, &str))
 }
 
 fn add_external_labels(rule: &mut Value, replica: &str) {
-    (rule["labels"]["cluster"], rule["labels"]["replica"]) = (json!("production"), json!(replica));
+    rule["labels"]["cluster"] = json!("production");
+    rule["labels"]["replica"] = json!(replica);
 }
 
 #[test]
@@ -42,7 +46,8 @@ fn external_labels_are_no_drift_and_hide_none() {
     let spoil = |rule: &mut Value, replica: &str| {
         add_external_labels(rule, replica);
         if rule["name"] == "ProviderStoreSilent" && replica == "b" {
-            (rule["state"], rule["for"]) = (json!("firing"), json!("1d"));
+            rule["state"] = json!("firing");
+            rule["for"] = json!("1d");
         }
         if rule["name"] == "ProviderCpuHigh" {
             rule["labels"]["muted"] = json!("yes");

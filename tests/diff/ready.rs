@@ -44,7 +44,8 @@ fn a_missing_member_and_an_old_backup_close_the_gate() {
     lacking.run(GATE).exits(1).prints("postgres-main has 2 of 3 members ready");
     let shrunk = with_deployed_state(|object| {
         if object["metadata"]["name"] == "postgres-main" && object["kind"] == "StatefulSet" {
-            (object["spec"]["replicas"], object["status"]["readyReplicas"]) = (1.into(), 1.into());
+            object["spec"]["replicas"] = 1.into();
+            object["status"]["readyReplicas"] = 1.into();
         }
     });
     shrunk.run(GATE).exits(1).prints("postgres-main has 1 of 2 members ready");

@@ -111,7 +111,8 @@ fn the_first_versions_of_a_bucket_expire_nothing() {
 #[test]
 fn what_no_rule_knows_stops_the_gate() {
     let shell = Shell::with_blueprint(GOOGLE).render();
-    let (path, diff) = ("out/global/terraform/versions.tf", "diff b.yaml --against out --max-risk recreate");
+    let path = "out/global/terraform/versions.tf";
+    let diff = "diff b.yaml --against out --max-risk recreate";
     let text = shell.read(path);
     for former in [
         format!("{text}locals {{ a = 1 }}\n"),

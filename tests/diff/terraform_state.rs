@@ -145,7 +145,8 @@ fn every_action_is_rated_whoever_wrote_the_resource() {
 #[test]
 fn an_update_without_visible_values_does_not_pass() {
     let action = |allow: Value, block: Value| json!({"default_action": [{"allow": allow, "block": block}]});
-    let (open, closed) = (action(json!([{}]), json!([])), action(json!([]), json!([{}])));
+    let open = action(json!([{}]), json!([]));
+    let closed = action(json!([]), json!([{}]));
     with_source(&update_of("aws_wafv2_web_acl", &open, &closed)).run(GATE).exits(1).prints("default_action");
     with_source(&update_of("acme_thing", &json!({"keep": null}), &json!({"keep": 0}))).run(GATE).exits(1);
     let days = |value: Value| json!({"backup_retention_period": value});

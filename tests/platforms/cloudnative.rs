@@ -47,7 +47,8 @@ fn without_storage_the_cluster_exists_already() {
 #[test]
 fn a_standby_region_follows_and_its_services_write_through_the_primarys_pool() {
     let shell = Shell::with_blueprint(REGIONS).render();
-    let (primary, standby) = (spec(&shell, "us-east-1", "Cluster"), spec(&shell, "eu-west-1", "Cluster"));
+    let primary = spec(&shell, "us-east-1", "Cluster");
+    let standby = spec(&shell, "eu-west-1", "Cluster");
     assert_eq!(standby["replica"], json!({"self": "eu-west-1", "primary": "us-east-1", "source": "us-east-1"}));
     assert!(primary["bootstrap"]["initdb"].is_object() && standby["bootstrap"]["pg_basebackup"].is_object());
     assert_eq!(standby["plugins"][0]["parameters"]["serverName"], "eu-west-1");

@@ -44,7 +44,8 @@ fn every_copy_that_assess_counts_is_listed_and_its_alert_exists() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let shipped = std::fs::read_dir(root.join("blueprints")).unwrap().map(|entry| entry.unwrap().path());
     let more = ["providers", "cloudnative-regions", "google-standby", "own/aws"];
-    let (mut counted, mut missing) = (0, BTreeSet::new());
+    let mut counted = 0;
+    let mut missing = BTreeSet::new();
     for file in shipped.chain(more.map(|name| root.join(format!("tests/conformance/blueprints/{name}.yaml")))) {
         let shell = Shell::with_blueprint(&std::fs::read_to_string(&file).unwrap());
         shell.run("render b.yaml -o out").exits(0);

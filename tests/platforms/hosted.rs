@@ -20,7 +20,8 @@ fn worst_case(shell: &Shell, scenario: &str) -> (serde_json::Value, serde_json::
 #[test]
 fn pods_reach_the_pooler_with_the_user_and_port_that_it_wants() {
     let url = |user: &str, host: &str| format!("postgresql://{user}:$(MAIN_PASSWORD)@{host}/postgres?sslmode=require");
-    let (file, user) = ("us-east-1/kubernetes/backend.yaml", "postgres.abcdefghijklmnopqrst");
+    let file = "us-east-1/kubernetes/backend.yaml";
+    let user = "postgres.abcdefghijklmnopqrst";
     Shell::with_overlay(FASTAPI, "").render().assert_contains(
         &format!("out/{file}"),
         &[&url(user, "aws-0-us-east-1.pooler.supabase.com:6543"), "port: 6543"],

@@ -47,7 +47,8 @@ fn the_links_of_the_manual_lead_somewhere() {
     let mut pages: Vec<PathBuf> = fixture(&root().join("docs"));
     pages.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     pages.extend(["README.md", "CONTRIBUTING.md", "CHANGELOG.md"].map(|name| root().join(name)));
-    let (mut count, mut dead) = (0, Vec::new());
+    let mut count = 0;
+    let mut dead = Vec::new();
     for page in &pages {
         for line in prose(page) {
             let outside_code: String = line.split('`').step_by(2).collect();

@@ -25,7 +25,8 @@ fn blueprint_name(line: &str) -> &str {
 
 /// The files that two records of digests differ in, as paths in a tree.
 fn changed_paths<'a>(one: &'a str, other: &'a str) -> BTreeSet<&'a str> {
-    let (one, other): (BTreeSet<&str>, BTreeSet<&str>) = (one.lines().collect(), other.lines().collect());
+    let one: BTreeSet<&str> = one.lines().collect();
+    let other: BTreeSet<&str> = other.lines().collect();
     one.symmetric_difference(&other).map(|line| line.split_once('/').unwrap().1).collect()
 }
 
@@ -49,15 +50,16 @@ fn one_version_gives_the_same_bytes_and_the_changelog_names_what_a_new_one_chang
     );
 
     let mut sections = include_str!("../../CHANGELOG.md").split("\n## ").skip(1);
-    let (current, former) = (sections.next().unwrap(), sections.next().unwrap().split_whitespace().next().unwrap());
+    let current = sections.next().unwrap();
+    let former = sections.next().unwrap().split_whitespace().next().unwrap();
     assert!(current.starts_with(&format!("{VERSION} ")), "CHANGELOG.md does not begin with {VERSION}");
     let list = current.split("\n### ").find(|part| part.starts_with("Files that change")).unwrap_or_default();
     let mut named = GitignoreBuilder::new("");
     for pattern in list.split('`').skip(1).step_by(2) {
         named.add_line(None, pattern).unwrap();
     }
-    let (named, before) =
-        (named.build().unwrap(), std::fs::read_to_string(data_path(&format!("digests/{former}.txt"))).unwrap());
+    let named = named.build().unwrap();
+    let before = std::fs::read_to_string(data_path(&format!("digests/{former}.txt"))).unwrap();
     // A blueprint that was added since has nothing to differ from.
     let known: BTreeSet<&str> = before.lines().map(blueprint_name).collect();
     let comparable: String = now.split_inclusive('\n').filter(|line| known.contains(blueprint_name(line))).collect();

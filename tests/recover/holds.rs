@@ -29,7 +29,8 @@ fn one_approval_covers_a_hub_in_the_lost_region() {
 
 #[test]
 fn a_dry_run_finds_an_application_set_that_removes_the_hold() {
-    let (night, advice) = (under("argocd"), "to spec.preservedFields.annotations of the ApplicationSet all");
+    let night = under("argocd");
+    let advice = "to spec.preservedFields.annotations of the ApplicationSet all";
     night.0.write("world/owner", "all");
     night.0.write("world/sets", "all a\nother argocd.argoproj.io/skip-reconcile\n");
     night.run("run dr --dry-run").exits(1).prints(advice);

@@ -50,7 +50,8 @@ pub fn assert_sound(shell: &Shell, directory: &str) {
 
 #[test]
 fn the_loss_of_each_region_of_each_blueprint_has_a_plan() {
-    let (shell, root) = (Shell::new(), env!("CARGO_MANIFEST_DIR"));
+    let shell = Shell::new();
+    let root = env!("CARGO_MANIFEST_DIR");
     let below =
         |directory: &str| std::fs::read_dir(format!("{root}/{directory}")).unwrap().map(|entry| entry.unwrap().path());
     let examples = below("examples").map(|directory| directory.join("blueprint.yaml"));

@@ -35,7 +35,8 @@ impl Providers {
     }
 
     fn run(&self, line: &str) -> RunResult {
-        let (mut command, root) = (self.0.command(&format!("recover {line}")), self.0.path());
+        let mut command = self.0.command(&format!("recover {line}"));
+        let root = self.0.path();
         command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
         command.env("TOOL_TOKEN", "hunter2");
         RunResult::new(line, command.env("WORLD", root.join("world")).stdin(Stdio::null()).output().unwrap())
@@ -82,7 +83,8 @@ fn a_standby_on_cloud_run_joins_before_the_lost_region_leaves() {
     world.assert_finished("incident");
 
     let shell = world.0.render();
-    let (page, plan) = (shell.read("out/runbooks/region-us-central1.md"), shell.read("dr/README.md"));
+    let page = shell.read("out/runbooks/region-us-central1.md");
+    let plan = shell.read("dr/README.md");
     let is_change = |line: &&str| ["-backend ", "--min=", "printf "].iter().any(|word| line.contains(word));
     assert_eq!(page.lines().filter(is_change).filter(|line| plan.contains(line)).count(), 4);
     assert!(page.contains("europe-west1 out of `activated`"));

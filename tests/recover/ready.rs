@@ -58,7 +58,8 @@ impl QuietDay {
 
 #[test]
 fn a_standby_must_stream_and_replay_within_its_rpo() {
-    let (day, now) = (QuietDay::new(two_regions(), "east"), UNIX_EPOCH.elapsed().unwrap().as_secs());
+    let day = QuietDay::new(two_regions(), "east");
+    let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
     for (changes, state, words) in [
         (json!({}), "ok", "within its RPO of 5 min"),
         (json!({"position": 40, "committed": now}), "ok", ""),

@@ -32,7 +32,8 @@ impl Outage {
     }
 
     pub(super) fn run(&self, line: &str) -> RunResult {
-        let (mut command, root) = (self.0.command(&format!("recover {line}")), self.0.path());
+        let mut command = self.0.command(&format!("recover {line}"));
+        let root = self.0.path();
         command.env("PATH", format!("{}/bin:{}", root.display(), std::env::var("PATH").unwrap()));
         command.env("WORLD", root.join("world")).env("KUBECONFIG", root.join("none"));
         RunResult::new(line, command.stdin(Stdio::null()).output().unwrap())

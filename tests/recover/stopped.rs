@@ -51,7 +51,8 @@ fn every_stage_has_the_former_objects_and_none_starts_a_pod() {
         let stopped = objects(&shell, &format!("dr/{stage}/east"));
         assert_eq!(stopped.len(), former.len() + 2, "only the epoch guard is new");
         for (id, before) in &former {
-            let (now, mut spec) = (&stopped[id], before["spec"].clone());
+            let now = &stopped[id];
+            let mut spec = before["spec"].clone();
             match before["kind"].as_str().unwrap() {
                 "Deployment" | "StatefulSet" => spec["replicas"] = 0.into(),
                 "CronJob" | "Job" => spec["suspend"] = true.into(),
@@ -153,7 +154,8 @@ fn the_gate_shuts_the_primary_out_and_a_failure_of_its_host_does_not() {
         let files = std::fs::read_dir(shell.path().join("out/global/dns").join(directory)).unwrap();
         files.map(|file| json(&std::fs::read_to_string(file.unwrap().path()).unwrap())).collect()
     };
-    let (checks, batches) = (read("health-checks"), read("batches"));
+    let checks = read("health-checks");
+    let batches = read("batches");
     let health = |objects: &[&str]| {
         ["PRIMARY", "SECONDARY"].map(|rank| {
             let changes = batches.iter().flat_map(|batch| batch["ChangeBatch"]["Changes"].as_array().unwrap());

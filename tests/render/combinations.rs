@@ -71,7 +71,8 @@ fn next_random(state: &mut u64) -> usize {
 
 /// A valid blueprint that many changes led to.
 fn mutate_blueprint(base: &Value, round: u64) -> Value {
-    let (mut document, mut state) = (base.clone(), round + 1);
+    let mut document = base.clone();
+    let mut state = round + 1;
     for _ in 0..CHANGES {
         let mut all = Vec::new();
         collect_changes(&document, &SCHEMA, &[], &mut all);

@@ -29,7 +29,8 @@ type Words = BTreeSet<String>;
 fn every_embedded_template_passes_as_an_override_and_finds_its_includes() {
     let copies = embedded_templates().map(|(path, text)| (path.to_owned(), text.to_owned())).collect();
     let at_once = Engine::new(&copies).unwrap_or_else(|errors| panic!("{errors:#?}"));
-    let (on_demand, nothing) = (Engine::embedded().unwrap(), serde_json::json!({}));
+    let on_demand = Engine::embedded().unwrap();
+    let nothing = serde_json::json!({});
     for (path, _) in embedded_templates() {
         assert_eq!(on_demand.render(path, &nothing), at_once.render(path, &nothing), "{path}");
     }
@@ -84,7 +85,8 @@ fn collect_used_names(path: &str, texts: &BTreeMap<&str, &str>, names: &mut Word
 
 #[test]
 fn no_template_gets_an_unused_variable() {
-    let (engine, mut seen) = (context_dumping_engine(), BTreeMap::new());
+    let engine = context_dumping_engine();
+    let mut seen = BTreeMap::new();
     let found = blueprints();
     assert!(found.len() >= 15, "{found:#?}");
     for path in found {

@@ -78,7 +78,8 @@ fn overrides_of_alerts_reach_the_tiles_and_gaps_stay_visible() {
 #[test]
 fn a_large_system_has_small_files() {
     let mut blueprint = blueprint("agentic-platform");
-    let (mut service, mut cluster) = (blueprint.services[0].clone(), blueprint.postgres[0].clone());
+    let mut service = blueprint.services[0].clone();
+    let mut cluster = blueprint.postgres[0].clone();
     for number in 0..1000 {
         service.name = format!("zz-service-{number:03}");
         blueprint.services.push(service.clone());

@@ -52,7 +52,8 @@ fn diff_golden(directory: &Path, blueprint: &Path, prefixes: &[&str]) -> String 
     let golden = read_tree(directory);
     let mut report = String::new();
     for path in files.keys().chain(golden.keys()).collect::<BTreeSet<_>>() {
-        let (expected, actual) = (golden.get(path).map(String::as_str), files.get(path).map(|file| file.text.as_str()));
+        let expected = golden.get(path).map(String::as_str);
+        let actual = files.get(path).map(|file| file.text.as_str());
         if expected != actual {
             let diff = similar::TextDiff::from_lines(expected.unwrap_or_default(), actual.unwrap_or_default());
             report += &format!("{}/{path}\n{}\n", directory.display(), diff.unified_diff().context_radius(2));

@@ -152,7 +152,8 @@ fn a_new_image_changes_no_prerequisite_so_a_lost_member_blocks_nothing() {
 
 #[test]
 fn a_failed_migration_changes_and_prunes_nothing_that_the_old_pods_use() {
-    let (old, new) = (release("", ""), release("{postgres.main: {timeout: 5s}}", "{redis.sessions: {timeout: 1s}}"));
+    let old = release("", "");
+    let new = release("{postgres.main: {timeout: 5s}}", "{redis.sessions: {timeout: 1s}}");
     let changed: Vec<_> = new.iter().filter(|(id, it)| wave(it) < 2 && old.get(*id) != Some(it)).collect();
     assert!(!changed.is_empty());
     for (id, copy) in changed {

@@ -117,8 +117,8 @@ fn secrets_are_made_once_for_exactly_the_files_of_each_machine() {
     }
     assert!(!tree.secrets(&[], 0).contains("changed"));
 
-    let (key, certificate) =
-        ("secrets/machines/west-1/etc/hagen/tls/tls.key", "secrets/machines/west-1/etc/hagen/tls/tls.crt");
+    let key = "secrets/machines/west-1/etc/hagen/tls/tls.key";
+    let certificate = "secrets/machines/west-1/etc/hagen/tls/tls.crt";
     let before = tree.text(key);
     tree.secrets(&["--name", "db.example.com"], 0);
     assert!(!tree.secrets(&[], 0).contains("changed") && tree.text(key) == before);
@@ -167,8 +167,8 @@ fn secrets_that_cannot_be_made_are_asked_for_and_a_lone_vault_is_kept() {
 fn another_cluster_leaves_the_authority_of_a_running_one_alone() {
     let tree = Tree::new(SITES, &[]);
     tree.secrets(&[], 0);
-    let (authority, certificate) =
-        ("secrets/machines/east-1/etc/hagen/tls/ca.crt", "secrets/machines/east-1/etc/hagen/tls/tls.crt");
+    let authority = "secrets/machines/east-1/etc/hagen/tls/ca.crt";
+    let certificate = "secrets/machines/east-1/etc/hagen/tls/tls.crt";
     let before = tree.text(authority);
     let own =
         "ports: {postgres: 5433, rest: 8009, exporter: 9188}, directories: {config: /etc/other}, pool: {kind: none},

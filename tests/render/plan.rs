@@ -74,7 +74,8 @@ fn compare_pods(here: &RegionPlan<'_>, files: &[&Artifact], at: &str) {
         let name = match object["kind"].as_str() {
             Some("Deployment" | "StatefulSet" | "CronJob") => name,
             Some("Cluster" | "Pooler") => {
-                let (planned, count) = (left.remove(name).unwrap(), object["spec"]["instances"].as_u64().unwrap());
+                let planned = left.remove(name).unwrap();
+                let count = object["spec"]["instances"].as_u64().unwrap();
                 assert_eq!(planned.runs, Runs::Pods(count as usize), "{at}: {name}");
                 let named = ["secret", "password", "passwordSecret"].into_iter().flat_map(|key| values(&object, key));
                 let read: BTreeSet<&str> = named.filter_map(|secret| secret["name"].as_str()).collect();
@@ -138,10 +139,12 @@ fn compare_records(plan: &Plan<'_>, files: &[&Artifact], at: &str) {
 fn the_plan_names_what_is_rendered() {
     let engine = Engine::embedded().unwrap();
     for (name, blueprint) in blueprints() {
-        let (plan, set) = (Plan::new(&blueprint), render(&blueprint, &engine, &Selection::default()).unwrap());
+        let plan = Plan::new(&blueprint);
+        let set = render(&blueprint, &engine, &Selection::default()).unwrap();
         let alerts = plan.alerts();
         for here in &plan.regions {
-            let (at, region) = (format!("{name}, {}", here.region.name), Some(here.region.name.clone()));
+            let at = format!("{name}, {}", here.region.name);
+            let region = Some(here.region.name.clone());
             let files: Vec<&Artifact> = set.values().filter(|file| file.region == region).collect();
             compare_pods(here, &files, &at);
             compare_units(here, &files, &at);
@@ -179,7 +182,8 @@ fn only_the_regions_of_a_store_need_its_prerequisites() {
 fn a_service_admits_exactly_the_services_that_call_it() {
     let blueprint = blueprint("agentic-platform");
     let plan = Plan::new(&blueprint);
-    let (mut made, mut admitted) = (BTreeSet::new(), BTreeSet::new());
+    let mut made = BTreeSet::new();
+    let mut admitted = BTreeSet::new();
     let services = |flows: &[Flow]| -> Vec<(String, Vec<u16>)> {
         let ends = flows.iter().flat_map(|flow| flow.peers.iter().map(|peer| (peer.clone(), flow.ports.clone())));
         ends.filter_map(|(peer, ports)| if let Peer::Service(name) = peer { Some((name, ports)) } else { None })

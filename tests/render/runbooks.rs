@@ -196,8 +196,8 @@ fn commands_use_only_functions_units_and_objects_that_exist() {
 #[test]
 fn pages_follow_the_components() {
     let has = |tree: &ArtifactSet, page: &str| tree.contains_key(&format!("runbooks/{page}.md"));
-    let (minimal, hosts) =
-        (&TREES["tests/conformance/blueprints/patroni-minimal.yaml"], &TREES["blueprints/loopback-hosts.yaml"]);
+    let minimal = &TREES["tests/conformance/blueprints/patroni-minimal.yaml"];
+    let hosts = &TREES["blueprints/loopback-hosts.yaml"];
     for page in ["lost-backups", "expired-certificate", "monitoring", "drill", "external-claude", "external-openai"] {
         assert!(has(&TREES[PLATFORM], page) && !has(minimal, page), "{page}");
     }

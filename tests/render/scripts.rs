@@ -57,7 +57,8 @@ fn tree(texts: &[&str], environment: Option<&str>, engine: &Engine) -> BTreeMap<
 
 /// Every script that a blueprint of the repository renders as a file: its text, and one of its paths.
 fn all_scripts() -> BTreeMap<String, String> {
-    let (root, engine) = (Path::new(env!("CARGO_MANIFEST_DIR")), Engine::embedded().unwrap());
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let engine = Engine::embedded().unwrap();
     let mut all = BTreeMap::new();
     for (directory, depth) in [("blueprints", 1), ("examples", 2), ("tests/conformance/blueprints", 9)] {
         for entry in walkdir::WalkDir::new(root.join(directory)).max_depth(depth).sort_by_file_name() {
@@ -104,7 +105,8 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
     names.retain(|name| name.starts_with(|c: char| c.is_ascii_lowercase()) && name.len() < 40);
     names.iter().for_each(|name| std::os::unix::fs::symlink(&recorder, programs.join(name)).unwrap());
 
-    let (mut faults, mut tried) = (BTreeSet::new(), BTreeSet::new());
+    let mut faults = BTreeSet::new();
+    let mut tried = BTreeSet::new();
     for (text, path) in &scripts {
         let name = path.rsplit('/').next().unwrap();
         let file = home.join(name);
@@ -114,7 +116,8 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
             let mut command = Command::new(shell);
             command.arg(&file).args(arguments).current_dir(&home).env_clear();
             let done = command.env("PATH", &programs).env("HOME", &home).env("TMPDIR", &home).output().unwrap();
-            let (out, err) = (String::from_utf8(done.stdout).unwrap(), String::from_utf8(done.stderr).unwrap());
+            let out = String::from_utf8(done.stdout).unwrap();
+            let err = String::from_utf8(done.stderr).unwrap();
             let called = std::fs::read_to_string(&calls).unwrap_or_default();
             let wrote = std::fs::read_dir(&home).unwrap().count() > 1;
             // Help goes to stdout, and errors to stderr.
@@ -155,7 +158,8 @@ fn every_script_explains_itself_and_refuses_what_it_does_not_know_before_it_does
 #[test]
 fn first_boot_goes_on_where_root_may_not_change_a_share_and_changes_nothing_the_second_time() {
     let scratch = tempfile::tempdir().unwrap();
-    let (programs, host) = (scratch.path().join("programs"), scratch.path().join("host"));
+    let programs = scratch.path().join("programs");
+    let host = scratch.path().join("host");
     let text = include_str!("../../blueprints/loopback-hosts.yaml").replace("/tmp/hagen-loopback", "/tmp/HOST");
     let files = tree(&[&text], None, &Engine::embedded().unwrap());
     let (_, text) =

@@ -53,7 +53,8 @@ fn the_fast_reader_and_the_full_one_see_the_same_in_every_rendered_file() {
             }
             assert!(skeleton(artifact).is_ok(), "{name}: {}", artifact.path);
             assert!(yaml::is_plain(&artifact.text), "{name}: {} is beyond the fast reader", artifact.path);
-            let (fast, full) = (yaml::read(&artifact.text).unwrap(), yaml::full(&artifact.text).unwrap());
+            let fast = yaml::read(&artifact.text).unwrap();
+            let full = yaml::full(&artifact.text).unwrap();
             assert_eq!(fast.len(), full.len(), "{name}: {}", artifact.path);
             assert!(fast.iter().zip(&full).all(|(a, b)| is_equivalent(a, b)), "{name}: {}", artifact.path);
             compared += 1;
@@ -118,10 +119,10 @@ proptest::proptest! {
     fn the_fast_reader_never_reads_something_else(text in "([a-z]|[ \n:'\"#|>{},\\[\\]&*!%@`0-9.~?\\\\\t=<+_-]|: |- \
         |\n  |\n    |'')*") {
         if yaml::is_plain(&text) {
-            if let (Ok(fast), Ok(full)) = (yaml::read(&text), yaml::full(&text)) {
+            if let Ok(fast) = yaml::read(&text) && let Ok(full) = yaml::full(&text) {
                 let agree = fast.len() == full.len() && fast.iter().zip(&full).all(|(a, b)| is_equivalent(a, b));
                 proptest::prop_assert!(agree, "{:?}\n{:?}\n{:?}", text, fast, full);
-            } else if let (Ok(fast), Err(error)) = (yaml::read(&text), yaml::full(&text)) {
+            } else if let Ok(fast) = yaml::read(&text) && let Err(error) = yaml::full(&text) {
                 proptest::prop_assert!(false, "{:?}\n{:?}\n{:?}", text, fast, error);
             }
         }
@@ -251,7 +252,8 @@ fn a_fault_is_found_in_whichever_region_has_it() {
     let blueprint = loaded.blueprint.as_ref().unwrap();
     let sound = render_blueprint(blueprint);
     for region in &blueprint.regions {
-        let (mut set, path) = (sound.clone(), format!("{}/kubernetes/l01-data-layer.yaml", region.name));
+        let mut set = sound.clone();
+        let path = format!("{}/kubernetes/l01-data-layer.yaml", region.name);
         let text = &mut set.get_mut(&path).unwrap().text;
         *text = text.replace("    kind: Deployment\n    name: l01", "    kind: Deployment\n    name: l02");
         let problems = verify(blueprint, &set, &Selection::default()).problems;

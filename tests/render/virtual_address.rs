@@ -83,7 +83,8 @@ fn a_service_gets_the_virtual_address() {
 
 #[test]
 fn the_scripts_explain_themselves_and_refuse_unknown_options() {
-    let (tree, directory) = (tree(SITES), tempfile::tempdir().unwrap());
+    let tree = tree(SITES);
+    let directory = tempfile::tempdir().unwrap();
     for name in ["keepalived.sh", "router-check.sh"] {
         let path = directory.path().join(name);
         std::fs::write(&path, &tree[&format!("east/h1/{name}")]).unwrap();
@@ -112,7 +113,8 @@ fn the_lines_on_the_page_of_a_small_site_give_it_a_third_member() {
 fn two_clusters_on_one_router_need_different_last_bytes() {
     let second = |address: &str| {
         let host = |name: &str, last: u8, zone: &str| format!("{name}: {{address: 10.77.0.{last}, zone: east-{zone}}}");
-        let (one, two) = (host("h1", 11, "a"), host("h2", 12, "b"));
+        let one = host("h1", 11, "a");
+        let two = host("h2", 12, "b");
         let cluster =
             format!("{{version: 15, platform: hosts, hosts: {{{one}, {two}}}, router: {{virtualAddress: {address}}}}}");
         load(&format!("{SITES}  other: {cluster}\n"))

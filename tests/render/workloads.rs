@@ -91,7 +91,8 @@ fn a_password_is_put_in_by_the_operator_or_else_by_the_kubelet() {
 #[test]
 fn a_changed_file_restarts_the_pods() {
     let pod = |overlay| of_kind(&objects(overlay, "storefront"), "Deployment")["spec"]["template"].clone();
-    let (before, after) = (pod(""), pod("services: {storefront: {files: {/etc/storefront/features.toml: other}}}"));
+    let before = pod("");
+    let after = pod("services: {storefront: {files: {/etc/storefront/features.toml: other}}}");
     assert_ne!(before["metadata"]["annotations"], after["metadata"]["annotations"]);
     assert_eq!(before["spec"], after["spec"]);
 }

@@ -203,7 +203,8 @@ fn memory_with(job: &Job) -> Memory {
 
 #[test]
 fn a_run_writes_what_is_rendered_and_the_lock_says_so() {
-    let (env, root) = (Memory::default(), Path::new("/deep/out"));
+    let env = Memory::default();
+    let root = Path::new("/deep/out");
     let outcome = old().run(&env, root).unwrap();
     assert_eq!(outcome.created.len(), 6);
     let lock = String::from_utf8(env.read(&root.join("hagen.lock.json")).unwrap()).unwrap();
@@ -248,7 +249,8 @@ fn what_is_no_longer_rendered_goes_with_its_empty_directories_and_nothing_else()
 #[test]
 fn after_a_death_at_any_moment_the_next_run_ends_with_a_whole_tree() {
     let root = Path::new(ROOT);
-    let (before, after) = (memory_with(&old()), memory_with(&new()));
+    let before = memory_with(&old());
+    let after = memory_with(&new());
     for start in [Memory::default(), before.snapshot()] {
         let mut at = 0;
         loop {
@@ -271,7 +273,8 @@ fn after_a_death_at_any_moment_the_next_run_ends_with_a_whole_tree() {
 #[test]
 fn a_death_during_the_recovery_is_survived_too() {
     let root = Path::new(ROOT);
-    let (before, after) = (memory_with(&old()), memory_with(&new()));
+    let before = memory_with(&old());
+    let after = memory_with(&new());
     for first in 0.. {
         let env = before.snapshot();
         if new().run(&FaultyFileSystem::new(&env, first, FaultMode::Dead), root).is_ok() {
@@ -292,7 +295,8 @@ fn a_death_during_the_recovery_is_survived_too() {
 #[test]
 fn a_refusal_of_the_system_leaves_the_old_tree_or_is_finished_later() {
     let root = Path::new(ROOT);
-    let (before, after) = (memory_with(&old()), memory_with(&new()));
+    let before = memory_with(&old());
+    let after = memory_with(&new());
     let mut untouched = 0;
     for kind in [ErrorKind::StorageFull, ErrorKind::PermissionDenied] {
         for at in 0.. {
@@ -479,7 +483,8 @@ fn a_lock_that_lists_files_elsewhere_removes_nothing() {
 #[test]
 fn links_are_not_followed() {
     use std::os::unix::fs::symlink;
-    let (root, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let root = tempfile::tempdir().unwrap();
+    let outside = tempfile::tempdir().unwrap();
     symlink(outside.path(), root.path().join("home")).unwrap();
     let error = Job { force: true, ..old() }.run(&Os, root.path()).unwrap_err();
     assert!(error.to_string().contains("symbolic link"), "{error}");

@@ -52,7 +52,8 @@ pub fn shipped() -> Vec<(String, Blueprint)> {
     paths.sort();
     let mut all = Vec::new();
     for path in paths {
-        let (path, name) = (path.to_str().unwrap(), path.file_stem().unwrap().to_string_lossy().into_owned());
+        let name = path.file_stem().unwrap().to_string_lossy().into_owned();
+        let path = path.to_str().unwrap();
         for environment in files(path).environments(0) {
             all.push((format!("{name} ({environment})"), load_blueprint(path, Some(&environment))));
         }

@@ -19,7 +19,8 @@ fn every_broken_blueprint_is_complained_about_where_it_is_broken() {
     let mut failures = Vec::new();
     for case in cases {
         let name = case.file_name().unwrap().to_string_lossy().into_owned();
-        let (found, expected) = (reported_problems(&case), marks(&case));
+        let found = reported_problems(&case);
+        let expected = marks(&case);
         assert!(!expected.is_empty(), "{name} expects nothing");
         if found != expected {
             let missing: Vec<_> = expected.difference(&found).collect();

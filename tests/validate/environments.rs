@@ -60,7 +60,8 @@ fn a_name_that_leads_elsewhere_in_each_environment_is_not_shared() {
 
 #[test]
 fn two_environments_cannot_both_be_the_base() {
-    let (env, one) = ("env: {MAIN_HOST: db.example.com}", "production: {objectives: {rto: 1h}}");
+    let env = "env: {MAIN_HOST: db.example.com}";
+    let one = "production: {objectives: {rto: 1h}}";
     assert_eq!(messages_for(&managed_store(env, one), "BP285"), "");
     let both = messages_for(&managed_store(env, &format!("{one}, staging: {{objectives: {{rto: 2h}}}}")), "BP285");
     assert!(both.contains("`staging` and `production`"), "{both}");

@@ -100,7 +100,8 @@ impl Proposal {
             self.places(fields).iter().find_map(|place| paste(&all, place, fields)).unwrap_or(all)
         });
         let check = |(code, fields): &(String, Map<String, Value>)| {
-            let (places, mut nearest) = (self.places(fields), None);
+            let places = self.places(fields);
+            let mut nearest = None;
             for base in [&self.document, &together].into_iter().take(snippets.len()) {
                 for document in places.iter().filter_map(|place| paste(base, place, fields)) {
                     nearest.get_or_insert(Some(errors(&document)).filter(|found| !found.is_empty())?);
@@ -138,7 +139,8 @@ fn proposals_of_rule(rule: &Rule, fixture: &FilePath) -> Vec<Proposal> {
     let base = text.contains("kind: Overlay").then(|| include_str!("../rules/base.yaml").to_owned());
     let inputs = base.into_iter().chain([text]).map(|text| Input { name: "fixture".to_owned(), text, directory: None });
     let loaded = parse(inputs.collect()).load(0, None);
-    let (blueprint, mut findings) = (loaded.blueprint.as_ref().unwrap(), Vec::new());
+    let blueprint = loaded.blueprint.as_ref().unwrap();
+    let mut findings = Vec::new();
     if let Check::Blueprint(check) | Check::Both(check, _) = rule.check {
         check(blueprint, &mut findings);
     }
@@ -176,7 +178,8 @@ fn collect_fixes(report: &Value, fixes: &mut BTreeSet<(Path, String)>) {
         fixes.insert((field(report).unwrap_or_else(Path::root), fix.to_owned()));
     }
     for change in report["mends"].as_object().into_iter().flat_map(Map::values).filter(|change| !change.is_null()) {
-        let (at, value) = (field(change).unwrap(), change["value"].as_str().unwrap());
+        let at = field(change).unwrap();
+        let value = change["value"].as_str().unwrap();
         let Some(Step::Key(key)) = at.steps().last() else { panic!("{at} is no field") };
         fixes.insert((at.parent().unwrap(), format!("`{key}: {value}`")));
     }

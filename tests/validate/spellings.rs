@@ -73,7 +73,8 @@ fn resolve(texts: [&str; 2]) -> Value {
 
 #[test]
 fn ordinary_values_resolve_as_the_canonical_ones_and_fit_the_schema() {
-    let (ordinary, wanted) = (as_overlay(ORDINARY), resolve([MINIMAL, &as_overlay(CANONICAL)]));
+    let ordinary = as_overlay(ORDINARY);
+    let wanted = resolve([MINIMAL, &as_overlay(CANONICAL)]);
     assert_eq!(resolve([MINIMAL, &ordinary]), wanted);
     assert_eq!(resolve([&MINIMAL.replace('\n', "\r"), &ordinary.replace('\n', "\r")]), wanted);
     let validator = jsonschema::draft202012::new(&schema::overlay()).unwrap();

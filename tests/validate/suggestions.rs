@@ -220,7 +220,8 @@ fn suggestions_resolve_their_problems() {
         // The same form as what is written back, so that only what was changed is another text.
         let loaded = load(&document);
         let before = count_problems(&loaded);
-        let (mut fed, mut left) = (0, Vec::new());
+        let mut fed = 0;
+        let mut left = Vec::new();
         for problem in loaded.problems.iter().filter(|problem| has_suggestion(problem)) {
             let steps = match &problem.primary.place {
                 Place::Value(path) | Place::Key(path) => path.steps().to_vec(),

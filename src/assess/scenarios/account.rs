@@ -92,7 +92,8 @@ fn outside_copy_fix(item: &str) -> String {
 impl<'a> AccountRecovery<'a> {
     fn new(account: LostAccount<'a>) -> Self {
         let blueprint = account.blueprint;
-        let (at, time) = (path!["operations", "decision", "restore"], blueprint.spec.operations.decision.restore);
+        let at = path!["operations", "decision", "restore"];
+        let time = blueprint.spec.operations.decision.restore;
         let decide = Term::from_field("decide", "people decide to abandon the account", &at, time, SOURCE).by_people();
         // A clean account starts with an empty Terraform state, so that is not needed.
         let contents = [(ControlPlane, SourceContent::Configuration), (Secrets, SourceContent::Secrets)];
@@ -170,7 +171,8 @@ impl<'a> AccountRecovery<'a> {
             };
             return self.store_without_copies(cluster, cluster.is_self_hosted(), Some(field));
         };
-        let (provider, full_gap) = (self.provider_of(&cluster.item), Some(longest_gap(&own.full)));
+        let provider = self.provider_of(&cluster.item);
+        let full_gap = Some(longest_gap(&own.full));
         self.restore_copies(cluster, OwnCopies { to: &own.to, provider, full_gap, restore, loss })
     }
 
@@ -182,7 +184,8 @@ impl<'a> AccountRecovery<'a> {
         let outage = self.rebuilt.clone().then(restore.clone());
         let effect = match store.spec.backup.as_ref().filter(|_| takes_snapshots) {
             Some(own) => {
-                let (provider, full_gap) = (self.provider_of(&store.item), Some(longest_gap(&own.snapshot)));
+                let provider = self.provider_of(&store.item);
+                let full_gap = Some(longest_gap(&own.snapshot));
                 self.restore_copies(store, OwnCopies { to: &own.to, provider, full_gap, restore, loss })
             }
             None => {
@@ -206,8 +209,8 @@ impl<'a> AccountRecovery<'a> {
             return self.without_copies(bucket, "versions and replicas are in the account, so the objects have", field);
         };
         // Only Supabase's buckets have such copies.
-        let (provider, restore) =
-            (Some(AccountProvider::Hosted), bucket.constant_term(constant::BUCKET_RESTORE).into());
+        let provider = Some(AccountProvider::Hosted);
+        let restore = bucket.constant_term(constant::BUCKET_RESTORE).into();
         self.restore_copies(bucket, OwnCopies { to: &bucket.to, provider, full_gap: None, restore, loss })
     }
 

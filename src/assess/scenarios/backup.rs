@@ -162,7 +162,8 @@ pub(crate) fn loss_off_site<T>(
                 .is_some_and(|place| part.blueprint.regions.iter().any(|region| region.is_called(place)));
             if is_named { term } else { term.mark_assumed("no region of the blueprint has this name") }
         } else if destination.replicate_to.as_ref().is_some_and(survives) {
-            let (lag, at) = (constant::BUCKET_REPLICATION, path!["backup", name, "replicateWithin"]);
+            let lag = constant::BUCKET_REPLICATION;
+            let at = path!["backup", name, "replicateWithin"];
             match destination.replicate_within {
                 Some(time) => Term::new(lag.name, lag.what, Time::up_to(time), lag.source).with_input(&at, time),
                 None => lag.to_term(part.blueprint, reference.as_str()),

@@ -62,7 +62,8 @@ pub(crate) struct FaultCase {
 
 impl FaultCase {
     pub(crate) fn new(fault: impl Into<String>, effects: impl IntoIterator<Item = (String, Effect)>) -> Self {
-        let (effects, outside) = (effects.into_iter().collect(), BTreeMap::new());
+        let effects = effects.into_iter().collect();
+        let outside = BTreeMap::new();
         Self { subject: None, fault: fault.into(), is_second: false, effects, outside, region: None }
     }
 

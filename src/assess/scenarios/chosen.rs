@@ -61,7 +61,8 @@ pub(crate) fn chosen_cases<'a>(system: &System<'a>, aftermath: &Aftermath<'_>, l
     let is_total = |region: &Region| Damage { region, losses }.is_total();
     let is_named = |region: &Region| losses.contains(&Loss::Region(region.name.clone()));
     if regions.len() > 1 && regions.iter().all(is_total) {
-        let (region, case) = (system.blueprint.primary(), reserve::all_regions_case(system));
+        let region = system.blueprint.primary();
+        let case = reserve::all_regions_case(system);
         return vec![ChosenCase { region, scenario: Scenario::AllRegionsLoss, case, is_total: true }];
     }
     let loses_survivor = |region: &Region| {

@@ -60,7 +60,9 @@ impl VolumeRecovery {
             if let Some(found) = is_lost.then(|| find_store_copy(pods, volume, fault)).flatten() {
                 match found {
                     Ok(copy) if (copy.need.status.bound(), copy.loss.time) < (need.status.bound(), loss.time) => {
-                        (all.restore, loss, need) = (Some(copy.work), copy.loss, copy.need);
+                        all.restore = Some(copy.work);
+                        loss = copy.loss;
+                        need = copy.need;
                     }
                     Err(missing) if volume.claim.backup.is_none() => match fault {
                         // The place that takes the volume is the cause, and the missing backup only adds to it.
@@ -119,7 +121,8 @@ pub(super) fn struck_volumes<'a>(
 }
 
 pub(super) fn corruption_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let (at, time) = (path!["operations", "decision", "restore"], system.blueprint.spec.operations.decision.restore);
+    let at = path!["operations", "decision", "restore"];
+    let time = system.blueprint.spec.operations.decision.restore;
     let effects = struck_volumes(system, VolumeFault::Corruption).map(|(pods, recovery)| {
         let mut outage = recovery.steps();
         if recovery.restore.is_some() {

@@ -43,7 +43,8 @@ pub(super) fn promotion_time<T>(
 pub(super) fn node_loss_detection<T>(cluster: &SystemPart<'_, T>) -> Term {
     let mut term = service::node_detection(cluster).with_description("Kubernetes marks the primary's node as lost");
     // The last heartbeat is up to 10 s old, and the monitor looks every 5 s.
-    let (typical, worst) = (term.time.typical.0, term.time.worst.0);
+    let typical = term.time.typical.0;
+    let worst = term.time.worst.0;
     term.source = "the node's grace period minus the age of its last heartbeat (X-K8-4, F-K8-14)".to_owned();
     term.time = Time::new(worst.saturating_sub(15_000).min(typical), typical, worst);
     term
@@ -90,9 +91,11 @@ pub(crate) fn loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
 }
 
 fn member_loss_effect(cluster: &CnpgPart<'_>, hit: Hit<'_>) -> Effect {
-    let (spec, region) = (&cluster.spec, cluster.blueprint.primary());
+    let spec = &cluster.spec;
+    let region = cluster.blueprint.primary();
     let members = CopyPlacement::spread(cluster.member_count(region), region);
-    let (left, wanted) = (members.min_remaining(hit), spec.synchronous_nodes as usize);
+    let left = members.min_remaining(hit);
+    let wanted = spec.synchronous_nodes as usize;
     let takes_standbys = members.max_lost(hit.last_failure()) > wanted;
     let repair = |why| cluster.repair_step(why, "F-CN-122").with_input(&cluster.field_path("members"), members.count());
     let stuck = |repair: Term| Effect::new(cluster.time_to_respond(leaderless_alarm(cluster)).then(repair));

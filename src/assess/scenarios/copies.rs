@@ -19,7 +19,8 @@ use crate::plan::alerts::time::{lag_threshold, page_latency};
 /// The rendered alert on the lag, if it pages. Its threshold may follow the RPO, so it says nothing about the lag.
 fn lag_watch(cluster: &SystemPart<'_, Postgres>) -> Option<LagWatch> {
     let blueprint = cluster.blueprint;
-    let (monitoring, page) = (blueprint.spec.prometheus()?, Alarm::new(CROSS_REGION_LAG).time_to_page(blueprint)?);
+    let monitoring = blueprint.spec.prometheus()?;
+    let page = Alarm::new(CROSS_REGION_LAG).time_to_page(blueprint)?;
     let written = monitoring.alerts.get(CROSS_REGION_LAG.name).cloned().unwrap_or_default();
     let rpo = blueprint.targets(&cluster.spec.objectives, cluster.spec.tier.as_ref(), Some(Scenario::RegionLoss)).rpo;
     let latency = page_latency(monitoring.interval, written.hold.unwrap_or(CROSS_REGION_LAG.hold), Severity::Critical);

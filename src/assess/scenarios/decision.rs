@@ -6,7 +6,8 @@ use crate::assess::time::Bound;
 use crate::path;
 
 fn decision_time<T>(part: &SystemPart<'_, T>, what: &str) -> Term {
-    let (at, time) = (path!["operations", "decision", "restore"], part.blueprint.spec.operations.decision.restore);
+    let at = path!["operations", "decision", "restore"];
+    let time = part.blueprint.spec.operations.decision.restore;
     Term::from_field("decide", what, &at, time, "X-PG-4").by_people()
 }
 

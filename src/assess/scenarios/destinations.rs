@@ -13,7 +13,8 @@ pub(crate) fn destination_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
     let mut cases = Vec::new();
     for name in system.blueprint.spec.backup.keys() {
         let lost = format!("backup.{name}");
-        let (mut first, mut second) = (Vec::new(), Vec::new());
+        let mut first = Vec::new();
+        let mut second = Vec::new();
         let mut add = |item: &str, to: &[Reference], has_other: bool, goes_on: Effect, restore: &dyn Fn() -> Effect| {
             if to.iter().any(|reference| reference.as_str() == lost) {
                 let need =

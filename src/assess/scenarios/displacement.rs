@@ -57,7 +57,8 @@ pub(super) fn room_requirement(
     if !is_imported(pods, site) || left >= needed {
         return counted;
     }
-    let (nodes, wanted) = (site.worst_nodes(), needed - left);
+    let nodes = site.worst_nodes();
+    let wanted = needed - left;
     let limits =
         pods.system.placed_cluster().limits(&pods.name, LostPlaces { zones: site.lost_zones, nodes: &nodes }, wanted);
     let needs = limits.into_iter().filter(|limit| limit.pods < wanted).map(|limit| limit.need);

@@ -53,8 +53,8 @@ fn rebuild_effect(cluster: &SystemPart<'_, Postgres>, lost: &[&Region]) -> Effec
     let Some((work, loss)) = dump::rebuild_time(cluster.blueprint, cluster).zip(loss) else {
         return Effect::new(no_dump()).with_loss(no_dump());
     };
-    let (at, time) =
-        (path!["operations", "decision", "regionFailover"], cluster.blueprint.spec.operations.decision.region_failover);
+    let at = path!["operations", "decision", "regionFailover"];
+    let time = cluster.blueprint.spec.operations.decision.region_failover;
     let decide = Term::from_field("decide", "people decide to abandon the project", &at, time, "X-HU-1").by_people();
     Effect::new(cluster.time_to_respond(Alarm::new(alert_timing::SUPABASE_DOWN)).then(decide).then(work))
         .with_loss(loss)

@@ -32,7 +32,8 @@ pub(crate) fn probe_failure_time(
     default: ProbeDefault,
 ) -> Option<Term> {
     let probe = probe.filter(|probe| probe.requires_response())?;
-    let (failures, at) = (probe.failures.unwrap_or(default.failures), pods.field_path("probes").key(name));
+    let failures = probe.failures.unwrap_or(default.failures);
+    let at = pods.field_path("probes").key(name);
     // A probe that takes longer than its period delays the next one.
     let time = Time::from_checks(probe.period.max(probe.timeout), failures, probe.timeout);
     let term = Term::new(name, format!("the {name} probe fails"), time, "failures × period + timeout (X-K8-2, X-K8-3)");

@@ -15,7 +15,8 @@ use crate::blueprint::{ItemRef, Need, Region, Service, dns};
 
 /// The effect on a caller that can do without an external service.
 fn timeout_effect(pods: &SystemPart<'_, Service>, need: &Need, fallback: Option<&Reference>) -> Effect {
-    let (lost, at) = (&need.reference, pods.field_path("needs").key(&need.reference));
+    let lost = &need.reference;
+    let at = pods.field_path("needs").key(&need.reference);
     let time = need.spec.timeout.map(Time::up_to).unwrap_or_default();
     let waits = Term::new("timeout", "a call waits for its timeout", time, "timeout (X-IS-2)")
         .require_input(&at.key("timeout"), need.spec.timeout);
@@ -38,7 +39,8 @@ pub(crate) fn dependency_cases(system: &System<'_>) -> Vec<FaultCase> {
         let callers = system.callers(&lost);
         let timeouts = |has_fallback: bool| {
             callers.iter().filter_map(move |(service, need)| {
-                let (pods, fallback) = (system.service(service), need.spec.fallback.as_ref().filter(|_| has_fallback));
+                let pods = system.service(service);
+                let fallback = need.spec.fallback.as_ref().filter(|_| has_fallback);
                 let goes_on = !external.critical || fallback.is_some();
                 goes_on.then(|| (pods.item.clone(), timeout_effect(&pods, need, fallback)))
             })
@@ -71,7 +73,8 @@ fn until_repaired(pods: &SystemPart<'_, Service>, what: &str) -> Derivation {
 }
 
 pub(crate) fn balancer_cases(system: &System<'_>) -> Vec<FaultCase> {
-    let (blueprint, home) = (system.blueprint, system.blueprint.primary());
+    let blueprint = system.blueprint;
+    let home = system.blueprint.primary();
     let records = dns::records(&blueprint.spec, &blueprint.regions);
     let outage = |pods: &SystemPart<'_, Service>, lost: usize| {
         let serves = |region: &&Region| region.spec.load_balancer.is_some() && pods.replicas(region).0 > 0;

@@ -73,7 +73,8 @@ fn worst_zones(region: &Region, twice: bool, effect: impl Fn(Hit<'_>) -> Effect)
 
 /// The same for pods. If they may be in any zone, one choice stands for all.
 fn worst_pod_zones(pods: &SystemPart<'_, Service>, count: usize) -> Effect {
-    let (region, profile) = (pods.region, PodProfile::new(pods.blueprint, pods, pods.region));
+    let region = pods.region;
+    let profile = PodProfile::new(pods.blueprint, pods, pods.region);
     let zones: Vec<&str> = profile.usable_zones(region).collect();
     if profile.places.is_some() || profile.subset.is_some() || zones.len() < region.spec.zones.len() {
         return worst_zones(region, count > 1, |hit| declared::pod_loss_effect(pods, hit));
@@ -136,7 +137,8 @@ pub(crate) fn zone_loss_cases(system: &System<'_>) -> Vec<FaultCase> {
 
 /// Names the real cause where an outage has no end: no count of pods or members helps in a single zone.
 fn require_second_zone(case: &mut FaultCase, region: &Region) {
-    let (at, reason) = (path!["regions", region.name, "zones"], format!("{} has only one zone", region.name));
+    let at = path!["regions", region.name, "zones"];
+    let reason = format!("{} has only one zone", region.name);
     let steps = case.effects.values_mut().flat_map(|effect| &mut effect.outage.steps);
     for step in steps.filter(|step| step.time.bound == Bound::Unbounded && !step.has_lost_need()) {
         step.needs.push(RecoveryResource::Placement.lost(&at, &reason, "run in three zones, and list them"));

@@ -45,10 +45,12 @@ fn routing_time(cluster: &AssessedPatroni<'_>) -> Term {
 
 /// From the moment in which the leader key is free, with so many members gone.
 pub(crate) fn takeover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Derivation {
-    let (spec, mut last) = (&cluster.spec, Derivation::from(routing_time(cluster)));
+    let spec = &cluster.spec;
+    let mut last = Derivation::from(routing_time(cluster));
     let left = cluster.member_count(cluster.region).saturating_sub(gone);
     if spec.replication == Replication::Quorum && left <= spec.synchronous_nodes as usize {
-        let (what, wait) = ("commits wait until Patroni shrinks the quorum", spec.failover.loop_wait);
+        let what = "commits wait until Patroni shrinks the quorum";
+        let wait = spec.failover.loop_wait;
         let held = Term::new("quorum", what, Time::between(0, 2 * wait.millis()), "2 × loopWait (X-PT-13)");
         last = last.in_parallel(held.with_input(&cluster.field_path("failover.loopWait"), wait));
     }
@@ -70,7 +72,8 @@ pub(super) fn lease_expiry(ttl: Duration, wait: Duration, consensus: ConsensusKi
 }
 
 pub(crate) fn failover_time(cluster: &AssessedPatroni<'_>, gone: usize) -> Derivation {
-    let (ttl, wait) = (cluster.spec.failover.ttl, cluster.spec.failover.loop_wait);
+    let ttl = cluster.spec.failover.ttl;
+    let wait = cluster.spec.failover.loop_wait;
     lease_expiry(ttl, wait, cluster.spec.consensus.kind)
         .with_input(&cluster.field_path("failover.ttl"), ttl)
         .with_input(&cluster.field_path("failover.loopWait"), wait)
@@ -92,7 +95,8 @@ pub(crate) fn failover_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
 
 fn asynchronous_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
     let spec = &cluster.spec;
-    let (ttl, lag) = (spec.failover.ttl, spec.failover.maximum_lag);
+    let ttl = spec.failover.ttl;
+    let lag = spec.failover.maximum_lag;
     let rate = spec.data.as_ref().and_then(|data| data.wal_per_hour);
     let behind = rate.map_or(0, |rate| lag.get().saturating_mul(3_600_000) / rate.get().max(1));
     let recent = Term::new(
@@ -118,7 +122,8 @@ fn asynchronous_loss(cluster: &AssessedPatroni<'_>) -> Derivation {
 fn external_failover(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
     match cluster.blueprint.managed_store(&cluster.item) {
         Some(store) => {
-            let (effect, unflushed) = (super::managed::loss_effect(cluster, &store, hit, true), crash_loss(cluster));
+            let effect = super::managed::loss_effect(cluster, &store, hit, true);
+            let unflushed = crash_loss(cluster);
             Effect { loss: effect.loss.map(|loss| if unflushed.time > loss.time { unflushed } else { loss }), ..effect }
         }
         None => Effect::new(cluster.constant_term(constant::PROVIDER_FAILOVER))
@@ -157,7 +162,8 @@ impl PatroniPlacement {
     /// Until another router holds the virtual address, if its holder may be among the lost machines.
     fn address_moves(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
         let address = cluster.virtual_address(&cluster.primary_region)?;
-        let (routers, members) = (&cluster.spec.router.hosts, &cluster.spec.hosts);
+        let routers = &cluster.spec.router.hosts;
+        let members = &cluster.spec.hosts;
         let beside_a_member = routers.is_empty()
             || routers.values().any(|host| members.values().any(|member| member.address == host.address));
         let is_hit =
@@ -182,7 +188,8 @@ impl PatroniPlacement {
 
     /// The repair step, if the cluster cannot recover by itself.
     fn recovery_blocker(&self, cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Option<Term> {
-        let (spec, members) = (&cluster.spec, &self.members);
+        let spec = &cluster.spec;
+        let members = &self.members;
         let count = if cluster.on_kubernetes() { "members" } else { "hosts" };
         let stuck = |why, source, field: &str, value: usize| {
             Some(cluster.repair_step(why, source).with_input(&cluster.field_path(field), value))
@@ -293,7 +300,8 @@ fn lost_under_patroni(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Effect {
 
 /// The pods of routers and pools are lost with their nodes.
 fn front_lost(cluster: &AssessedPatroni<'_>, hit: Hit<'_>) -> Derivation {
-    let (removed, pools) = (service::node_detection(cluster), cluster.spec.pool.replicas);
+    let removed = service::node_detection(cluster);
+    let pools = cluster.spec.pool.replicas;
     if !cluster.has_pool() || CopyPlacement::spread(pools as usize, cluster.blueprint.primary()).min_remaining(hit) > 0
     {
         return removed.into();
@@ -336,8 +344,8 @@ fn crash_effect(cluster: &AssessedPatroni<'_>) -> Effect {
 
 fn crashed_under_patroni(cluster: &AssessedPatroni<'_>) -> Effect {
     let noticed = next_loop(cluster, "Patroni sees the crash", "loopWait (X-PT-3)");
-    let (recovery, limit) =
-        (cluster.constant_term(constant::CRASH_RECOVERY), cluster.spec.failover.primary_start_timeout);
+    let recovery = cluster.constant_term(constant::CRASH_RECOVERY);
+    let limit = cluster.spec.failover.primary_start_timeout;
     let is_in_time = recovery.time.bound == Bound::Known && recovery.time.worst.0 <= limit.millis();
     if is_in_time || cluster.member_count(cluster.blueprint.primary()) < 2 {
         return Effect::new(noticed.then(recovery).then(Derivation::from(routing_time(cluster)).worst_case_only()))
@@ -387,7 +395,8 @@ pub(crate) fn without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool)
 }
 
 fn patroni_without_consensus(cluster: &AssessedPatroni<'_>, and_member: bool) -> Effect {
-    let (failsafe, at) = (cluster.spec.failover.failsafe, cluster.field_path("failover.failsafe"));
+    let failsafe = cluster.spec.failover.failsafe;
+    let at = cluster.field_path("failover.failsafe");
     if failsafe && !and_member {
         let goes_on =
             Term::zero_time("the primary keeps serving while it reaches all members", "F-PT-08").with_input(&at, true);

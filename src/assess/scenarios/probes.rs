@@ -19,7 +19,8 @@ pub(super) fn probe_effect(
     probed: &ProbedItem<'_>,
     mut outage: Derivation,
 ) -> Option<Effect> {
-    let (ProbedItem { purpose, probe, item, .. }, down) = (probed, outage.time);
+    let ProbedItem { purpose, probe, item, .. } = probed;
+    let down = outage.time;
     let (default, restarts) = match purpose {
         ProbePurpose::Readiness => (READINESS, false),
         ProbePurpose::Liveness => (LIVENESS, true),
@@ -43,7 +44,8 @@ pub(super) fn probe_effect(
     if restarts {
         outage = outage.then(start_time(pods, "the containers start again", 1));
     }
-    let (key, at) = (purpose.key(), probed.field(&pods.name));
+    let key = purpose.key();
+    let at = probed.field(&pods.name);
     let lost = (down.bound == Bound::Unbounded).then(|| {
         Readiness.lost(
             &at,

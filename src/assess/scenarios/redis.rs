@@ -39,14 +39,17 @@ pub(super) fn election_time<T>(
     timers: RedisTimers,
     [timeout_field, retry_field]: [&str; 2],
 ) -> Derivation {
-    let (timeout, at) = (timers.timeout, store.field_path(timeout_field));
+    let timeout = timers.timeout;
+    let at = store.field_path(timeout_field);
     let marked = |best, worst, source| {
         Term::new("node-timeout", "the primary is marked as failed", Time::between(best, worst), source)
             .with_input(&at, timeout)
     };
     let elected = |time, source| Term::new("redis-election", "a replica takes over", time, source);
-    let (silence, refresh) = (timeout.millis(), store.constant_term(constant::REDIS_REFRESH));
-    let (detection, election) = (timers.detection_millis(), timers.election_millis());
+    let silence = timeout.millis();
+    let refresh = store.constant_term(constant::REDIS_REFRESH);
+    let detection = timers.detection_millis();
+    let election = timers.election_millis();
     let Some(retry) = timers.sentinel_retry else {
         return marked(silence, detection, "nodeTimeout … 2 × nodeTimeout + 0.3 s (X-RD-1)")
             .then(elected(Time::new(500, 750, election), "0.5 s … 1.2 s + rank × 1 s (X-RD-2)"))
@@ -67,7 +70,8 @@ pub(super) fn election_time<T>(
 
 /// The data loss of a failover: the replica's lag.
 pub(crate) fn failover_loss(store: &RedisPart<'_>) -> Option<Derivation> {
-    let (least, at) = (store.spec.min_replicas_to_write, store.field_path("minReplicasToWrite"));
+    let least = store.spec.min_replicas_to_write;
+    let at = store.field_path("minReplicasToWrite");
     let lag = store.constant_term(constant::REDIS_LAG).with_input(&at, least);
     backup::keeps_data(store).then(|| {
         if lag.time.bound == Bound::Known {
@@ -149,7 +153,8 @@ pub(crate) fn partition_effect(store: &RedisPart<'_>) -> Effect {
     if !store.is_self_hosted() || !backup::keeps_data(store) {
         return effect;
     }
-    let (what, timeout) = ("the old primary takes writes that are dropped later", store.spec.node_timeout);
+    let what = "the old primary takes writes that are dropped later";
+    let timeout = store.spec.node_timeout;
     let dropped = match store.spec.is_sentinel() {
         true if store.spec.min_replicas_to_write > 0 => Term::new(
             "dropped-writes",

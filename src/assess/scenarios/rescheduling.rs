@@ -17,7 +17,8 @@ use crate::plan::pod_volumes::{PodVolume, VolumeOrigin};
 
 /// The most pods in `lost` of `all` places that differ by at most `skew` pods.
 fn most_in(pods: u64, lost: u64, all: u64, skew: u64) -> u64 {
-    let (all, ahead) = (all.max(1), lost * (skew - 1));
+    let all = all.max(1);
+    let ahead = lost * (skew - 1);
     let even = pods.saturating_sub(ahead);
     pods.min(ahead + lost * (even / all) + lost.min(even % all))
 }
@@ -41,10 +42,11 @@ pub(super) fn remaining_pods(service: &Service, site: PodSite<'_>, pods: u64) ->
 
 /// The same under the worst placement. Soft spreads count as followed.
 fn remaining_by_spread(service: &Service, site: PodSite<'_>, pods: u64) -> u64 {
-    let (PodSite { profile, region, lost_nodes, .. }, spread) = (site, &service.spec.spread);
+    let PodSite { profile, region, lost_nodes, .. } = site;
+    let spread = &service.spec.spread;
     let common = profile.common_domain();
-    let (zones, nodes) =
-        (profile.usable_zones(region).count() as u64, profile.nodes_in(region, profile.usable_zones(region)));
+    let zones = profile.usable_zones(region).count() as u64;
+    let nodes = profile.nodes_in(region, profile.usable_zones(region));
     let lost_zones = zones - site.live_zones().count() as u64;
     if common == Some(PodDomain::Node) || (common.is_some() && lost_zones > 0) {
         return 0;
@@ -121,7 +123,8 @@ fn eviction_time(pods: &SystemPart<'_, Service>, site: PodSite<'_>) -> Derivatio
     if site.lost_zones.is_empty() {
         return toleration.into();
     }
-    let (region, at) = (&pods.region.spec, path!["regions", &pods.region.name, "nodes", "count"]);
+    let region = &pods.region.spec;
+    let at = path!["regions", &pods.region.name, "nodes", "count"];
     let each = region.nodes.map_or(4, |nodes| u64::from(nodes.count).div_ceil(region.zones.len().max(1) as u64));
     let listed = pods.blueprint.extensions().cluster.iter().flat_map(|cluster| &cluster.nodes);
     let listed = listed.filter(|it| it.zone.as_deref() == site.lost_zones.last().copied()).count() as u64;

@@ -33,7 +33,8 @@ pub(crate) fn all_lost(system: &System<'_>) -> Vec<FaultCase> {
 }
 
 pub(crate) fn all_regions_case(system: &System<'_>) -> FaultCase {
-    let (recovery, lost) = ((system.recovery)(EVERY_REGION), Vec::from_iter(&system.blueprint.regions));
+    let recovery = (system.recovery)(EVERY_REGION);
+    let lost = Vec::from_iter(&system.blueprint.regions);
     let effects = map_effects(system.services(), |_| Effect::new(recovery.serves.clone()))
         .chain(map_effects(system.postgres(), |cluster| {
             let loss = database_loss(cluster, &lost);

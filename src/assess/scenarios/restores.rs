@@ -27,7 +27,9 @@ pub(super) fn restore_effect(decided: Derivation, work: Derivation, loss: Deriva
 
 /// A restore to a point in time.
 pub(super) fn postgres_restore(cluster: &SystemPart<'_, Postgres>, newest_is_bad: bool) -> Effect {
-    let (blueprint, decided, loss) = (cluster.blueprint, time_to_decide(cluster), archive_loss(cluster));
+    let blueprint = cluster.blueprint;
+    let decided = time_to_decide(cluster);
+    let loss = archive_loss(cluster);
     let own = cluster.spec.backup.as_ref().map(|backup| backup.retention);
     let own = retention_requirement(blueprint, &cluster.field_path("backup.retention"), own, decided.worst());
     let (work, loss, kept) = match blueprint.managed_store(&cluster.item) {

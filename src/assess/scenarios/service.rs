@@ -186,7 +186,8 @@ fn rescheduling_effect(pods: &ServicePart<'_>, site: PodSite<'_>) -> Effect {
         return down_effect(pods, site);
     }
     let Some(fault) = site.fault() else { return spared_effect(site) };
-    let (all, needed) = (running_pods(pods) as u64, needed_pods(pods) as u64);
+    let all = running_pods(pods) as u64;
+    let needed = needed_pods(pods) as u64;
     let left = remaining_pods(pods, site, all);
     let holder = describe_holder(pods, site, all - left, all);
     let mut volumes = VolumeRecovery::new(pods, &profile.volumes, fault);
@@ -230,7 +231,8 @@ pub(crate) fn loss_effect(pods: &ServicePart<'_>, hit: Hit<'_>) -> Effect {
     if let Some(effect) = on_cloud_run.or_else(|| opaque_platform_effect(pods)) {
         return effect;
     }
-    let (region, profile) = (pods.region, pod_profile(pods));
+    let region = pods.region;
+    let profile = pod_profile(pods);
     let site = match hit {
         Hit::Zones(lost_zones) => PodSite { lost_zones, ..PodSite::intact(&profile, region) },
         Hit::Nodes(count) | Hit::Primaries(count) => {
@@ -357,7 +359,8 @@ fn overload_effect(pods: &ServicePart<'_>) -> Effect {
     });
     let scale_up = match pods.spec.autoscale.as_ref().filter(|_| wanted <= pods.max() as usize) {
         Some(autoscale) => {
-            let (at, wait) = (pods.field_path("autoscale.scaleUpStabilization"), autoscale.scale_up_stabilization);
+            let at = pods.field_path("autoscale.scaleUpStabilization");
+            let wait = autoscale.scale_up_stabilization;
             pods.constant_term(constant::AUTOSCALER).then(Term::from_field(
                 "stabilization",
                 "the load stays high",

@@ -143,7 +143,8 @@ pub(crate) fn propagate_impacts<'a>(system: &'a System<'_>, case: &'a FaultCase)
     let spread = |causes: &[LocatedCause<'_>]| {
         graph.spread(&Vec::from_iter(causes.iter().map(|(node, cause)| (*node, cause.outage().time))), place)
     };
-    let (mut reached, mut waits) = (spread(&causes), vec![Impact::default(); graph.names().len()]);
+    let mut reached = spread(&causes);
+    let mut waits = vec![Impact::default(); graph.names().len()];
     let later = later_causes(system, &causes, &reached);
     if !later.is_empty() {
         for (node, cause) in &later {

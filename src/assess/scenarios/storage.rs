@@ -50,7 +50,8 @@ fn replication_lag(bucket: &BucketPart<'_>) -> Derivation {
 
 /// A restore of damaged objects, from their versions or from a copy.
 pub(super) fn bucket_restore(bucket: &BucketPart<'_>) -> Effect {
-    let (blueprint, decided) = (bucket.blueprint, time_to_decide(bucket));
+    let blueprint = bucket.blueprint;
+    let decided = time_to_decide(bucket);
     let versions = bucket.versions.map(|time| {
         let at = bucket.field_path("versions");
         let kept = retention_requirement(blueprint, &at, Some(time), decided.worst());

@@ -28,11 +28,13 @@ impl SwitchOutage {
 
 /// By reference. Of several services, the one whose alert comes last counts. A job counts only where it is alone.
 pub(crate) fn switch_outages(blueprint: &Blueprint) -> BTreeMap<String, SwitchOutage> {
-    let (mut all, addresses) = (BTreeMap::<String, SwitchOutage>::new(), AddressVariables::new(blueprint));
+    let mut all = BTreeMap::<String, SwitchOutage>::new();
+    let addresses = AddressVariables::new(blueprint);
     for (index, service) in blueprint.services.iter().chain(&blueprint.jobs).enumerate() {
         let is_job = index >= blueprint.services.len();
         for reference in service.needs.iter().filter_map(|need| need.spec.without.as_ref()) {
-            let (item, name) = (ItemRef::Service(&service.name).to_string(), reference.parts().1);
+            let item = ItemRef::Service(&service.name).to_string();
+            let name = reference.parts().1;
             let Some(switch) = blueprint.spec.switches.get(name) else { continue };
             let takes = path!["switches", name, "takes"];
             let follows = Term::from_field("switch", "the services follow the switch", &takes, switch.takes, "X-HU-2");

@@ -136,8 +136,8 @@ impl<'a> Takeover<'a> {
     }
 
     fn require_for_store(&self, item: &str, effect: &mut Effect) {
-        let (work, needs) =
-            (StepWork::ProvidesData(item.to_owned()), [self.data_needs(item), self.sources.store_needs(item)].concat());
+        let work = StepWork::ProvidesData(item.to_owned());
+        let needs = [self.data_needs(item), self.sources.store_needs(item)].concat();
         for outage in std::iter::once(&mut effect.outage).chain(&mut effect.caller_outage) {
             self.require_shared(outage);
             self.require(outage, &work, needs.clone());

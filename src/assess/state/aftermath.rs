@@ -57,7 +57,8 @@ impl<'a> Aftermath<'a> {
 
     /// The state under a load. `judged` has the outcomes that follow from the scenarios' effects, with their regions.
     pub(crate) fn to_state(&self, graph: &CallGraph, load: Option<Load>, judged: &[(&Region, Serving)]) -> State {
-        let (left, factor) = (self.remaining_sites(), load.unwrap_or(Load::BASE));
+        let left = self.remaining_sites();
+        let factor = load.unwrap_or(Load::BASE);
         let items_of = |site: &DamagedRegion<'_>| {
             let lost = site.damage.is_total();
             let mut items = if lost { stuck_records(self.plan, site.plan.region, &left) } else { own_states(site) };
@@ -71,11 +72,15 @@ impl<'a> Aftermath<'a> {
         };
         let writers: ServingByName = self.sites.first().map(items_of).unwrap_or_default();
         let region = |site: &DamagedRegion<'_>| {
-            let (name, lost, mut items) = (site.name().to_owned(), site.damage.is_total(), items_of(site));
-            let (mut parts, mut unplaced) = (Vec::new(), None);
+            let name = site.name().to_owned();
+            let lost = site.damage.is_total();
+            let mut items = items_of(site);
+            let mut parts = Vec::new();
+            let mut unplaced = None;
             if !lost {
                 spread_to_callers(site, graph, &writers, &mut items);
-                (parts, unplaced) = (site.replica_counts(factor), site.unplaced_pods());
+                parts = site.replica_counts(factor);
+                unplaced = site.unplaced_pods();
             }
             let damaged = lost || parts.iter().any(|part| part.left.least < part.before.least);
             RegionState { name, lost, damaged, parts, unplaced, items: items.into_values().collect() }

@@ -111,7 +111,8 @@ impl Supply<'_> {
     fn check_demand(self, demand: &Demand, load: Load) -> Limit {
         let Self { name, region, field, unit, available } = self;
         let mut missing: Vec<String> = demand.missing.iter().cloned().collect();
-        let (needed, has) = (demand.at_load(load), available.span().unwrap_or(DemandTerm::OPEN));
+        let needed = demand.at_load(load);
+        let has = available.span().unwrap_or(DemandTerm::OPEN);
         let known = match missing.first() {
             Some(field) if needed.most == u64::MAX => Count::missing(field),
             _ => Count::from_span(needed, &demand.formula),
@@ -130,7 +131,8 @@ impl Supply<'_> {
             let search = || bisect_first(Load::MOST.0, |load| breaks(demand.at_load(Load(load + 1)))) as f64 / 100.0;
             breaks(demand.at_load(Load::MOST)).then(search)
         };
-        let (least, most) = (last(&|span| span.most > has.least), last(&|span| span.least > has.most));
+        let least = last(&|span| span.most > has.least);
+        let most = last(&|span| span.least > has.most);
         if least.is_none() {
             missing.clear();
         }
@@ -157,7 +159,8 @@ impl Supply<'_> {
 
 /// The limits of the regions that are left: those that break in their order, the unknown ones, then the rest.
 pub(crate) fn capacity_limits(sites: &[&DamagedRegion<'_>], load: Load) -> Vec<Limit> {
-    let (mut limits, scaling) = (Vec::new(), Scaling::AsWritten);
+    let mut limits = Vec::new();
+    let scaling = Scaling::AsWritten;
     for site in sites {
         for service in &site.blueprint.services {
             limits.extend(pod_limit(site, service, load));
@@ -187,7 +190,8 @@ fn pod_limit(site: &DamagedRegion<'_>, service: &Service, load: Load) -> Option<
     let on_cloud_run = service.spec.platform == raw::ServicePlatform::CloudRun;
     let tally = if on_cloud_run { None } else { Some(site.tally(Kind::Service, &service.name)?) };
     let asked = if on_cloud_run { CountRange::exact(service.max().into()) } else { replica_range(site, service) };
-    let (at, mut demand) = (ItemRef::Service(&service.name).to_string(), Demand::default());
+    let at = ItemRef::Service(&service.name).to_string();
+    let mut demand = Demand::default();
     match service.spec.load {
         Some(own) => {
             demand.formula = format!("⌈load × base {} / perPod {}⌉", own.base, own.per_pod);
@@ -223,18 +227,20 @@ pub(super) fn packing_limit(
 ) -> Option<Limit> {
     service.spec.load.and(site.tally(Kind::Service, &service.name))?;
     let (left, nodes) = site.schedule.nodes.zip(site.plan.region.spec.nodes)?;
-    let (node, pod) =
-        (ResourceRequest::new(nodes.cpu, nodes.memory), ResourceRequest::for_service(service, site.plan.region));
+    let node = ResourceRequest::new(nodes.cpu, nodes.memory);
+    let pod = ResourceRequest::for_service(service, site.plan.region);
     let fitting = |count: u64| {
         let amounts = [(node.cpu, pod.cpu), (node.memory, pod.memory)].into_iter();
         amounts.filter_map(|(has, each)| has.saturating_mul(count).checked_div(each)).min()
     };
-    let (per_node, mut demand) = (fitting(1)?, Demand::new("pods", scaling));
+    let per_node = fitting(1)?;
+    let mut demand = Demand::new("pods", scaling);
     demand.per_pod(site, service, 1);
     let places = left * per_node;
     (places.most < fitting(left.most)?.min(demand.at_load(Load::MOST).most)).then(|| {
         let available = Count::from_span(places, format!("{left} nodes × {per_node} whole pods (R-K8-14)"));
-        let (name, field) = (format!("places for pods of {}", service.name), site.nodes_field());
+        let name = format!("places for pods of {}", service.name);
+        let field = site.nodes_field();
         Supply { name, region: Some(site.name()), field, unit: Measure::Pods, available }.check_demand(&demand, load)
     })
 }
@@ -254,7 +260,8 @@ fn node_limit(
     site.workload_outcomes().next()?;
     let mut demand = Demand::new("Σ pods × requests", scaling);
     for (workload, outcome) in site.workload_outcomes() {
-        let (component, each) = (workload.component, get(workload.request));
+        let component = workload.component;
+        let each = get(workload.request);
         match site.blueprint.service(component.item()).filter(|_| component.id.kind == Kind::Service) {
             Some(service) => demand.per_pod(site, service, each),
             None if workload.is_rescheduled() => demand.fixed = demand.fixed + CountRange::exact(workload.pods) * each,
@@ -286,7 +293,8 @@ pub(super) fn pooled_services<'a>(site: &DamagedRegion<'a>, cluster: &Postgres) 
 }
 
 pub(super) fn pool_limit(site: &DamagedRegion<'_>, cluster: &Postgres, load: Load, scaling: Scaling) -> Option<Limit> {
-    let (pools, clients) = (site.tally(Kind::Pool, &cluster.name)?.running, cluster.spec.pool.clients);
+    let pools = site.tally(Kind::Pool, &cluster.name)?.running;
+    let clients = cluster.spec.pool.clients;
     let mut demand = Demand::new("Σ pods × poolSize", scaling);
     demand.add_connections(site, cluster, is_pooled);
     let supply = Supply {
@@ -312,7 +320,8 @@ pub(super) fn connection_limit(
         PostgresRuntime::Patroni | PostgresRuntime::External | PostgresRuntime::Cnpg => 1,
     };
     let pools = sites.iter().filter_map(|site| site.tally(Kind::Pool, &cluster.name)).take(leading);
-    let (pools, size): (CountRange, _) = (pools.map(|tally| tally.running).sum(), cluster.spec.pool.size());
+    let pools: CountRange = pools.map(|tally| tally.running).sum();
+    let size = cluster.spec.pool.size();
     let mut demand =
         Demand::new(format!("{pools} pools × {size} + Σ direct pods × poolSize + {RESERVED} reserved"), scaling);
     demand.fixed = pools * size.into() + CountRange::exact(RESERVED);
@@ -340,7 +349,8 @@ fn wal_replay_limit(sites: &[&DamagedRegion<'_>], cluster: &Postgres, load: Load
     if cluster.is_self_hosted() && members.map(|tally| tally.running.most).sum::<u64>() < 2 {
         return None;
     }
-    let (at, data) = (format!("postgres.{}.data", cluster.name), cluster.spec.data.as_ref());
+    let at = format!("postgres.{}.data", cluster.name);
+    let data = cluster.spec.data.as_ref();
     let mut demand = Demand::default();
     match data.and_then(|data| data.wal_per_hour) {
         Some(wal) => {

@@ -154,7 +154,8 @@ impl Serving {
     /// Takes an outcome and its reason if it is worse.
     pub(crate) fn degrade_to(&mut self, outcome: Survival, because: impl Into<String>) {
         if outcome > self.outcome {
-            (self.outcome, self.because) = (outcome, because.into());
+            self.outcome = outcome;
+            self.because = because.into();
             self.interruption = self.interruption.max(outcome.least_interruption());
         }
     }

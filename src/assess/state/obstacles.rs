@@ -28,7 +28,8 @@ pub(super) fn find_obstacle(
         region.spec.zones.iter().map(String::as_str).filter(|it| damage.is_zone_lost(it)).collect();
     let site = PodSite { profile, region, lost_zones: &lost_zones, lost_nodes: 0 };
     let site = PodSite { lost_nodes: site.live_zones().map(|zone| damage.lost_nodes(zone)).sum(), ..site };
-    let (fault, zones) = (site.fault()?, site.live_zones().count() as u64);
+    let fault = site.fault()?;
+    let zones = site.live_zones().count() as u64;
     // Limits are worst cases. They are exact only for whole zones, of which the counts are known.
     let is_exact = site.lost_nodes == 0 && profile.rules.iter().all(|rule| rule.domain == PodDomain::Zone);
     let obstacle = |limit: u64, need: Requirement| {

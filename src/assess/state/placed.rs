@@ -33,14 +33,16 @@ pub(super) fn apply_places(
     damage: Damage<'_>,
     schedule: &mut RegionSchedule,
 ) -> BTreeMap<String, String> {
-    let (region, mut reasons) = (damage.region, BTreeMap::new());
+    let region = damage.region;
+    let mut reasons = BTreeMap::new();
     if workloads.iter().all(|workload| workload.profile.places.is_none()) {
         return reasons;
     }
     let cluster = PlacedCluster::new(blueprint);
     let zones: Vec<_> = region.spec.zones.iter().map(String::as_str).filter(|it| damage.is_zone_lost(it)).collect();
     for (workload, outcome) in workloads.iter().zip(&mut schedule.outcomes) {
-        let (profile, all) = (&workload.profile, workload.pods);
+        let profile = &workload.profile;
+        let all = workload.pods;
         let Some((places, service)) = profile.places.as_ref().zip(blueprint.service(workload.component.item())) else {
             continue;
         };
@@ -63,12 +65,14 @@ pub(super) fn apply_places(
             limits.extend(new.into_iter().map(|limit| PodLimit { pods: limit.pods + left.least, ..limit }));
         }
         let tightest = |status| limits.iter().filter(|it| it.need.status >= status).min_by_key(|it| it.pods);
-        let (doubted, lost) = (tightest(RequirementStatus::Unknown), tightest(RequirementStatus::Lost));
+        let doubted = tightest(RequirementStatus::Unknown);
+        let lost = tightest(RequirementStatus::Lost);
         let pods =
             |limit: Option<&PodLimit>| if workload.is_held { 0 } else { limit.map_or(all, |it| it.pods.min(all)) };
         let room = if places.has_nodes { all } else { outcome.room };
         outcome.running = CountRange::new(left.least.max(pods(doubted).min(room)), left.most.max(pods(lost)));
-        (outcome.left, outcome.has_obstacle) = (left, outcome.running.least < all);
+        outcome.left = left;
+        outcome.has_obstacle = outcome.running.least < all;
         let why = lost.filter(|it| it.pods < all).or(doubted).filter(|it| it.pods < all);
         let why = why.map(|it| it.need.reason.as_str()).or(profile.hold_reason()).filter(|_| outcome.has_obstacle);
         let loses_volume = lost.is_some_and(|it| it.need.resource == RecoveryResource::Volume);

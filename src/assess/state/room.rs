@@ -60,7 +60,9 @@ fn missing_room(region: &Region, is_certain: bool) -> Requirement {
 
 /// A job can wait for room, but not for a larger node.
 pub(crate) fn job_room_requirement(job: &Service, region: &Region) -> Option<Requirement> {
-    let (nodes, pod, at) = (region.spec.nodes?, ResourceRequest::for_service(job, region), nodes_path(region));
+    let nodes = region.spec.nodes?;
+    let pod = ResourceRequest::for_service(job, region);
+    let at = nodes_path(region);
     (pod.cpu > nodes.cpu.millis() || pod.memory > nodes.memory.get()).then(|| {
         Capacity.lost(
             &at,
@@ -101,7 +103,10 @@ fn takeover_shortages<'a>(
                 }
             }
             // A store that starts anew has no volumes yet.
-            None => (workload.zones, workload.apart) = (Zones::Even, false),
+            None => {
+                workload.zones = Zones::Even;
+                workload.apart = false;
+            }
         }
         running.push(warm.get(&(kind, item)).map_or(0, |pods| workload.pods.min(*pods)));
         all.push(workload);
@@ -114,7 +119,8 @@ fn takeover_shortages<'a>(
 impl RegionShortages {
     /// Derives them for the regions and reserves that declare their nodes, by name.
     pub(crate) fn by_region(plan: &Plan<'_>) -> BTreeMap<String, Self> {
-        let (blueprint, reserves) = (plan.blueprint, storage::reserve_regions(&plan.blueprint.spec));
+        let blueprint = plan.blueprint;
+        let reserves = storage::reserve_regions(&plan.blueprint.spec);
         let mut all: Vec<_> =
             plan.regions.iter().map(|it| (it.region, workloads::region_workloads(blueprint, it))).collect();
         // The scenarios go on until people have released the pods that Kubernetes holds.

@@ -167,7 +167,8 @@ impl<'a> SchedulerCluster<'a> {
     }
 
     fn remaining_nodes(&self) -> CountRange {
-        let (all, live) = (self.zones.len() as u64, self.live_zones().count() as u64);
+        let all = self.zones.len() as u64;
+        let live = self.live_zones().count() as u64;
         let each = CountRange::even_share(self.count, all);
         (each * live).narrow_by_rest(each * (all - live), self.count)
             - CountRange::exact(self.live_zones().map(|zone| zone.lost_nodes).sum())
@@ -197,7 +198,8 @@ impl<'a> SchedulerCluster<'a> {
 
     /// The pods of a workload in a zone before the losses.
     fn pods_before(&self, workload: &ScheduledWorkload<'_>, zone: &SchedulerZone<'_>) -> CountRange {
-        let (profile, all) = (&workload.profile, self.zones.len() as u64);
+        let profile = &workload.profile;
+        let all = self.zones.len() as u64;
         let zones = profile.usable_zones(self.damage.region).count() as u64;
         match &workload.zones {
             _ if !self.allows(workload, zone) => CountRange::exact(0),
@@ -206,8 +208,8 @@ impl<'a> SchedulerCluster<'a> {
             Zones::Even => CountRange::even_share(workload.pods, zones),
             Zones::Any if workload.apart && self.count > 0 => {
                 let counted = profile.counted_nodes(zone.name).map(CountRange::exact);
-                let (pods, nodes) =
-                    (self.pods_on_node(workload), counted.unwrap_or(CountRange::even_share(self.count, all)));
+                let pods = self.pods_on_node(workload);
+                let nodes = counted.unwrap_or(CountRange::even_share(self.count, all));
                 CountRange::new(pods.least * nodes.least, workload.pods.min(pods.most * nodes.most))
             }
             Zones::Any => CountRange::new(0, workload.pods),
@@ -218,7 +220,8 @@ impl<'a> SchedulerCluster<'a> {
 
     /// The pods on any one node of a workload that spreads over nodes.
     fn pods_on_node(&self, workload: &ScheduledWorkload<'_>) -> CountRange {
-        let (profile, region) = (&workload.profile, self.damage.region);
+        let profile = &workload.profile;
+        let region = self.damage.region;
         let nodes = profile.nodes_in(region, profile.usable_zones(region)).unwrap_or(self.count);
         let share = CountRange::even_share(workload.pods, nodes);
         CountRange::new(if profile.subset.is_some() { 0 } else { share.least }, share.most)
@@ -233,14 +236,16 @@ impl<'a> SchedulerCluster<'a> {
             _ if workload.apart => self.pods_on_node(workload),
             _ => CountRange::new(0, self.free_slots(1, ResourceRequest::default(), workload.request)),
         };
-        let (mut lost, mut kept) = (CountRange::default(), CountRange::default());
+        let mut lost = CountRange::default();
+        let mut kept = CountRange::default();
         for zone in &self.zones {
             let here = self.pods_before(workload, zone);
             if zone.gone {
                 lost = lost + here;
             } else {
                 let hit = on_node * zone.lost_nodes;
-                (lost, kept) = (lost + CountRange::new(hit.least, hit.most.min(here.most)), kept + (here - hit));
+                lost = lost + CountRange::new(hit.least, hit.most.min(here.most));
+                kept = kept + (here - hit);
             }
         }
         lost.narrow_by_rest(kept, workload.pods)
@@ -274,8 +279,8 @@ impl<'a> SchedulerCluster<'a> {
         let demand_in = |zone: Option<&SchedulerZone<'_>>| {
             let mut demand = PodDemand::default();
             for (workload, outcome) in workloads.iter().zip(outcomes).filter(|(item, _)| item.priority >= priority) {
-                let (pods, each) =
-                    (zone.map_or(outcome.running.most, |zone| self.max_pods_after(workload, zone)), workload.request);
+                let pods = zone.map_or(outcome.running.most, |zone| self.max_pods_after(workload, zone));
+                let each = workload.request;
                 demand.request.add(pods, each);
                 demand.shares += pods * self.node_share(each);
                 demand.grain = ResourceRequest {
@@ -290,7 +295,8 @@ impl<'a> SchedulerCluster<'a> {
 
     /// The number of `wanted` pods that certainly fit on `nodes` nodes. `demand` includes all of them.
     fn guaranteed_fit(&self, workload: &ScheduledWorkload<'_>, wanted: u64, demand: &PodDemand, nodes: u64) -> u64 {
-        let (pod, share) = (workload.request, self.node_share(workload.request));
+        let pod = workload.request;
+        let share = self.node_share(workload.request);
         if self.free_slots(nodes, ResourceRequest::default(), pod) == 0 {
             return 0;
         }

@@ -152,7 +152,8 @@ impl<'a> DamagedRegion<'a> {
     }
 
     fn pod_replicas(&self, workload: &ScheduledWorkload<'_>, outcome: &SchedulingOutcome, load: Load) -> Replicas {
-        let (ScheduledWorkload { component, pods, budget, .. }, nodes) = (workload, self.nodes_field());
+        let ScheduledWorkload { component, pods, budget, .. } = workload;
+        let nodes = self.nodes_field();
         let mut name = component.origin.to_string();
         if component.id.kind == Kind::RedisNode {
             let earlier = self.workloads.iter().take_while(|entry| entry.component.id != component.id);
@@ -186,7 +187,8 @@ impl<'a> DamagedRegion<'a> {
         let service = self.blueprint.service(component.item()).filter(|_| component.id.kind == Kind::Service);
         let capacity = service.and_then(|service| {
             let Some(own) = service.spec.load else { return Some(Count::missing(&format!("{name}.load"))) };
-            let (carried, base_load) = (outcome.left * own.per_pod.per_minute() * 10_000, own.base.per_minute());
+            let carried = outcome.left * own.per_pod.per_minute() * 10_000;
+            let base_load = own.base.per_minute();
             let percent =
                 CountRange::new(carried.least.checked_div(base_load)? / load.0, carried.most / base_load / load.0);
             Some(Count::from_span(percent, format!("left × {} / ({load} {}), from {name}.load", own.per_pod, own.base)))

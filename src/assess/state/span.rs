@@ -85,7 +85,8 @@ impl fmt::Display for CountRange {
 
 /// The first number below `end` that is `reached`, else `end`. All later numbers must be reached too.
 pub(crate) fn bisect_first(end: u64, reached: impl Fn(u64) -> bool) -> u64 {
-    let (mut low, mut high) = (0, end);
+    let mut low = 0;
+    let mut high = end;
     while low < high {
         let middle = low + (high - low) / 2;
         if reached(middle) { high = middle } else { low = middle + 1 }

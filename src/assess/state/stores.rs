@@ -11,7 +11,8 @@ use crate::plan::Kind;
 
 /// The data stores of a region that is not lost.
 pub(crate) fn store_states(site: &DamagedRegion<'_>) -> Vec<Serving> {
-    let (blueprint, region) = (site.blueprint, site.plan.region);
+    let blueprint = site.blueprint;
+    let region = site.plan.region;
     let clusters =
         blueprint.postgres.iter().filter(|store| store.role(region).is_some()).map(|store| postgres_state(site, store));
     clusters
@@ -41,7 +42,8 @@ fn check_quorum(store: &mut Serving, voters: &'static str, Tally { before, runni
 }
 
 fn postgres_state(site: &DamagedRegion<'_>, cluster: &Postgres) -> Serving {
-    let (name, spec) = (ItemRef::Postgres(&cluster.name).to_string(), &cluster.spec);
+    let name = ItemRef::Postgres(&cluster.name).to_string();
+    let spec = &cluster.spec;
     let Some(Tally { before, running }) = site.tally(Kind::Member, &cluster.name) else {
         return managed_postgres_state(site, name);
     };
@@ -134,7 +136,9 @@ impl<'a> ShardSurvival<'a> {
 }
 
 fn redis_state(site: &DamagedRegion<'_>, redis: &Redis) -> Serving {
-    let (name, spec, region) = (ItemRef::Redis(&redis.name).to_string(), &redis.spec, site.plan.region);
+    let name = ItemRef::Redis(&redis.name).to_string();
+    let spec = &redis.spec;
+    let region = site.plan.region;
     let Some(all) = site.tally(Kind::RedisNode, &redis.name) else { return Serving::placed_by_others(name) };
     let nodes = redis.nodes(region);
     let shards: Vec<_> =

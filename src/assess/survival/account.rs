@@ -30,7 +30,8 @@ pub(crate) enum AccountProvider {
 impl AccountProvider {
     /// The provider of the machines, if the blueprint shows it.
     pub(crate) fn of_system(blueprint: &Blueprint) -> Option<Self> {
-        let (region, platform) = (blueprint.primary(), &blueprint.spec.platform);
+        let region = blueprint.primary();
+        let platform = &blueprint.spec.platform;
         match region.spec.provider {
             _ if blueprint.is_all_hosted() => Some(Self::Hosted),
             Provider::Aws => Some(Self::Aws),
@@ -81,8 +82,8 @@ impl LostAccount<'_> {
 
     /// Whether the address of an image or a registry points into the account.
     pub(crate) fn holds_registry(self, address: &str) -> bool {
-        let (platform, provider) =
-            (&self.blueprint.spec.platform, registry_region(address).and_then(AccountProvider::of_region));
+        let platform = &self.blueprint.spec.platform;
+        let provider = registry_region(address).and_then(AccountProvider::of_region);
         let names = |owner: &str| address.split(['.', '/']).any(|word| word == owner);
         let is_own = match provider {
             Some(AccountProvider::Aws) => platform.aws.as_ref().is_none_or(|aws| names(aws.account.as_str())),
@@ -95,7 +96,8 @@ impl LostAccount<'_> {
     /// Whether the copies in a destination survive. `full_gap` is the longest time between two complete copies, and
     /// `None` if each object is written only once.
     pub(crate) fn destination_requirement(self, name: &str, full_gap: Option<Duration>) -> Option<Requirement> {
-        let (destination, owner) = (self.blueprint.spec.backup.get(name)?, path!["backup", name]);
+        let destination = self.blueprint.spec.backup.get(name)?;
+        let owner = path!["backup", name];
         let at = owner.key("otherAccount");
         let is_outside = (self.blueprint.extensions().destination(name).other_account)
             .or(self.is_outside(AccountProvider::of_destination(destination)))
@@ -131,8 +133,10 @@ impl LostAccount<'_> {
     }
 
     fn lock_mode(self, name: &str, destination: &Destination) -> Requirement {
-        let (at, written) = (path!["backup", name, "lock"], self.blueprint.extensions().destination(name));
-        let (platform, firm) = (&self.blueprint.spec.platform, format!("nobody can lift the lock of backup.{name}"));
+        let at = path!["backup", name, "lock"];
+        let written = self.blueprint.extensions().destination(name);
+        let platform = &self.blueprint.spec.platform;
+        let firm = format!("nobody can lift the lock of backup.{name}");
         let fix = "make the lock permanent at the provider, and write `lock: compliance`";
         match (written.lock, AccountProvider::of_destination(destination).filter(|_| !written.is_in_other_account())) {
             (Some(LockMode::Compliance), _) => Backup.met(&at, firm),
@@ -149,7 +153,8 @@ impl LostAccount<'_> {
 
     /// A lock counts from the upload, so the last good full copy has used some of it before the attack begins.
     fn lock_period(self, name: &str, period: Duration, full_gap: Option<Duration>) -> Requirement {
-        let (at, lock) = (path!["backup", name, "immutable"], format!("the lock of backup.{name}"));
+        let at = path!["backup", name, "immutable"];
+        let lock = format!("the lock of backup.{name}");
         let Some(gap) = full_gap else {
             let reason = format!("{lock} has expired for every object that was last changed more than {period:#} ago");
             return Backup.lost(&at, reason, "send the copies to a destination in another account");
@@ -209,7 +214,8 @@ impl LostAccount<'_> {
         if source.destination_name().is_some() {
             return None;
         }
-        let (owner, at) = (path!["sources", name], path!["sources", name, "otherAccount"]);
+        let owner = path!["sources", name];
+        let at = path!["sources", name, "otherAccount"];
         let subject = format!("{owner} ({})", source.holds.display_name());
         let is_outside = (source.other_account)
             .or(self.provider.and(registry_region(&source.at)).map(|_| !self.holds_registry(&source.at)))

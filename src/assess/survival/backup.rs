@@ -107,7 +107,8 @@ pub(crate) fn postgres_backup(blueprint: &Blueprint, cluster: &Postgres) -> Requ
 
 /// Whether snapshots of a Redis are made.
 pub(crate) fn redis_backup(blueprint: &Blueprint, store: &Redis) -> Requirement {
-    let (at, item) = (path!["redis", store.name, "backup"], ItemRef::Redis(&store.name).to_string());
+    let at = path!["redis", store.name, "backup"];
+    let item = ItemRef::Redis(&store.name).to_string();
     let has_own_job = PROVIDER_BACKUP_AGE.item_term(blueprint, &item).is_some();
     let is_unexported = is_never_exported(blueprint, store)
         || store.spec.platform == StorePlatform::Memorystore && store.spec.backup.is_none();
@@ -163,7 +164,8 @@ pub(crate) fn retention_requirement(
 pub(crate) fn outlives_machines(blueprint: &Blueprint, to: &[Reference]) -> Option<Requirement> {
     let judge = |reference: &Reference| {
         let name = reference.parts().1;
-        let (destination, at) = (blueprint.spec.backup.get(name)?, path!["backup", name, "region"]);
+        let destination = blueprint.spec.backup.get(name)?;
+        let at = path!["backup", name, "region"];
         Some(match (destination.kind, &destination.region) {
             (DestinationKind::Directory, None) => Backup.unknown(
                 &at,
@@ -197,7 +199,8 @@ pub(crate) fn passphrase_requirement(lost: LostRegions<'_>, name: &str) -> Optio
 
 /// The volume, if it is too small for the restored data.
 pub(crate) fn undersized_volume(cluster: &Postgres) -> Option<Requirement> {
-    let (volume, data) = (cluster.spec.storage.as_ref()?.size, cluster.spec.data.as_ref()?.size?);
+    let volume = cluster.spec.storage.as_ref()?.size;
+    let data = cluster.spec.data.as_ref()?.size?;
     let at = path!["postgres", cluster.name, "storage", "size"];
     (cluster.is_self_hosted() && cluster.on_kubernetes() && data.get() > volume.get()).then(|| {
         let why = format!("{data} of data does not fit into a new volume of {volume}");

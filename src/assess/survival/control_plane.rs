@@ -44,7 +44,8 @@ pub(crate) fn source_requirement(
     name: &str,
     source: &Source,
 ) -> Requirement {
-    let (places, at) = (source_locations(&lost.blueprint.spec, name, source), path!["sources", name]);
+    let places = source_locations(&lost.blueprint.spec, name, source);
+    let at = path!["sources", name];
     let subject = format!("{at} ({})", source.holds.display_name());
     if let Some(place) = places.iter().find(|place| place.region.is_some_and(|region| !lost.contains(region))) {
         return resource.met(&place.at, format!("a copy of {subject} survives"));

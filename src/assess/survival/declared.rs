@@ -108,7 +108,8 @@ impl CopySearch<'_> {
     }
 
     fn missing_backup(&self, backup: &str) -> Requirement {
-        let (name, at) = (self.name, path!["stores", self.name, "backups"]);
+        let name = self.name;
+        let at = path!["stores", self.name, "backups"];
         let reason = match self.store.no_other_backups {
             true => format!("{name} has no {backup}"),
             false => format!("no {backup} of {name} was found"),
@@ -127,7 +128,8 @@ impl CopySearch<'_> {
     }
 
     fn standby_copy(&self, region: &str, standby: &StoreStandby) -> StoreCopy {
-        let (name, at) = (self.name, path!["stores", self.name, "standbys", region]);
+        let name = self.name;
+        let at = path!["stores", self.name, "standbys", region];
         let is_aurora = self.store.run_by == Some(RunBy::Aurora);
         let lag = self.constant_term(if is_aurora { constant::AURORA_REGION_LAG } else { constant::REGION_LAG });
         let what = format!("people promote the standby of {name} in {region}");
@@ -225,7 +227,8 @@ impl CopySearch<'_> {
             return Backup.assumed(at, format!("{subject} does not depend on one {place}"));
         };
         let claim = self.blueprint.extensions().claims.get(name.as_str()).cloned().unwrap_or_default();
-        let (at, subject) = (at.key("claim"), format!("{subject} is on the claim {name}"));
+        let at = at.key("claim");
+        let subject = format!("{subject} is on the claim {name}");
         let only = if let [zone] = claim.zones.as_slice() { Some(zone.as_str()) } else { None };
         match claim.zone.as_deref().or(only).filter(|_| !self.lost_zones.is_empty()) {
             _ if claim.scope > Some(reach) => {

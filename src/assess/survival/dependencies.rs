@@ -44,8 +44,11 @@ pub(crate) fn awaits_own_promotion(lost: LostRegions<'_>, name: &str) -> bool {
 }
 
 pub(crate) fn external_requirement(lost: LostRegions<'_>, name: &str, external: &External) -> Requirement {
-    let (blueprint, item, at) = (lost.blueprint, ItemRef::External(name), path!["external", name, "region"]);
-    let (host, is_promoted) = (url_host(external.url.as_str()), awaits_own_promotion(lost, name));
+    let blueprint = lost.blueprint;
+    let item = ItemRef::External(name);
+    let at = path!["external", name, "region"];
+    let host = url_host(external.url.as_str());
+    let is_promoted = awaits_own_promotion(lost, name);
     let locate = || format!("write its region in `{at}`, or `{GLOBAL}` if it survives the loss of any region");
     let replace = || format!("give its callers a `fallback` in another region, or move it and write `{at}`");
     let is_known = |place: &str| {
@@ -90,7 +93,9 @@ fn kubernetes_settings(fields: PodFields<'_>) -> Vec<ContainerSetting<'_>> {
 }
 
 fn container_settings<'a>(service: &'a Service, region: &Region) -> Vec<ContainerSetting<'a>> {
-    let (spec, at, mut all) = (&service.spec, path!["services", service.name], Vec::new());
+    let spec = &service.spec;
+    let at = path!["services", service.name];
+    let mut all = Vec::new();
     for (name, Verbatim(value)) in &spec.env {
         all.push((value.as_str(), at.key("env").key(name), format!("the variable {name}")));
     }
@@ -106,14 +111,17 @@ fn container_settings<'a>(service: &'a Service, region: &Region) -> Vec<Containe
 
 /// The store addresses that a service sets itself. Unlike hagen's, they do not follow the primary to another region.
 fn own_address_requirements(lost: LostRegions<'_>, service: &Service) -> Vec<Requirement> {
-    let (blueprint, spec, at) = (lost.blueprint, &service.spec, path!["services", service.name]);
+    let blueprint = lost.blueprint;
+    let spec = &service.spec;
+    let at = path!["services", service.name];
     let moves = |need: &&Need| {
         matches!(need.target, NeedTarget::Postgres | NeedTarget::Redis)
             && lost.includes(blueprint.primary())
             && !blueprint.is_optional(need)
     };
     let requirement = |need: &Need| {
-        let (name, store) = (format!("{}_HOST", env_prefix(&need.name)), &need.reference);
+        let name = format!("{}_HOST", env_prefix(&need.name));
+        let store = &need.reference;
         if spec.secrets.keys().any(|key| key.as_str() == name) {
             let assumption = format!("in each region, the Secret behind {name} has the address of {store} there");
             return Some(Dependency.assumed(&at.key("secrets").key(&name), assumption));

@@ -83,7 +83,8 @@ pub(crate) struct RegistryAccess<'a> {
 
 impl<'a> RegistryAccess<'a> {
     pub(crate) fn new(lost: LostRegions<'a>, target: Option<&'a Region>) -> Self {
-        let (blueprint, regions) = (lost.blueprint, pulling_regions(lost.blueprint));
+        let blueprint = lost.blueprint;
+        let regions = pulling_regions(lost.blueprint);
         let unmatched = image_sources(blueprint)
             .filter(|(name, _)| !regions.iter().any(|region| pulls_from(blueprint, region, name)))
             .map(|(name, source)| (name, served_source_requirement(Images, lost, name, source)));

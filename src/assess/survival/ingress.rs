@@ -25,7 +25,8 @@ pub(crate) fn ingress_requirements(
     record: Option<&Record<'_>>,
     survivor: Option<&Region>,
 ) -> Vec<Requirement> {
-    let (spec, ingress) = (&blueprint.spec, RecoveryResource::Ingress);
+    let spec = &blueprint.spec;
+    let ingress = RecoveryResource::Ingress;
     if spec.balances_globally(&service.spec) || service.spec.is_hosted(&spec.platform) {
         return Vec::new();
     }

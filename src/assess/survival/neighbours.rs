@@ -163,7 +163,8 @@ impl PodNeighbours {
 
     /// The pods of some workloads that pass a test, by the value of their node's label.
     fn count_pods(&self, of: &[&PlacedWorkload], key: &str, counts: impl Fn(&PodPlace) -> bool) -> BTreeMap<&str, u64> {
-        let (pods, mut all) = (of.iter().flat_map(|it| &it.places).filter(|pod| counts(pod)), BTreeMap::new());
+        let pods = of.iter().flat_map(|it| &it.places).filter(|pod| counts(pod));
+        let mut all = BTreeMap::new();
         for domain in pods.filter_map(|pod| self.nodes.get(pod.node.as_ref()?)?.label(key)) {
             *all.entry(domain).or_default() += 1;
         }
@@ -202,15 +203,16 @@ impl PodNeighbours {
         lost: LostPlaces<'_>,
         nodes: &mut Vec<&ObservedNode>,
     ) -> Option<PodLimit> {
-        let (key, others) = (topology_key(term), self.selected_by(own, term));
+        let key = topology_key(term);
+        let others = self.selected_by(own, term);
         let domains = self.count_pods(&others, key, |_| true);
         let is_beside = |node: &&ObservedNode| node.label(key).is_some_and(|domain| domains.contains_key(domain));
         if nodes.iter().any(is_beside) {
             nodes.retain(is_beside);
             return None;
         }
-        let (at, fix) =
-            (own.pod_path("affinity").key("podAffinity"), "make that affinity preferred instead of required");
+        let at = own.pod_path("affinity").key("podAffinity");
+        let fix = "make that affinity preferred instead of required";
         let tie = |to: &str| format!("a required affinity ties {} to {to}", own.name);
         let need = match (others.iter().find(|it| it.name != own.name && it.may_move(lost)), others.first()) {
             (Some(other), _) => Placement.unknown(&at, tie(&format!("{}, which must move first", other.name)), fix),
@@ -226,7 +228,9 @@ impl PodNeighbours {
         lost: LostPlaces<'_>,
         nodes: &mut Vec<&ObservedNode>,
     ) -> Vec<PodLimit> {
-        let (mut limits, mut rivals, mut contested) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+        let mut limits = Vec::new();
+        let mut rivals = BTreeMap::new();
+        let mut contested = BTreeMap::new();
         let fix = "add nodes, or make that anti-affinity preferred instead of required";
         for PodRepulsion { other, topology, at } in self.repulsions.get(&own.name).into_iter().flatten() {
             let Some(workload) = self.workloads.get(other).filter(|_| !nodes.is_empty()) else { continue };
@@ -260,8 +264,9 @@ impl PodNeighbours {
         lost: LostPlaces<'_>,
         nodes: &[&ObservedNode],
     ) -> Vec<PodLimit> {
-        let (key, selection, group) =
-            (topology_key(spread), NodeSelection::from_pod(&own.pod.0), self.selected_by(own, spread));
+        let key = topology_key(spread);
+        let selection = NodeSelection::from_pod(&own.pod.0);
+        let group = self.selected_by(own, spread);
         let is_tolerated = |node: &ObservedNode| {
             !lost.takes_node(node) && node.repelling_taint(own.pod.field("tolerations")).is_none()
         };
@@ -270,7 +275,8 @@ impl PodNeighbours {
                 && (spread["nodeTaintsPolicy"] != "Honor" || is_tolerated(node))
         });
         let counted: BTreeSet<&str> = counted.filter_map(|node| node.label(key)).collect();
-        let (open, pods) = (node_domains(nodes, key), self.count_pods(&group, key, |pod| !lost.takes_pod(pod)));
+        let open = node_domains(nodes, key);
+        let pods = self.count_pods(&group, key, |pod| !lost.takes_pod(pod));
         let pods_in = |domain: &&str| pods.get(*domain).copied().unwrap_or(0);
         let has_too_few = spread["minDomains"].as_u64() > Some(counted.len() as u64);
         let floor = if has_too_few { Some(0) } else { counted.difference(&open).map(pods_in).min() };
@@ -279,8 +285,8 @@ impl PodNeighbours {
         let room: u64 = open.iter().map(|domain| most.saturating_sub(pods_in(domain))).sum();
         let rivals = group.iter().filter(|other| other.name != own.name && other.may_move(lost));
         let rivals = rivals.flat_map(|other| &other.places).filter(|pod| lost.takes_pod(pod)).count() as u64;
-        let (at, fix) =
-            (own.pod_path("topologySpreadConstraints"), "write `nodeTaintsPolicy: Honor` and no `minDomains`");
+        let at = own.pod_path("topologySpreadConstraints");
+        let fix = "write `nodeTaintsPolicy: Honor` and no `minDomains`";
         let reason = format!("the hard spread of {} limits the pods per `{key}` to {most}", own.name);
         vec![
             PodLimit { pods: room, need: Placement.lost(&at, &reason, fix) },

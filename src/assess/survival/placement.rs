@@ -73,7 +73,9 @@ impl<'a> PodSite<'a> {
     }
 
     fn subset_requirement(self, subset: &NodeSubset) -> Option<Requirement> {
-        let (at, region, is_hit) = (&subset.at, &self.region.name, self.fault().is_some());
+        let at = &subset.at;
+        let region = &self.region.name;
+        let is_hit = self.fault().is_some();
         if self.open_nodes() == Some(0) || (is_hit && subset.named == Some(1)) {
             let (reason, place) = match is_hit {
                 true => (format!("`{at}` matches none of the remaining nodes"), "several zones"),
@@ -101,7 +103,9 @@ impl<'a> PodSite<'a> {
     }
 
     fn rule_limit(self, rule: &DomainRule) -> Option<PodLimit> {
-        let (at, zones, is_hit) = (&rule.at, self.open_zones().count() as u64, self.fault().is_some());
+        let at = &rule.at;
+        let zones = self.open_zones().count() as u64;
+        let is_hit = self.fault().is_some();
         let emptied = (self.open_zones().filter(|zone| self.may_empty(zone)).count() as u64).min(self.lost_nodes);
         let (place, domains, loses_one) = match rule.domain {
             PodDomain::Node => ("node", self.open_nodes(), is_hit),

@@ -20,7 +20,8 @@ pub(crate) struct StartupLimit {
 impl StartupLimit {
     /// The limit of a service, if its written `start` exceeds it.
     pub(crate) fn exceeded_by(service: &Service) -> Option<Self> {
-        let (spec, start) = (&service.spec, service.spec.start.filter(|_| service.on_kubernetes())?);
+        let spec = &service.spec;
+        let start = service.spec.start.filter(|_| service.on_kubernetes())?;
         let (probe, default) = match (&spec.probes.startup, &spec.probes.liveness) {
             (Some(startup), _) => (Some(startup), STARTUP),
             (None, liveness) if service.keeps(KeptPart::Probes) => (Some(liveness.as_ref()?), LIVENESS),
@@ -62,7 +63,8 @@ pub(crate) fn startup_requirement(service: &Service) -> Option<Requirement> {
 }
 
 fn probe_requirement(service: &Service) -> Option<Requirement> {
-    let (limit, start) = (StartupLimit::exceeded_by(service)?.seconds(), service.spec.start?);
+    let limit = StartupLimit::exceeded_by(service)?.seconds();
+    let start = service.spec.start?;
     Some(RecoveryResource::Readiness.lost(
         &path!["services", &service.name, "probes", "startup"],
         format!("a probe kills a new pod after {limit} s, and its start takes up to {start:#}"),
@@ -72,7 +74,8 @@ fn probe_requirement(service: &Service) -> Option<Requirement> {
 
 /// The time of `rounds` sequential starts. However fast the process is, a pod is ready only when its probes have asked.
 pub(crate) fn start_step(service: &Service, rounds: u32) -> Term {
-    let (spec, at) = (&service.spec, path!["services", &service.name]);
+    let spec = &service.spec;
+    let at = path!["services", &service.name];
     let start = spec.start.unwrap_or(START);
     let step = |each: u64, formula: &str| {
         let time = Time::between(0, each.saturating_mul(rounds.into()));

@@ -59,7 +59,8 @@ fn fillable_nodes(nodes: &[&ObservedNode], request: RoomAmounts, rivals: RoomAmo
 }
 
 fn shared_claims(blueprint: &Blueprint) -> BTreeMap<String, (String, String)> {
-    let (mut first_users, mut all) = (BTreeMap::new(), BTreeMap::new());
+    let mut first_users = BTreeMap::new();
+    let mut all = BTreeMap::new();
     for service in &blueprint.services {
         for volume in pod_volumes(blueprint, service).into_iter().filter(|it| it.is_common() && it.is_attached()) {
             let first: &String = first_users.entry(volume.name.clone()).or_insert_with(|| service.name.clone());
@@ -79,7 +80,8 @@ impl PlacedCluster {
             node.zone = node.zone.take().filter(|zone| blueprint.primary().spec.zones.contains(zone));
         }
         let neighbours = PodNeighbours::new(blueprint, &cluster.nodes);
-        let (mut all, mut pools) = (Self::default(), BTreeMap::new());
+        let mut all = Self::default();
+        let mut pools = BTreeMap::new();
         for workload in neighbours.workloads.values() {
             all.zones_with_pods.extend(workload.places.iter().filter_map(|pod| pod.zone.clone()));
             if workload.profile.hold_reason().is_some() {
@@ -159,7 +161,9 @@ impl PlacedCluster {
         lost: LostPlaces<'_>,
         wanted: u64,
     ) -> Result<Vec<PodLimit>, Box<Requirement>> {
-        let (name, at, request) = (&workload.name, path!["cluster", "nodes"], workload.request);
+        let name = &workload.name;
+        let at = path!["cluster", "nodes"];
+        let request = workload.request;
         let nodes = keep_nodes(self.cluster.nodes.iter().collect(), |node| !lost.takes_node(node))
             .ok_or_else(|| Placement.lost(&at, "the cluster has no other ready node", "run nodes in several zones"))?;
         let nodes = nodes_near_volumes(workload, lost, allowed_nodes(workload, nodes)?)?;
@@ -208,7 +212,9 @@ impl PlacedCluster {
 
     /// The requests of the other lost pods that may move to these nodes.
     fn rival_requests(&self, workload: &PlacedWorkload, lost: LostPlaces<'_>, nodes: &[&ObservedNode]) -> RoomAmounts {
-        let (mut sum, mut overlaps, mut own) = (RoomAmounts::default(), BTreeMap::new(), 0);
+        let mut sum = RoomAmounts::default();
+        let mut overlaps = BTreeMap::new();
+        let mut own = 0;
         for node in self.cluster.nodes.iter().filter(|node| lost.takes_node(node)) {
             sum = add_amounts(sum, node.others.unwrap_or_default().amounts());
             for (pool, requests) in self.movable.get(&node.name).into_iter().flatten() {
@@ -235,7 +241,8 @@ fn allowed_nodes<'n>(
     workload: &PlacedWorkload,
     nodes: Vec<&'n ObservedNode>,
 ) -> Result<Vec<&'n ObservedNode>, Box<Requirement>> {
-    let (name, selection) = (&workload.name, NodeSelection::from_pod(&workload.pod.0));
+    let name = &workload.name;
+    let selection = NodeSelection::from_pod(&workload.pod.0);
     let selected = keep_nodes(nodes.clone(), |node| node.is_selected(&selection)).ok_or_else(|| {
         let passing = |key, accepts: &dyn Fn(Option<&str>) -> bool| nodes.iter().any(|node| accepts(node.label(key)));
         let narrowest = selection.conditions().min_by_key(|it| passing(it.key, &|label| it.accepts(label)));

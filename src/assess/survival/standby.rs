@@ -15,7 +15,8 @@ use crate::path;
 
 /// The replay of the WAL that the primary writes in a period.
 pub(crate) fn wal_replay_time(cluster: &Postgres, period: Duration, source: &str) -> Term {
-    let (data, at) = (cluster.spec.data.as_ref(), path!["postgres", cluster.name, "data"]);
+    let data = cluster.spec.data.as_ref();
+    let at = path!["postgres", cluster.name, "data"];
     let wal = data.and_then(|data| data.wal_per_hour);
     let rate = data.and_then(|data| data.replay_throughput).filter(|rate| rate.per_hour() > 0);
     let millis = wal

@@ -21,7 +21,9 @@ pub(crate) enum VolumeFault<'a> {
 }
 
 pub(crate) fn volume_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> Requirement {
-    let (name, at, backup) = (&volume.name, volume.field_path("scope"), volume.field_path("backup"));
+    let name = &volume.name;
+    let at = volume.field_path("scope");
+    let backup = volume.field_path("backup");
     let subject = match volume.origin {
         VolumeOrigin::Claim | VolumeOrigin::Template => format!("the claim `{name}`"),
         VolumeOrigin::Inline => format!("the volume `{name}`"),
@@ -73,7 +75,8 @@ pub(super) fn unlocated_backup(subject: &str, at: &Path) -> Requirement {
 
 /// The backup of a lost volume, if it has one.
 pub(crate) fn volume_backup_requirement(volume: &PodVolume, fault: VolumeFault<'_>) -> Option<Requirement> {
-    let (backup, at) = (volume.claim.backup.as_ref()?, volume.field_path("backup"));
+    let backup = volume.claim.backup.as_ref()?;
+    let at = volume.field_path("backup");
     let subject = format!("the backup of the claim `{}`", volume.name);
     let is_within =
         |lost: LostRegions<'_>| backup.region.as_ref().map_or(!lost.regions.is_empty(), |region| lost.contains(region));

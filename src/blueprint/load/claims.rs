@@ -153,7 +153,8 @@ fn claim_machines(blueprint: &Blueprint, claims: &mut Claims) {
     for region in &blueprint.regions {
         let on_hosts = |platform| platform == raw::StorePlatform::Hosts;
         for cluster in blueprint.postgres.iter().filter(|p| p.uses_patroni() && on_hosts(p.spec.platform)) {
-            let (name, spec) = (cluster.name.as_str(), &cluster.spec);
+            let name = cluster.name.as_str();
+            let spec = &cluster.spec;
             for member in cluster.members(region) {
                 add(&member.address, member.ports.postgres, &["postgres", name], &member.name);
             }
@@ -260,9 +261,13 @@ fn claim_databases(blueprint: &Blueprint, claims: &mut Claims) {
 /// Claims the stores whose address lies in a ClusterSecretStore, which gives every namespace the same entry.
 fn claim_secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
     let secrets = &blueprint.spec.platform.secrets;
-    let (raw::SecretsBackend::ExternalSecrets, raw::SecretStoreKind::ClusterSecretStore, Some(store)) =
-        (secrets.backend, secrets.store_kind, &secrets.store)
-    else {
+    if secrets.backend != raw::SecretsBackend::ExternalSecrets {
+        return;
+    }
+    if secrets.store_kind != raw::SecretStoreKind::ClusterSecretStore {
+        return;
+    }
+    let Some(store) = &secrets.store else {
         return;
     };
     let run_by_others = |need: &&Need| match need.target {
@@ -295,7 +300,8 @@ fn claim_secret_addresses(blueprint: &Blueprint, claims: &mut Claims) {
 
 /// Claims the identifiers that Terraform, the runbooks and `hagen recover` act on.
 fn claim_instances(blueprint: &Blueprint, claims: &mut Claims) {
-    let (platform, environment) = (&blueprint.spec.platform, environment_name(blueprint));
+    let platform = &blueprint.spec.platform;
+    let environment = environment_name(blueprint);
     let account = platform.aws.as_ref().map(|aws| aws.account.as_str());
     let project = platform.google.as_ref().map(|google| google.project.as_str());
     for store in vendor::managed_stores(&blueprint.spec) {
@@ -310,7 +316,8 @@ fn claim_instances(blueprint: &Blueprint, claims: &mut Claims) {
             if owner.is_none() && store.instance().is_none() {
                 continue;
             }
-            let (at, id) = (store.blueprint_path().key("instance"), store.id_in(region));
+            let at = store.blueprint_path().key("instance");
+            let id = store.id_in(region);
             let claim = if store.instance().is_some_and(|instance| instance.ids.contains_key(&region.name)) {
                 Claim::new(&id, at.key("ids").key(&region.name), &format!("{id}-{environment}"))
             } else {

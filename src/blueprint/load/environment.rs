@@ -53,7 +53,8 @@ fn unset_paths(root: &mut Node, paths: &Node, merge: &mut Merge) {
 
 /// Takes the value at a path out of its map.
 fn remove_path(node: &mut Node, steps: &[Step]) -> Option<Node> {
-    let (NodeKind::Map(entries), [Step::Key(key), rest @ ..]) = (&mut node.kind, steps) else { return None };
+    let NodeKind::Map(entries) = &mut node.kind else { return None };
+    let [Step::Key(key), rest @ ..] = steps else { return None };
     let at = entries.iter().position(|entry| *entry.key == **key)?;
     if rest.is_empty() { Some(entries.remove(at).value) } else { remove_path(&mut entries[at].value, rest) }
 }

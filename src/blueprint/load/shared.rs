@@ -126,8 +126,10 @@ pub(crate) fn find_conflicts(
 }
 
 fn report_conflict(own: &Loaded, other: &Loaded, kind: ClaimKind, pairs: &[(&Claim, &Claim)]) -> Option<Diagnostic> {
-    let (name, (claim, rival)) = (own.environment.as_ref()?, pairs.first()?);
-    let (id, (conflict, consequence)) = (check_id(kind), describe_conflict(kind));
+    let name = own.environment.as_ref()?;
+    let (claim, rival) = pairs.first()?;
+    let id = check_id(kind);
+    let (conflict, consequence) = describe_conflict(kind);
     let whom = other.environment.as_ref().map_or_else(|| "the base".to_owned(), |other| format!("`{other}`"));
     let count = pairs.iter().map(|(claim, _)| &claim.name).collect::<BTreeSet<_>>().len();
     let more = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };

@@ -12,7 +12,8 @@ use crate::path;
 
 /// Fills `blueprint.stopped`, and returns a warning for each region whose former blueprint is not valid.
 pub(super) fn add_stopped_regions(files: &Files, base: &Node, blueprint: &mut Blueprint) -> Vec<Diagnostic> {
-    let (environment, mut problems) = (blueprint.environment.as_deref(), Vec::new());
+    let environment = blueprint.environment.as_deref();
+    let mut problems = Vec::new();
     for name in blueprint.spec.lost_regions.keys() {
         let Some(root) = last_root_with(name, files, base, environment) else { continue };
         match resolve_former(&Document { sources: files.sources.clone(), root }, environment) {
@@ -27,9 +28,11 @@ pub(super) fn add_stopped_regions(files: &Files, base: &Node, blueprint: &mut Bl
 
 /// The base with as many of its overlays as leave the region alive.
 fn last_root_with(region: &str, files: &Files, base: &Node, environment: Option<&str>) -> Option<Node> {
-    let (mut root, mut last) = (base.clone(), None);
+    let mut root = base.clone();
+    let mut last = None;
     for (overlay, _) in &files.overlays {
-        let (mut view, mut merge) = (root.clone(), Merge::default());
+        let mut view = root.clone();
+        let mut merge = Merge::default();
         if let Some(name) = environment {
             environment::apply(&mut view, name, &mut merge);
         }

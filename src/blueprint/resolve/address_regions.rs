@@ -18,7 +18,8 @@ fn region_of(host: &str) -> Option<&str> {
 
 impl Resolver<'_> {
     pub(super) fn check_address_regions(&mut self) {
-        let (spec, mut found) = (self.spec, Vec::new());
+        let spec = self.spec;
+        let mut found = Vec::new();
         for region in self.regions.iter().filter(|region| region.has_aws_name()) {
             for store in vendor::managed_stores(spec).filter(|store| store.in_region(region)) {
                 let host = store.address_in(region).map(|host| host.as_str());

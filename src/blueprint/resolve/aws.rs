@@ -99,7 +99,9 @@ impl Resolver<'_> {
     }
 
     fn check_s3_destination(&mut self, at: &Path, destination: &raw::Destination) {
-        if let (Some(to), None) = (&destination.replicate_to, &destination.replica_bucket) {
+        if let Some(to) = &destination.replicate_to
+            && destination.replica_bucket.is_none()
+        {
             let example = format!("{}-{to}", destination.bucket.as_deref().unwrap_or("my-backups"));
             self.report_missing(at, "replicaBucket", &example, "Terraform creates that bucket", at.key("replicateTo"));
         }

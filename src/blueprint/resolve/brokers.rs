@@ -45,7 +45,8 @@ impl Resolver<'_> {
     }
 
     fn check_broker_address(&mut self, at: Path, broker: &Broker, address: &str, region: &str) {
-        let (scheme, servers) = (UrlParts::split(address).scheme, broker.parse_servers(address));
+        let scheme = UrlParts::split(address).scheme;
+        let servers = broker.parse_servers(address);
         let (fits, what) = match broker.kind {
             BrokerKind::Sqs => {
                 (matches!(scheme, Some("https" | "http")) && servers.len() == 1, "the URL of an SQS queue")

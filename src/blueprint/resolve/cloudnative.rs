@@ -172,7 +172,9 @@ impl Resolver<'_> {
     fn apply_cnpg_defaults(&mut self, at: &Path, cluster: &mut Postgres) {
         let object = cluster.object();
         let spec = &mut cluster.spec;
-        if let (None, Some(image)) = (&spec.image, cloudnative::default_image(spec.version)) {
+        if spec.image.is_none()
+            && let Some(image) = cloudnative::default_image(spec.version)
+        {
             self.record_derived(
                 &at.key("image"),
                 &image,

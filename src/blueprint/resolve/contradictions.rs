@@ -143,7 +143,8 @@ impl Resolver<'_> {
 
     fn check_resources(&mut self, at: &Path, resources: &raw::Resources) {
         let limits = &resources.limits;
-        let (cpu, memory) = (resources.cpu(), resources.memory());
+        let cpu = resources.cpu();
+        let memory = resources.memory();
         let pairs = [
             ("cpu", limits.cpu.filter(|limit| *limit < cpu).map(|limit| (limit.to_string(), cpu.to_string()))),
             (
@@ -218,7 +219,8 @@ impl Resolver<'_> {
             );
         }
         for (reference, need) in &service.needs {
-            let (Some(timeout), Some(per_try)) = (need.timeout, need.per_try) else { continue };
+            let Some(timeout) = need.timeout else { continue };
+            let Some(per_try) = need.per_try else { continue };
             if per_try > timeout {
                 let at = at.key("needs").key(reference);
                 self.problems.push(
@@ -354,8 +356,11 @@ impl Resolver<'_> {
     /// Checks the addresses of hosts with the same role, within and across clusters.
     fn check_host_addresses(&mut self) {
         let spec = self.spec;
-        let (mut members, mut etcd, mut routers) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut nodes, mut sentinels) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut etcd = Vec::new();
+        let mut routers = Vec::new();
+        let mut nodes = Vec::new();
+        let mut sentinels = Vec::new();
         for (name, cluster) in spec.postgres.iter().filter(|(_, c)| c.platform == raw::StorePlatform::Hosts) {
             let at = path!["postgres", name];
             members.extend(cluster.hosts.iter().map(|(host, facts)| {

@@ -55,7 +55,8 @@ impl Resolver<'_> {
     pub(super) fn check_lock_modes(&mut self) {
         let spec = self.spec;
         for (name, destination) in &spec.backup {
-            let (at, written) = (path!["backup", name], self.extensions.destination(name.as_str()));
+            let at = path!["backup", name];
+            let written = self.extensions.destination(name.as_str());
             let Some(mode) = written.lock else { continue };
             let is_at_aws = destination.kind == DestinationKind::S3 && destination.endpoint.is_none();
             let is_created = is_at_aws && spec.platform.aws.is_some() && !written.is_in_other_account();

@@ -75,7 +75,8 @@ impl Resolver<'_> {
                 ToString::to_string,
             )
         };
-        let (database, user) = (or_derived(&spec.database, "database"), or_derived(&spec.user, "user"));
+        let database = or_derived(&spec.database, "database");
+        let user = or_derived(&spec.user, "user");
         let targets = self.item_targets(&spec.objectives, spec.tier.as_ref());
         let primary_region = self.regions.first().map(|r| r.name.clone()).unwrap_or_default();
         Postgres { name: name.to_owned(), spec: spec.clone(), targets, database, user, credentials, primary_region }
@@ -282,7 +283,8 @@ impl Resolver<'_> {
     /// A promoted region must be able to archive: pgBackRest gives a segment up only when every repository has it, so
     /// one store that went with the lost region fills the volume of the new primary.
     fn check_standby_archive(&mut self, at: &Path, spec: &raw::Postgres) {
-        let (Some(cross), Some(backup)) = (&spec.cross_region, &spec.backup) else { return };
+        let Some(cross) = &spec.cross_region else { return };
+        let Some(backup) = &spec.backup else { return };
         let regions = self.regions.clone();
         let Some(first) = regions.first() else { return };
         let primary = &first.name;

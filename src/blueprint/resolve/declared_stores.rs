@@ -12,7 +12,8 @@ use crate::path;
 impl Resolver<'_> {
     /// Returns the name of the store that each service runs.
     pub(super) fn resolve_declared_stores(&mut self) -> BTreeMap<String, String> {
-        let (mut store_by_service, extensions) = (BTreeMap::new(), self.extensions);
+        let mut store_by_service = BTreeMap::new();
+        let extensions = self.extensions;
         for (name, store) in &extensions.stores {
             let at = path!["stores", name];
             self.check_tier_exists(&at, store.tier.as_ref());

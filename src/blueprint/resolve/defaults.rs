@@ -65,7 +65,8 @@ impl Resolver<'_> {
 
     fn record_service_defaults(&mut self, at: &Path, service: &raw::Service) {
         let resources = &service.resources;
-        let (requests, limits) = (at.key("resources").key("requests"), at.key("resources").key("limits"));
+        let requests = at.key("resources").key("requests");
+        let limits = at.key("resources").key("limits");
         if resources.requests.cpu.is_none() {
             self.record_derived(&requests.key("cpu"), resources.cpu(), "the default request; no limit");
         }
@@ -112,7 +113,9 @@ impl Resolver<'_> {
             let at = at.key("probes").key(name);
             let ProbeDefault { period, failures } = default;
             let mut timeout = Duration::from_secs(PROBE_TIMEOUT.into());
-            if let (Some(liveness), "startup") = (liveness, name) {
+            if let Some(liveness) = liveness
+                && name == "startup"
+            {
                 timeout = liveness.timeout;
                 if let Some(http) = &liveness.http {
                     self.record_derived(&at.key("http"), http, because);

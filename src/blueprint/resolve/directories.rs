@@ -224,7 +224,8 @@ pub(super) fn collect_postgres(
     let own = !cluster.spec.consensus.hosts.is_empty();
     for member in cluster.etcd(region) {
         let hosts = if own { consensus.key("hosts") } else { store.key("hosts") };
-        let (host, machine) = (hosts.key(&member.name), &member.address);
+        let host = hosts.key(&member.name);
+        let machine = &member.address;
         let of_host = |field| if own { host.key(field) } else { consensus.key(field) };
         add(machine, &member.data, (DirectoryRole::ExclusiveData, "data of etcd"), &host, of_host("data"));
         if own {
@@ -253,7 +254,8 @@ pub(super) fn collect_redis(cluster: &Redis, spec: &raw::Blueprint, region: &Reg
     };
     for (name, facts) in cluster.spec.hosts.iter().filter(|(_, host)| here(host)) {
         let directories_of = facts.directories.as_ref().unwrap_or(&cluster.spec.directories);
-        let (host, machine) = (store.key("hosts").key(name), facts.address.canonical());
+        let host = store.key("hosts").key(name);
+        let machine = facts.address.canonical();
         let at = |field| if facts.directories.is_some() { host.key("directories").key(field) } else { host.clone() };
         add(&machine, directories_of.data.as_str(), (DirectoryRole::Data, "data of Redis"), &host, at("data"));
         add(
@@ -274,7 +276,8 @@ pub(super) fn collect_redis(cluster: &Redis, spec: &raw::Blueprint, region: &Reg
     for sentinel in cluster.sentinels(region) {
         let own = cluster.spec.sentinel.as_ref().is_some_and(|sentinel| !sentinel.hosts.is_empty());
         let hosts = if own { store.key("sentinel").key("hosts") } else { store.key("hosts") };
-        let (host, machine) = (hosts.key(&sentinel.name), sentinel.address.unwrap_or_default());
+        let host = hosts.key(&sentinel.name);
+        let machine = sentinel.address.unwrap_or_default();
         add(&machine, &sentinel.data, (DirectoryRole::Data, "state of Sentinel"), &host, host.clone());
         add(&machine, &sentinel.config, (DirectoryRole::Config, "configuration of Sentinel"), &host, host.clone());
     }

@@ -74,7 +74,9 @@ impl Resolver<'_> {
         let has = |region: &Region| region.spec.load_balancer.as_ref().is_some_and(|b| b.dual_stack);
         let with = led_to.iter().find(|region| has(region));
         let without = led_to.iter().find(|region| !has(region));
-        if let (Some(with), Some(without)) = (with, without) {
+        if let Some(with) = with
+            && let Some(without) = without
+        {
             let place = |region: &Region| path!["regions", &region.name, "loadBalancer"];
             self.problems.push(
                 Diagnostic::warning(
@@ -323,7 +325,8 @@ impl Resolver<'_> {
 
     fn check_balancer_name(&mut self, at: &Path, region: &str, balancer: &raw::LoadBalancer) {
         let name = balancer.dns_name.as_str();
-        let (application, network) = (format!(".{region}.elb.amazonaws.com"), format!(".elb.{region}.amazonaws.com"));
+        let application = format!(".{region}.elb.amazonaws.com");
+        let network = format!(".elb.{region}.amazonaws.com");
         let (kind, own, other, others) = match balancer.kind {
             raw::LoadBalancerKind::Application => ("application", application, "network", network),
             raw::LoadBalancerKind::Network => ("network", network, "application", application),
@@ -380,7 +383,9 @@ impl Resolver<'_> {
             let mut of_record = vec![record.host.clone()];
             of_record.extend(led_to.iter().map(|region| names::regional_host(&record.host, &region.name)));
             let passed: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
-            if let (Some((last, passed)), true) = (passed.split_last(), led_to.len() > 1) {
+            if let Some((last, passed)) = passed.split_last()
+                && led_to.len() > 1
+            {
                 of_record.push(names::failover_host(&record.host, last, &passed[..passed.len() - 1]));
             }
             for name in of_record {

@@ -75,7 +75,8 @@ impl Resolver<'_> {
 
     /// Route 53 probes the ingress. It counts a redirect as healthy and does not support TLS 1.3.
     fn check_ingress_health(&mut self, services: &[&Service]) {
-        let (spec, regions) = (self.spec, self.regions.clone());
+        let spec = self.spec;
+        let regions = self.regions.clone();
         let served =
             |host: &str| services.iter().any(|service| service.is_public() && service.host.as_deref() == Some(host));
         let records = dns::records(spec, &regions);

@@ -33,7 +33,8 @@ impl Resolver<'_> {
     /// Rejects durations outside the range that their consumer accepts.
     fn check_duration_ranges(&mut self) {
         let second = Duration::from_secs(1);
-        let (hour, day) = (Duration::from_secs(3600), Duration::from_secs(86_400));
+        let hour = Duration::from_secs(3600);
+        let day = Duration::from_secs(86_400);
         let mut times: Vec<(Path, Duration, Duration, Duration)> = Vec::new();
         for (name, service) in &self.spec.services {
             let at = path!["services", name];
@@ -125,7 +126,8 @@ impl Resolver<'_> {
         let mut seen: BTreeMap<(&str, &str), &str> = BTreeMap::new();
         let mut hosts: BTreeMap<&str, Path> = BTreeMap::new();
         for service in services.iter().filter(|service| service.on_kubernetes() && service.is_public()) {
-            let (Some(route), Some(host)) = (&service.spec.route, service.host.as_deref()) else { continue };
+            let Some(route) = &service.spec.route else { continue };
+            let Some(host) = service.host.as_deref() else { continue };
             let at = path!["services", &service.name, "route"];
             let aliases = self.extensions.route_aliases(&service.name).iter().enumerate();
             let aliases = aliases.map(|(index, alias)| (alias.as_str(), at.key("aliases").index(index)));

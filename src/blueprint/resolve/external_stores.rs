@@ -66,7 +66,8 @@ impl Resolver<'_> {
         for (name, cluster) in &spec.redis {
             let Some(offer) = Vendor::for_redis(cluster).map(Vendor::offer) else { continue };
             let at = path!["redis", name, "platform"];
-            let (manager, is_cluster) = (offer.name, offer.is_always_cluster);
+            let manager = offer.name;
+            let is_cluster = offer.is_always_cluster;
             let unclear = cluster.shards.is_none() && cluster.topology == raw::Topology::Cluster && !is_cluster;
             let managed = ManagedStore::find_redis(spec, name.as_str());
             stores.push(UnrenderedStore {

@@ -38,7 +38,8 @@ impl Resolver<'_> {
     }
 
     fn check_follow_source(&mut self, new: &Postgres, old: &Postgres) {
-        let (at, source) = (path!["postgres", &new.name], path!["postgres", &old.name]);
+        let at = path!["postgres", &new.name];
+        let source = path!["postgres", &old.name];
         let level = old.spec.parameters.iter().find(|(name, _)| name.as_str() == "wal_level");
         let publishes = old.spec.cross_region.as_ref().is_some_and(|cross| cross.mode == raw::CrossRegionMode::Logical);
         let faults = [

@@ -30,7 +30,8 @@ impl Resolver<'_> {
     }
 
     fn check_job_fields(&mut self, at: &Path, job: &raw::Service) {
-        let (probes, usual) = (&job.probes, raw::Replicas::default());
+        let probes = &job.probes;
+        let usual = raw::Replicas::default();
         let written = [
             ("port", job.port != 0),
             ("servicePort", job.service_port.is_some()),

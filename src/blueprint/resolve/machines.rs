@@ -24,7 +24,9 @@ const ALREADY_REPORTED: [&str; 3] = ["PostgreSQL", "Patroni", "Redis"];
 impl Resolver<'_> {
     /// Checks the ports, directories and units of stores that share a machine.
     pub(super) fn check_machines(&mut self, postgres: &[Postgres], redis: &[Redis]) {
-        let (mut listeners, mut paths, mut units_there) = (Vec::new(), Vec::new(), Vec::new());
+        let mut listeners = Vec::new();
+        let mut paths = Vec::new();
+        let mut units_there = Vec::new();
         let mut add = |section: &str, name: &str, all: Vec<InstalledProgram>| {
             let store = path![section, name];
             for InstalledProgram { address, program, ports, .. } in all {

@@ -65,7 +65,8 @@ impl Resolver<'_> {
         for (name, own) in spec.postgres.iter().filter(|(_, own)| Vendor::for_postgres(own).is_none()) {
             // An operator's cluster without `storage` exists already, at an address that only the blueprint can tell.
             let is_self_hosted = own.is_self_hosted();
-            let (at, fix) = (path!["postgres", name], "leave it out, or name the provider in `manager`");
+            let at = path!["postgres", name];
+            let fix = "leave it out, or name the provider in `manager`";
             let written = [
                 ("endpoint", own.endpoint.is_some() && is_self_hosted, fix),
                 ("readerEndpoint", own.reader_endpoint.is_some() && is_self_hosted, fix),
@@ -108,11 +109,11 @@ impl Resolver<'_> {
     }
 
     fn check_identifiers(&mut self, store: &ManagedStore<'_>) {
-        let (Some(instance), offer, at) =
-            (store.instance(), store.vendor.offer(), store.blueprint_path().key("instance"))
-        else {
+        let Some(instance) = store.instance() else {
             return;
         };
+        let offer = store.vendor.offer();
+        let at = store.blueprint_path().key("instance");
         if offer.longest_id == 0 && (instance.id.is_some() || !instance.ids.is_empty()) {
             let field = if instance.id.is_some() { "id" } else { "ids" };
             let title = format!("`instance.{field}` has no effect with {}", offer.name);
@@ -197,12 +198,13 @@ impl Resolver<'_> {
         if matches!(store.engine, StoreSpec::Postgres(_))
             && store.instance().is_some_and(|instance| instance.snapshots.is_some())
         {
-            let (at, title) =
-                (store.blueprint_path().key("instance").key("snapshots"), "`snapshots` applies only to Redis");
+            let at = store.blueprint_path().key("instance").key("snapshots");
+            let title = "`snapshots` applies only to Redis";
             let advice = ("PostgreSQL's backups restore to any moment", "write `pointInTime` beside `instance`");
             self.reject_managed_field(at, store.blueprint_path(), title.to_owned(), advice);
         }
-        let (Some(written), offer) = (store.written_retention(), store.vendor.offer()) else { return };
+        let Some(written) = store.written_retention() else { return };
+        let offer = store.vendor.offer();
         let days = written.millis().is_multiple_of(DAY * 1000).then_some(written.secs() / DAY);
         let wanted = written.days_if_months().unwrap_or(written.days());
         let (sold, fix) = match offer.backups {
@@ -277,7 +279,8 @@ impl Resolver<'_> {
     }
 
     fn check_redis_copies(&mut self, store: &ManagedStore<'_>, own: &raw::Redis) {
-        let (Some(cross), at) = (&own.cross_region, store.blueprint_path().key("crossRegion")) else { return };
+        let Some(cross) = &own.cross_region else { return };
+        let at = store.blueprint_path().key("crossRegion");
         for (index, region) in cross.to.iter().enumerate() {
             let place = Place::Value(at.key("to").index(index));
             let is_primary = self.regions.first().is_some_and(|primary| primary.name == *region);

@@ -13,7 +13,8 @@ const VOLUME: std::ops::RangeInclusive<u64> = 20..=65_536;
 
 impl Resolver<'_> {
     pub(super) fn check_creatable(&mut self, store: &ManagedStore<'_>, class: &str) {
-        let (at, offer) = (store.blueprint_path().key("instance").key("class"), store.vendor.offer());
+        let at = store.blueprint_path().key("instance").key("class");
+        let offer = store.vendor.offer();
         let Some(prefix) = offer.class else {
             let title = format!("`instance.class` has no effect with {}", offer.name);
             let advice = ("hagen creates only RDS, Aurora and ElastiCache from a class", "leave it out");
@@ -48,14 +49,17 @@ impl Resolver<'_> {
 }
 
 fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refusal> {
-    let (at, mut all) = (store.blueprint_path(), Vec::new());
+    let at = store.blueprint_path();
+    let mut all = Vec::new();
     let mut refuse = |place, title: &str, why, fix: &str| all.push((place, title.to_owned(), why, fix.to_owned()));
     if store.is_replicated() && !store.has_native_replication() {
-        let (place, why) = (Place::Value(at.key("crossRegion").key("mode")), "it creates the provider's own replicas");
+        let place = Place::Value(at.key("crossRegion").key("mode"));
+        let why = "it creates the provider's own replicas";
         refuse(place, "Terraform creates no logical subscription", why, "leave `mode` out");
     }
     if own.ports.postgres < 1150 {
-        let (place, why) = (Place::Value(at.key("ports").key("postgres")), "it accepts the ports from 1150 to 65535");
+        let place = Place::Value(at.key("ports").key("postgres"));
+        let why = "it accepts the ports from 1150 to 65535";
         refuse(place, "AWS refuses this port", why, "write `5432`");
     }
     if own.database.as_ref().is_some_and(|name| name.as_str().starts_with('_')) {
@@ -76,13 +80,13 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
             );
         }
         Some(storage) if !VOLUME.contains(&storage.size.mebibytes().div_ceil(1024)) => {
-            let (place, why) =
-                (Place::Value(at.key("storage").key("size")), "a gp3 volume has 20 GiB to 64 TiB (F-MS-140)");
+            let place = Place::Value(at.key("storage").key("size"));
+            let why = "a gp3 volume has 20 GiB to 64 TiB (F-MS-140)";
             refuse(place, "RDS has no volume of this size", why, "write a size from `20Gi` to `64Ti`");
         }
         Some(storage) if storage.class.as_ref().is_some_and(|class| class.as_str() != "gp3") => {
-            let (place, why) =
-                (Place::Value(at.key("storage").key("class")), "other types need settings that the blueprint lacks");
+            let place = Place::Value(at.key("storage").key("class"));
+            let why = "other types need settings that the blueprint lacks";
             refuse(place, "hagen creates only `gp3` volumes at RDS", why, "leave `class` out");
         }
         Some(_) => {}
@@ -100,26 +104,25 @@ fn postgres_refusals(store: &ManagedStore<'_>, own: &raw::Postgres) -> Vec<Refus
 }
 
 fn redis_refusals(store: &ManagedStore<'_>, own: &raw::Redis) -> Vec<Refusal> {
-    let (at, mut all) = (store.blueprint_path(), Vec::new());
+    let at = store.blueprint_path();
+    let mut all = Vec::new();
     let mut refuse = |place, title: &str, why, fix: &str| all.push((place, title.to_owned(), why, fix.to_owned()));
     if own.is_sentinel() {
         let why = "it moves the primary's address itself";
         refuse(Place::Value(at.key("topology")), "ElastiCache runs no sentinels", why, "write `topology: instance`");
     } else if own.topology == raw::Topology::Cluster && own.shards.is_none() {
-        let (why, fix) = (
-            "Terraform must know whether to create a cluster",
-            "write `topology: instance`, or `shards: 3`, beside `instance`",
-        );
+        let why = "Terraform must know whether to create a cluster";
+        let fix = "write `topology: instance`, or `shards: 3`, beside `instance`";
         refuse(Place::Key(at.key("instance")), "the number of shards is missing", why, fix);
     }
     if own.auth.enabled && own.tls.is_none() {
-        let (why, fix) =
-            ("it accepts a password only on encrypted connections (F-MS-144)", "write `tls: {}` beside `instance`");
+        let why = "it accepts a password only on encrypted connections (F-MS-144)";
+        let fix = "write `tls: {}` beside `instance`";
         refuse(Place::Key(at.key("instance")), "ElastiCache needs TLS for a password", why, fix);
     }
     if store.is_replicated() && store.standby_count() == 0 {
-        let (place, why) =
-            (Place::Value(at.key("replicasPerShard")), "its members must have replication turned on (F-MS-144)");
+        let place = Place::Value(at.key("replicasPerShard"));
+        let why = "its members must have replication turned on (F-MS-144)";
         refuse(place, "a Global Datastore needs replicas", why, "write `replicasPerShard: 1`");
     }
     all

@@ -181,7 +181,8 @@ impl Resolver<'_> {
 
     fn check_cnpg_standbys(&mut self, at: &Path, cluster: &Postgres) {
         let spec = &cluster.spec;
-        let (members, nodes) = (spec.member_count(), spec.synchronous_nodes);
+        let members = spec.member_count();
+        let nodes = spec.synchronous_nodes;
         let waits =
             spec.replication.is_synchronous() && (members > 1 || spec.replication != raw::Replication::Synchronous);
         let zones =
@@ -246,7 +247,8 @@ impl Resolver<'_> {
     }
 
     fn check_cnpg_names(&mut self, at: &Path, cluster: &Postgres) {
-        let (user, database) = (cluster.user.as_str(), cluster.database.as_str());
+        let user = cluster.user.as_str();
+        let database = cluster.database.as_str();
         let is_taken = ["postgres", "streaming_replica", "public", "none", "pgbouncer", REPLICATION].contains(&user)
             || user.starts_with("pg_")
             || user.starts_with("cnpg_");
@@ -311,7 +313,8 @@ impl Resolver<'_> {
 
     /// The operator mistakes a Secret with a reserved name for its own, and then starts no member.
     fn check_cnpg_secrets(&mut self, at: &Path, cluster: &Postgres) {
-        let (spec, logins) = (&cluster.spec, at.key("credentials"));
+        let spec = &cluster.spec;
+        let logins = at.key("credentials");
         let written = [
             (logins.key("application"), spec.credentials.application.as_ref().map(|login| &login.secret)),
             (logins.key("replication"), spec.credentials.replication.as_ref().map(|login| &login.secret)),

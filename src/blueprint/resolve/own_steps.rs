@@ -18,7 +18,8 @@ fn has_placeholder(words: &[String], placeholder: &str) -> bool {
 
 impl Resolver<'_> {
     pub(super) fn check_own_steps(&mut self) {
-        let (spec, mut names) = (self.spec, BTreeSet::new());
+        let spec = self.spec;
+        let mut names = BTreeSet::new();
         for (index, step) in spec.operations.recovery.steps.iter().enumerate() {
             let at = path!["operations", "recovery", "steps"].index(index);
             if !names.insert(&step.name) {

@@ -312,7 +312,8 @@ impl Resolver<'_> {
 
     /// The containers of a member share its pod's address.
     fn check_postgres_pod_ports(&mut self, cluster: &Postgres) {
-        let (at, ports) = (path!["postgres", &cluster.name, "ports"], cluster.spec.ports);
+        let at = path!["postgres", &cluster.name, "ports"];
+        let ports = cluster.spec.ports;
         let mut listeners = vec![("postgres", ports.postgres), ("rest", ports.rest), ("exporter", ports.exporter)];
         listeners.extend(cluster.spec.backup.as_ref().map(|_| ("backup", ports.backup)));
         let mut taken: BTreeMap<u16, PortOwner> = BTreeMap::new();
@@ -331,7 +332,8 @@ impl Resolver<'_> {
 
     /// The programs of a node share the address of its pod: the sentinel, or the bus of a cluster.
     fn check_redis_pod_ports(&mut self, store: &Redis) {
-        let (at, ports) = (path!["redis", &store.name, "ports"], store.spec.ports);
+        let at = path!["redis", &store.name, "ports"];
+        let ports = store.spec.ports;
         let mut taken: BTreeMap<u16, PortOwner> = BTreeMap::new();
         let beside = if store.spec.is_sentinel() {
             ("sentinel", ports.sentinel)

@@ -61,7 +61,8 @@ impl Resolver<'_> {
     /// A share is a weight in DNS, and the primary region takes the rest.
     fn check_traffic(&mut self) {
         for region in &self.regions {
-            let (Some(written), percent) = (region.spec.traffic, region.traffic_percent()) else { continue };
+            let Some(written) = region.spec.traffic else { continue };
+            let percent = region.traffic_percent();
             let (title, fix) = if percent > 100 || written != Percent::whole(percent) {
                 ("`traffic` must be a whole percentage from 0% to 100%", "write something like `5%`")
             } else if region.is_primary() && percent < 100 && (percent > 0 || self.regions.len() > 1) {
@@ -92,10 +93,8 @@ impl Resolver<'_> {
             .chain(stores.map(|(name, _)| path!["redis", name]));
         let Some(item) = placed.next() else { return };
         for (name, _) in spec.regions.iter().filter(|(_, region)| region.zones.is_empty()) {
-            let (example, why) = (
-                format!("[{name}a, {name}b, {name}c]"),
-                format!("hagen spreads `{item}` over the zones, unless the region has `zoneLabels: false`"),
-            );
+            let example = format!("[{name}a, {name}b, {name}c]");
+            let why = format!("hagen spreads `{item}` over the zones, unless the region has `zoneLabels: false`");
             self.report_missing(&path!["regions", name], "zones", &example, &why, item.key("platform"));
         }
     }

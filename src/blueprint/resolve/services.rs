@@ -92,7 +92,9 @@ impl Resolver<'_> {
         let plain = (spec.has_no_port() || spec.adopted.is_some()).then(|| Duration::from_secs(30));
         let derived = || Duration::from_millis(spec.shutdown.drain.millis() + longest_request.millis() + 5000);
         let grace = spec.shutdown.grace.or(plain).unwrap_or_else(derived);
-        if let (None, Some(plain)) = (spec.shutdown.grace, plain) {
+        if spec.shutdown.grace.is_none()
+            && let Some(plain) = plain
+        {
             self.record_derived(&at.key("shutdown").key("grace"), plain, "the default of Kubernetes");
         } else if spec.shutdown.grace.is_none() {
             let because = format!(
@@ -314,7 +316,8 @@ impl Resolver<'_> {
     /// Returns whether a reference is valid, and reports it otherwise.
     pub(super) fn check_reference(&mut self, at: &Path, reference: &str, sections: &[&str]) -> bool {
         let (section, name) = reference.rsplit_once('.').unwrap_or((reference, ""));
-        let (spec, stores) = (self.spec, &self.extensions.stores);
+        let spec = self.spec;
+        let stores = &self.extensions.stores;
         let is_there = match section {
             "stores" => stores.contains_key(name),
             "services" => spec.services.contains_key(name),

@@ -68,7 +68,8 @@ impl Resolver<'_> {
             self.report_missing(at, "copy", "\"0 * * * *\"", "nothing is copied without a schedule", at.key("to"));
         }
         if self.spec.platform.supabase.is_none() && !self.is_dropped(&path!["platform", "supabase"]) {
-            let (title, why) = ("the blueprint names no Supabase project", "the bucket belongs to a project");
+            let title = "the blueprint names no Supabase project";
+            let why = "the bucket belongs to a project";
             self.report_bucket_error(at.key("kind"), title, why, "add `platform.supabase`");
         }
     }
@@ -107,7 +108,8 @@ impl Resolver<'_> {
         let is_home =
             |home: &String| home == to || self.regions.iter().any(|known| known.is_called(home) && known.is_called(to));
         if bucket.region.as_ref().is_some_and(is_home) {
-            let (title, why) = ("the replica lies in the bucket's own region", "both would be lost together");
+            let title = "the replica lies in the bucket's own region";
+            let why = "both would be lost together";
             self.report_bucket_error(at.key("replicateTo"), title, why, "name another region");
         }
         if bucket.kind == Kind::Gcs {
@@ -152,7 +154,8 @@ impl Resolver<'_> {
         if !is_replicated && !self.is_dropped(&at.key("replicateTo")) {
             self.reject_if_written(at, "replicateWithin", time.is_some(), "`replicateTo` is not set");
         } else if time.is_some_and(|time| time != REPLICATION_TIME) {
-            let (title, why) = ("the provider does not sell this time", "S3 and Cloud Storage promise only 15 min");
+            let title = "the provider does not sell this time";
+            let why = "S3 and Cloud Storage promise only 15 min";
             self.report_bucket_error(at.key("replicateWithin"), title, why, "write `15m`, or leave it out");
         }
     }
@@ -174,7 +177,8 @@ impl Resolver<'_> {
         for (name, entry) in &spec.storage {
             let own = Some(entry.bucket_name(name.as_str()));
             for (field, bucket) in [("bucket", own), ("replicaBucket", entry.replica_bucket.as_deref())] {
-                let (at, Some(bucket)) = (path!["storage", name, field], bucket) else { continue };
+                let at = path!["storage", name, field];
+                let Some(bucket) = bucket else { continue };
                 let Some(first) = seen.insert((entry.kind as u8, bucket), at.clone()) else { continue };
                 self.problems.push(
                     Diagnostic::error("BP446", Place::Value(at), format!("the bucket `{bucket}` is used twice"))
@@ -195,7 +199,8 @@ impl Resolver<'_> {
         if let Some((_, locked)) =
             destination.retention.zip(destination.immutable).filter(|(kept, locked)| kept < locked)
         {
-            let (title, why) = ("`retention` is shorter than `immutable`", "nothing can expire a locked version");
+            let title = "`retention` is shorter than `immutable`";
+            let why = "nothing can expire a locked version";
             self.report_bucket_error(at.key("retention"), title, why, format!("write `{locked}` or more"));
         }
         if matches!(destination.kind, DestinationKind::S3 | DestinationKind::Gcs) && destination.endpoint.is_none() {

@@ -45,7 +45,8 @@ fn is_warm(region: &raw::Region) -> bool {
 impl Resolver<'_> {
     pub(super) fn apply_strategies(&mut self, services: &mut [Service]) {
         let spec = self.spec;
-        let (is_uniform, mut cold) = (strategy::is_uniform(spec), Vec::new());
+        let is_uniform = strategy::is_uniform(spec);
+        let mut cold = Vec::new();
         for (name, region) in spec.regions.iter().filter(|(_, region)| region.role == RegionRole::Secondary) {
             // An explicit `warm` overrides the strategy.
             if is_uniform && spec.strategy.is_cold() && is_warm(region) {
@@ -65,16 +66,16 @@ impl Resolver<'_> {
             service.cold_regions.clone_from(&cold);
         }
         for (name, cluster) in &spec.postgres {
-            let (at, own, tier) = (path!["postgres", name], &cluster.objectives, cluster.tier.as_ref());
+            let at = path!["postgres", name];
+            let own = &cluster.objectives;
+            let tier = cluster.tier.as_ref();
             let streams =
                 |cross: &raw::CrossRegion| cross.mode != raw::CrossRegionMode::Logical && !cross.to.is_empty();
             if strategy::for_item(spec, own, tier) == Strategy::BackupAndRestore
                 && cluster.cross_region.as_ref().is_some_and(streams)
             {
-                let (title, field) = (
-                    format!("`crossRegion` keeps a standby of `{name}` running"),
-                    strategy::field_path(spec, &at, own, tier),
-                );
+                let title = format!("`crossRegion` keeps a standby of `{name}` running");
+                let field = strategy::field_path(spec, &at, own, tier);
                 self.warn_strategy_conflict(
                     at.key("crossRegion"),
                     title,

@@ -19,7 +19,8 @@ struct ClaimedVip {
 
 impl Resolver<'_> {
     pub(super) fn check_virtual_addresses(&mut self, clusters: &[Postgres]) {
-        let (mut found, mut taken) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut taken = Vec::new();
         for cluster in clusters {
             let store = path!["postgres", &cluster.name];
             let homes: Vec<&Region> = self.regions.iter().filter(|region| cluster.role(region).is_some()).collect();
@@ -151,7 +152,8 @@ fn find_host_conflict(spec: &raw::Blueprint, own: &ClaimedVip) -> Option<Diagnos
         hosts.extend(cluster.router.hosts.iter().map(|(name, host)| (at.key("router"), name, &host.address)));
     }
     for (store, cluster) in &spec.redis {
-        let (at, sentinels) = (path!["redis", store], cluster.sentinel.iter().flat_map(|sentinel| &sentinel.hosts));
+        let at = path!["redis", store];
+        let sentinels = cluster.sentinel.iter().flat_map(|sentinel| &sentinel.hosts);
         hosts.extend(cluster.hosts.iter().map(|(name, host)| (at.clone(), name, &host.address)));
         hosts.extend(sentinels.map(|(name, host)| (at.key("sentinel"), name, &host.address)));
     }
@@ -187,7 +189,8 @@ fn find_vip_conflict(own: &ClaimedVip, other: &ClaimedVip) -> Option<Diagnostic>
 
 /// Checks that the routers can pass the address to each other.
 fn check_routers(cluster: &Postgres, region: &Region, own: &ClaimedVip) -> Option<Diagnostic> {
-    let (store, routers) = (path!["postgres", &cluster.name], cluster.routers(region));
+    let store = path!["postgres", &cluster.name];
+    let routers = cluster.routers(region);
     let list = if cluster.spec.router.hosts.is_empty() { store.key("hosts") } else { store.key("router").key("hosts") };
     let error = |title: String| Diagnostic::error("BP534", Place::Value(own.at.clone()), title);
     if let [router] = routers.as_slice() {

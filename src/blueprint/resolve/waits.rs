@@ -57,8 +57,8 @@ impl Resolver<'_> {
                 if both <= waits {
                     continue;
                 }
-                let (first_at, second_at) =
-                    (at.key(&need.reference).key("timeout"), at.key(fallback.as_str()).key("timeout"));
+                let first_at = at.key(&need.reference).key("timeout");
+                let second_at = at.key(fallback.as_str()).key("timeout");
                 self.problems.push(
                     Diagnostic::warning(
                         "BP132",

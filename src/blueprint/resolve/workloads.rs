@@ -128,7 +128,8 @@ impl Resolver<'_> {
 
     /// Prometheus reads metrics over HTTP, so a worker or a service of another protocol needs a port for them.
     fn check_metrics_port(&mut self, at: &Path, service: &raw::Service) {
-        let (metrics, at) = (&service.metrics, at.key("metrics"));
+        let metrics = &service.metrics;
+        let at = at.key("metrics");
         let is_counted = metrics.requests.is_some() || metrics.durations.is_some();
         let has_http = service.port != 0 && service.protocol.is_http();
         if is_counted && !has_http && metrics.port.is_none() && !service.is_job() {
@@ -182,7 +183,8 @@ impl Resolver<'_> {
         let own = [Some(service.port), service.service_port, service.metrics.port];
         let mut taken: Vec<u16> = own.into_iter().flatten().collect();
         for (name, port) in &service.ports {
-            let (here, name) = (at.key("ports").key(name), name.as_str());
+            let here = at.key("ports").key(name);
+            let name = name.as_str();
             if name.len() > 15 || name.contains("--") || matches!(name, "http" | "metrics") {
                 let fix = "use at most 15 characters without `--`, and neither `http` nor `metrics`";
                 self.report_workload_conflict(here, format!("a port cannot be called `{name}`"), fix);

@@ -43,7 +43,8 @@ impl Repair {
         if self.bad.contains(&node.span) && matches!(node.kind, NodeKind::Scalar(_)) {
             return None;
         }
-        let (outer, schema) = (schema, follow(schema));
+        let outer = schema;
+        let schema = follow(schema);
         let get = |key: &str| outer.get(key).or_else(|| schema.get(key));
         let may_be_map = get("properties").or_else(|| get("additionalProperties"));
         let as_map = may_be_map.and(node.map()).filter(|map| !super::suggest::is_secret(map)).map(|_| "object");

@@ -139,7 +139,8 @@ pub(crate) fn type_fix(node: &Node, outer: &Value, path: &Path) -> Option<String
             let found = entries.iter().find(|entry| &*entry.key == key).and_then(|entry| entry.value.scalar());
             found.map_or_else(|| other.to_owned(), |scalar| quote_if_needed(&scalar.text))
         };
-        let (secret, key) = (lookup("secret", "NAME"), lookup("key", "KEY"));
+        let secret = lookup("secret", "NAME");
+        let key = lookup("key", "KEY");
         return Some(format!(
             "`env` holds no secret; next to it, write `secrets: {{{name}: {{secret: {secret}, key: {key}}}}}`"
         ));

@@ -68,7 +68,8 @@ impl ChartTrace {
 
 /// The line whose keys lead furthest along the field's path, and the number of steps that they cover.
 fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltField<'_>) -> Option<(usize, usize)> {
-    let (mut keys, mut item_names) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut item_names = Vec::new();
     for (at, step) in field.steps.iter().enumerate() {
         match *step {
             FieldStep::Key(key) => keys.push((key, at + 1)),
@@ -77,7 +78,8 @@ fn find_template_line(source: &Source, lines: &[(&str, Span)], field: &BuiltFiel
             }
         }
     }
-    let (mut open, mut candidates) = (Vec::<(usize, &str, bool)>::new(), Vec::new());
+    let mut open = Vec::<(usize, &str, bool)>::new();
+    let mut candidates = Vec::new();
     let mut is_other_kind = false;
     for (at, (line, span)) in lines.iter().enumerate().filter(|(_, (line, _))| !line.starts_with(['{', '#'])) {
         let entry = line.trim_start_matches(['-', ' ']);

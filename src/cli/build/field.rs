@@ -34,14 +34,17 @@ pub(super) fn encloses(outer: Span, inner: Span) -> bool {
 
 impl<'a> BuiltField<'a> {
     pub(super) fn at(output: &'a Source, object: &'a Node, span: Span) -> Self {
-        let (mut steps, mut value, mut is_key) = (Vec::new(), object, false);
+        let mut steps = Vec::new();
+        let mut value = object;
+        let mut is_key = false;
         while value.span != span && !is_key {
             let mut entries = value.map().unwrap_or_default().iter();
             if let Some(entry) =
                 entries.find(|entry| encloses(Span { end: entry.value.span.end, ..entry.key_span }, span))
             {
                 steps.push(FieldStep::Key(&entry.key));
-                (value, is_key) = (&entry.value, span.start < entry.key_span.end);
+                value = &entry.value;
+                is_key = span.start < entry.key_span.end;
             } else if let Some((at, item)) = list_items(value).enumerate().find(|(_, item)| encloses(item.span, span)) {
                 steps.push(FieldStep::Item(at, item));
                 value = item;

@@ -17,9 +17,11 @@ const MAX_DEPTH: usize = 40;
 
 /// The charts among the checked files that can be installed and that no other one depends on.
 pub(super) fn find_top_level(repository: &BuildRepository) -> Vec<PathBuf> {
-    let (mut charts, mut dependencies) = (Vec::new(), BTreeSet::new());
+    let mut charts = Vec::new();
+    let mut dependencies = BTreeSet::new();
     for (path, file) in repository.files_named(&["Chart.yaml"]) {
-        let (directory, roots) = (directory_of(&path), repository.documents(file));
+        let directory = directory_of(&path);
+        let roots = repository.documents(file);
         let local = roots.iter().flat_map(|root| list_at(root, &["dependencies"])).filter_map(local_path);
         let local = local.map(|written| paths::normalize(&directory.join(written)));
         dependencies.extend(local.filter(|other| other != directory));
@@ -128,11 +130,14 @@ impl ChartCollector<'_> {
         let mut roots = self.read_documents(&directory.join("Chart.yaml"))?;
         roots.extend(self.read_documents(&directory.join("requirements.yaml"))?);
         let declared: Vec<&Node> = roots.iter().flat_map(|root| list_at(root, &["dependencies"])).collect();
-        let (vendored, copy) = (directory.join("charts"), copy.join("charts"));
+        let vendored = directory.join("charts");
+        let copy = copy.join("charts");
         self.repository.confine(&vendored, self.at)?;
-        let (mut unpacked, mut archives) = (Vec::new(), Vec::new());
+        let mut unpacked = Vec::new();
+        let mut archives = Vec::new();
         for name in self.repository.list(&vendored) {
-            let (path, text) = (vendored.join(&name), name.to_string_lossy().into_owned());
+            let path = vendored.join(&name);
+            let text = name.to_string_lossy().into_owned();
             if self.repository.is_file(&path.join("Chart.yaml")) && !text.starts_with(['_', '.']) {
                 unpacked.push((self.chart_name(&path)?, path));
             } else if text.ends_with(".tgz") {

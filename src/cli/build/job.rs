@@ -54,7 +54,8 @@ impl BuildJob {
             BuildTrace::Overlay(_) => run()?,
             BuildTrace::Chart(_) => mask_random(&run()?, &run()?),
         };
-        let (mut text, mut origins) = (String::new(), Vec::new());
+        let mut text = String::new();
+        let mut origins = Vec::new();
         for document in printed.split_inclusive("\n---\n") {
             let (document, origin) = match self.trace {
                 BuildTrace::Overlay(_) => take_origin(document),

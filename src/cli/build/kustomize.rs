@@ -148,7 +148,8 @@ impl OverlayCollector<'_> {
         }
         let mut files =
             KUSTOMIZATION_NAMES.iter().map(|name| directory.join(name)).filter(|path| self.repository.is_file(path));
-        let (Some(path), None) = (files.next(), files.next()) else {
+        let only_file = files.next().filter(|_| files.next().is_none());
+        let Some(path) = only_file else {
             return Err(failed(at, "this directory needs exactly one Kustomization", "give it one kustomization.yaml"));
         };
         let (file, _) = self.read_file(&path, at)?;
@@ -219,7 +220,8 @@ impl OverlayCollector<'_> {
         role: PathRole,
         target: Option<&Node>,
     ) -> BuildResult<String> {
-        let (text, at) = (text_at(node, &[]).unwrap_or_default(), node.span);
+        let text = text_at(node, &[]).unwrap_or_default();
+        let at = node.span;
         if role == PathRole::Plugin {
             let plugins = self.read_plugins(directory, node)?.into_iter();
             let texts: Vec<String> =
@@ -273,7 +275,8 @@ impl OverlayCollector<'_> {
     }
 
     fn read_plugins(&mut self, directory: &Path, entry: &Node) -> BuildResult<Vec<Node>> {
-        let (text, at) = (text_at(entry, &[]).unwrap_or_default(), entry.span);
+        let text = text_at(entry, &[]).unwrap_or_default();
+        let at = entry.span;
         if is_inline(text) {
             let plugins = Some(parse_inline_yaml(&self.repository.sources, entry)).filter(|all| !all.is_empty());
             return plugins.ok_or_else(|| failed(at, "this entry is not valid YAML", "correct its syntax"));

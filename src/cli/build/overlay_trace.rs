@@ -158,7 +158,8 @@ fn index_objects(sources: &[Source], file: u32) -> ObjectsByName {
 
 fn find_base<'a>(objects: &'a ObjectsByName, built: &Node) -> Option<&'a Node> {
     const NAMESPACE: &[&str] = &["metadata", "namespace"];
-    let (of_kind, name) = (objects.get(text_at(built, &["kind"])?)?, name_of(built));
+    let of_kind = objects.get(text_at(built, &["kind"])?)?;
+    let name = name_of(built);
     let named =
         of_kind.get(name).or_else(|| longest_part(name, of_kind.iter().map(|(own, all)| (own.as_str(), all))))?;
     named.iter().find(|object| text_at(object, NAMESPACE) == text_at(built, NAMESPACE)).or(named.first())

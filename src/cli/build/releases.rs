@@ -55,7 +55,8 @@ impl ChartRelease {
 
     /// `None` unless the object installs a chart of this repository, and the files determine the result.
     pub(super) fn from_object(repository: &BuildRepository, object: &Node) -> Option<Self> {
-        let (kind, name) = (text_at(object, &["kind"])?, node_at(object, &["metadata", "name"])?);
+        let kind = text_at(object, &["kind"])?;
+        let name = node_at(object, &["metadata", "name"])?;
         let mut release = match (text_at(object, &["apiVersion"])?.split_once('/')?.0, kind) {
             ("helm.toolkit.fluxcd.io", "HelmRelease") => Self::from_flux(repository, object)?,
             ("argoproj.io", "Application") => Self::from_argo(repository, object.get("spec")?)?,
@@ -74,13 +75,15 @@ impl ChartRelease {
     }
 
     fn from_flux(repository: &BuildRepository, object: &Node) -> Option<Self> {
-        let (spec, chart) = (object.get("spec")?, node_at(object, &["spec", "chart", "spec"])?);
+        let spec = object.get("spec")?;
+        let chart = node_at(object, &["spec", "chart", "spec"])?;
         let needs_more = list_at(spec, &["valuesFrom"]).chain(list_at(spec, &["postRenderers"])).next().is_some();
         if needs_more || text_at(chart, &["sourceRef", "kind"])? != "GitRepository" {
             return None;
         }
         let mut release = Self::at_path(repository, text_at(chart, &["chart"])?)?;
-        let (target, name) = (text_at(spec, &["targetNamespace"]), text_at(object, &["metadata", "name"])?);
+        let target = text_at(spec, &["targetNamespace"]);
+        let name = text_at(object, &["metadata", "name"])?;
         let default_name = target.map(|target| format!("{target}-{name}"));
         release.name = text_at(spec, &["releaseName"]).map(str::to_owned).or(default_name);
         release.add_options("namespace", target.or_else(|| text_at(object, &["metadata", "namespace"])));
@@ -93,7 +96,10 @@ impl ChartRelease {
     fn from_argo(repository: &BuildRepository, spec: &Node) -> Option<Self> {
         let sources = list_at(spec, &["sources"]).chain(spec.get("source"));
         let mut deployed = sources.filter(|source| source.get("path").or_else(|| source.get("chart")).is_some());
-        let (Some(source), None) = (deployed.next(), deployed.next()) else { return None };
+        let source = deployed.next()?;
+        if deployed.next().is_some() {
+            return None;
+        }
         if source.get("plugin").or_else(|| node_at(source, &["helm", "fileParameters"])).is_some() {
             return None;
         }

@@ -207,7 +207,8 @@ impl BuildResults {
         // A user name in a Secret is often the name of the service, which every finding needs.
         let names: BTreeSet<&str> = self.outputs.iter().flat_map(|own| secrets::object_names(&own.files)).collect();
         let values = || self.secrets.iter().map(String::as_str).filter(|value| !names.contains(value));
-        let (whole, by_line) = (SecretMask::new(values()), SecretMask::new(values().flat_map(str::lines)));
+        let whole = SecretMask::new(values());
+        let by_line = SecretMask::new(values().flat_map(str::lines));
         for source in &mut document.sources {
             *source = Source::new(std::mem::take(&mut source.name), by_line.hide(&source.text));
         }

@@ -104,7 +104,8 @@ impl BuildQueue<'_> {
         if self.jobs.is_empty() {
             return Ok(());
         }
-        let (program, seconds) = (BuildProgram::find(programs, &self.repository)?, self.args.build_timeout);
+        let program = BuildProgram::find(programs, &self.repository)?;
+        let seconds = self.args.build_timeout;
         let jobs = std::mem::take(&mut self.jobs).into_par_iter();
         let ended: Vec<_> = jobs
             .map(|job| (job.label.clone(), job.anchor, job.input.used.clone(), job.run(&program, seconds)))

@@ -107,7 +107,8 @@ impl AnswerForm<'_> {
         if let Some(names) = names.filter(|_| !is_summary || args.html.is_some()) {
             names.translate(assessment);
         }
-        let (assessment, running) = (&*assessment, view.as_ref().zip(names));
+        let assessment = &*assessment;
+        let running = view.as_ref().zip(names);
         if let Some(mut screen) = page_screen {
             if let Some(names) = names {
                 names.reword_blocks(&mut screen.blocks);

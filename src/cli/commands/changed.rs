@@ -13,7 +13,8 @@ use crate::document::Document;
 /// The default context of changed files: the working directory, since a Deployment's budget may lie anywhere in it.
 /// Top-level entries that git ignores are left out, as they are in a fresh checkout.
 pub(super) fn context_paths(touched: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
-    let (mut context, mut directories) = (BTreeSet::new(), BTreeSet::new());
+    let mut context = BTreeSet::new();
+    let mut directories = BTreeSet::new();
     for path in touched.iter().map(|path| paths::relative_to_cwd(path)) {
         match path.components().next() {
             Some(Component::Normal(top)) => {
@@ -28,7 +29,8 @@ pub(super) fn context_paths(touched: &[PathBuf]) -> Result<Vec<PathBuf>, Failure
         let (ignored, _) = Gitignore::new(directory.join(".gitignore"));
         let entries = std::fs::read_dir(&directory).map_err(|error| Failure::from_io("read", &directory, &error))?;
         let kept = entries.flatten().filter(|entry| {
-            let (name, path) = (entry.file_name(), entry.path());
+            let name = entry.file_name();
+            let path = entry.path();
             let is_read = path.is_file() || path.is_dir() && directory == Path::new(".") && !path.is_symlink();
             is_read && !name.to_string_lossy().starts_with('.') && !ignored.matched(&name, path.is_dir()).is_ignore()
         });

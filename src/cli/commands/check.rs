@@ -196,7 +196,8 @@ fn check_base(
         runs.push(BlueprintRun { loaded, findings });
     }
     // With `--environment`, another environment may still need the waiver.
-    if let (Some(run), Some(unused)) = (runs.first_mut(), unused)
+    if let Some(run) = runs.first_mut()
+        && let Some(unused) = unused
         && run.loaded.environment.is_none()
         && let Some(blueprint) = &run.loaded.blueprint
     {

@@ -296,7 +296,8 @@ fn add_text(name: String, bytes: Vec<u8>, collected: &mut CollectedFiles, output
 /// Reads the pipelines of GitHub and GitLab at the top of a path's repository; without one, in the path and above it up
 /// to the working directory. They only show what a deployment changes, so an unreadable one does not stop the check.
 fn add_pipelines(path: &Path, args: &Check, collected: &mut CollectedFiles) {
-    let (path, here) = (paths::normalize(path), paths::normalize(Path::new(".")));
+    let path = paths::normalize(path);
+    let here = paths::normalize(Path::new("."));
     let top = path.ancestors().find(|above| paths::is_repository_root(above));
     let is_read = |above: &&Path| top.map_or_else(|| *above == path || above.starts_with(&here), |top| top == *above);
     for directory in path.ancestors().filter(is_read) {

@@ -213,7 +213,8 @@ fn check_byte_order_marks(file_set: &FileSet, marked: &[usize]) -> Vec<Diagnosti
         files.map(|file| file.index as usize).collect()
     };
     // A file embedded in a ConfigMap has no mark of its own.
-    let (by_lines, trees) = (indices(false), indices(true));
+    let by_lines = indices(false);
+    let trees = indices(true);
     let problem = |index: &usize| {
         let start = Place::Span(Span { file: *index as u32, start: 0, end: 0 });
         Diagnostic::error("BP300", start, "the file begins with a byte-order mark")

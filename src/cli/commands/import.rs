@@ -54,7 +54,8 @@ pub(crate) fn run(args: &Import, output: &mut Console) -> Result<ExitStatus, Fai
         return Ok(ExitStatus::DoesNotPass);
     }
     let services = loaded.blueprint.iter().flat_map(|it| it.services.iter().chain(&it.jobs));
-    let (covered, all) = (services.clone().count(), imported.workloads);
+    let covered = services.clone().count();
+    let all = imported.workloads;
     for (name, reason) in &imported.misfits {
         output.note(&report::one_line(&format!("note: {name} stays adopted: {reason}")));
     }

@@ -125,7 +125,8 @@ fn write_baseline(
     for candidate in &candidates {
         new.add(candidate.entry.clone());
     }
-    let (count, files) = (new.len(), new.entries().map(|entry| &entry.file).collect::<BTreeSet<_>>().len());
+    let count = new.len();
+    let files = new.entries().map(|entry| &entry.file).collect::<BTreeSet<_>>().len();
     new.keep(former.clone(), |entry| !is_in_scope(entry) && !baseline::is_unreadable(&entry.rule));
     write_whole(&file.path, new.text())?;
     baseline::compare(&mut former, &mut candidates, BaselineState::Recorded, |name| {

@@ -33,7 +33,8 @@ impl RegoRules {
             return Ok(None);
         }
         let spent = Cell::default();
-        let (policies, data) = (args.policies.clone(), args.data.clone());
+        let policies = args.policies.clone();
+        let data = args.data.clone();
         let policies = run_bounded(&spent, move |progress| load_policies(&policies, &data, false, progress))??;
         let policies = Arc::new(policies.map_err(|problems| policy_failure(&problems))?);
         let known = policies.namespaces();
@@ -77,7 +78,8 @@ impl RegoRules {
     }
 
     fn evaluate_subjects(&self, subjects: Vec<Subject>, output: &mut Console) -> Result<Vec<Diagnostic>, Failure> {
-        let (policies, namespaces) = (Arc::clone(&self.policies), self.namespaces.clone());
+        let policies = Arc::clone(&self.policies);
+        let namespaces = self.namespaces.clone();
         let result = run_bounded(&self.spent, move |progress| {
             policies::evaluate(&policies, &namespaces, &subjects, |at| progress.set(at))
         })?;

@@ -85,11 +85,14 @@ fn format_json(tests: &[PolicyTestResult]) -> String {
 
 fn format_junit(tests: &[PolicyTestResult]) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"hagen policy test\">\n");
-    let (all, failed, skipped) = (tests.len(), count_outcomes(tests, Some(false)), count_outcomes(tests, None));
+    let all = tests.len();
+    let failed = count_outcomes(tests, Some(false));
+    let skipped = count_outcomes(tests, None);
     let _ =
         writeln!(out, "  <testsuite name=\"policies\" tests=\"{all}\" failures=\"{failed}\" skipped=\"{skipped}\">");
     for test in tests {
-        let (file, name) = (escaped(&paths::in_repository(&test.file)), escaped(&test.name));
+        let file = escaped(&paths::in_repository(&test.file));
+        let name = escaped(&test.name);
         let _ =
             write!(out, "    <testcase classname=\"{file}\" name=\"{name}\" file=\"{file}\" line=\"{}\"", test.line);
         let why = escaped(test.why.as_deref().unwrap_or("the test failed"));

@@ -25,7 +25,8 @@ pub(crate) fn run(args: &Render, output: &mut Console) -> Result<ExitStatus, Fai
     let own = (args.output.is_some() || args.stdout).then(|| args.clone());
     let others = args.others.iter().map(|(environment, directory)| {
         let mut other = args.clone();
-        (other.blueprint.environment, other.output) = (Some(environment.clone()), Some(directory.clone()));
+        other.blueprint.environment = Some(environment.clone());
+        other.output = Some(directory.clone());
         other
     });
     let mut status = ExitStatus::Ok;

@@ -26,7 +26,8 @@ impl InputHistory {
         let directory = if first.is_dir() { first } else { first.parent().unwrap_or(first) };
         let changes = since::read(revision, directory).map_err(|problem| super::source_error::to_failure(&problem))?;
         if let Some(at) = places.iter().position(|place| !place.starts_with(&changes.top)) {
-            let (input, top) = (inputs[at].display(), changes.top.display());
+            let input = inputs[at].display();
+            let top = changes.top.display();
             return Err(Failure::new(format!("{input} is outside the repository {top}"))
                 .hint("check each repository separately"));
         }
@@ -69,7 +70,8 @@ impl InputHistory {
         let mut is_same = true;
         let mut former = Vec::new();
         for decoded in now {
-            let (name, directory) = (&decoded.input.name, &decoded.input.directory);
+            let name = &decoded.input.name;
+            let directory = &decoded.input.directory;
             match self.old_contents(name) {
                 None => former.push(decoded.clone()),
                 Some(before) => {

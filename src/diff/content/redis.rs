@@ -118,7 +118,8 @@ fn keeps_snapshots(edit: &SettingEdit<'_>) -> Option<bool> {
         let active = lines.rsplit(String::is_empty).next()?.join(" ");
         active.split_whitespace().map(|word| word.parse().ok()).collect()
     };
-    let (old, new) = (numbers(edit.before)?, numbers(edit.after)?);
+    let old = numbers(edit.before)?;
+    let new = numbers(edit.after)?;
     Some(old.chunks_exact(2).all(|old| new.chunks_exact(2).any(|new| new[0] <= old[0] && new[1] <= old[1])))
 }
 

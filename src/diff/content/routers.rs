@@ -19,7 +19,8 @@ fn reload() -> RiskRating {
 
 /// Whole lines by section and keyword. Servers, options and timeouts are groups.
 pub(super) fn parse_haproxy(text: &str) -> Option<Value> {
-    let (mut settings, mut section) = (Value::Object(Map::new()), String::new());
+    let mut settings = Value::Object(Map::new());
+    let mut section = String::new();
     for line in code_lines(text) {
         let words = crate::verify::haproxy::split_words(line)?;
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -84,7 +85,8 @@ pub(super) fn rate_pgbouncer(edit: &SettingEdit<'_>) -> Option<RiskRating> {
 /// Whole lines by block and first word.
 pub(super) fn parse_keepalived(text: &str) -> Option<Value> {
     const MAX_DEPTH: usize = 8;
-    let (mut settings, mut path) = (Value::Object(Map::new()), Vec::new());
+    let mut settings = Value::Object(Map::new());
+    let mut path = Vec::new();
     for line in code_lines(text) {
         match line.strip_suffix('{') {
             Some(_) if path.len() == MAX_DEPTH => return None,

@@ -68,7 +68,8 @@ fn compile_template(text: &'static str) -> Option<Vec<MatchStep>> {
 fn append_template(mut rest: &'static str, steps: &mut Vec<MatchStep>) -> Option<()> {
     let mut blocks = Vec::new();
     while let Some(start) = rest.as_bytes().windows(2).position(|pair| matches!(pair, b"{{" | b"{%" | b"{#")) {
-        let (text, opener) = (&rest[..start], &rest[start..start + 2]);
+        let text = &rest[..start];
+        let opener = &rest[start..start + 2];
         let closer = match opener {
             "{{" => "}}",
             "{%" => "%}",
@@ -140,13 +141,15 @@ fn append_statement(tag: &'static str, blocks: &mut Vec<OpenBlock>, steps: &mut 
 
 /// Backtracks, but tries no choice twice at one position, so the cost grows linearly with the text.
 fn match_steps<'t>(steps: &[MatchStep], text: &'t str) -> Option<ScriptValues<'t>> {
-    let (mut values, mut tried) = (Vec::<(&'static str, &'t str)>::new(), BTreeSet::new());
+    let mut values = Vec::<(&'static str, &'t str)>::new();
+    let mut tried = BTreeSet::new();
     // The step, the position, the number of values that stay, and the value that led here.
     let mut pending = vec![(0, 0, 0, None)];
     while let Some((step, at, kept, value)) = pending.pop() {
         values.truncate(kept);
         values.extend(value);
-        let (rest, kept) = (&text[at..], values.len());
+        let rest = &text[at..];
+        let kept = values.len();
         match steps.get(step).copied() {
             None if rest.trim().is_empty() => {
                 let mut by_name = ScriptValues::new();
@@ -186,7 +189,8 @@ fn comment_ends(text: &str) -> Vec<usize> {
 
 /// The offsets at which a value can end. It holds nothing that the shell would expand or run.
 fn word_ends(text: &str, allows_spaces: bool) -> Vec<usize> {
-    let (mut ends, mut at) = (Vec::new(), 0);
+    let mut ends = Vec::new();
+    let mut at = 0;
     loop {
         let length = match &text.as_bytes()[at..] {
             [b'\'', ..] => text[at + 1..].find('\'').map(|end| end + 2),

@@ -110,7 +110,8 @@ pub(super) fn compare_script(before: &str, after: &str) -> Vec<Change> {
 
 /// A value can occur thousands of times, so a report shows only the occurrences that differ.
 fn drop_common_values(change: &mut Change) {
-    let (before, after) = (change.before.as_ref(), change.after.as_ref());
+    let before = change.before.as_ref();
+    let after = change.after.as_ref();
     let differing = [items_beyond(before, after), items_beyond(after, before)];
     let only_counts = differing.iter().all(Vec::is_empty);
     for (side, mut items) in [&mut change.before, &mut change.after].into_iter().zip(differing) {
@@ -164,7 +165,8 @@ fn rate_backup_value(edit: &SettingEdit<'_>) -> Option<RiskRating> {
         let seconds = |side: Option<&Value>| -> Option<Vec<u64>> {
             list_items(side).iter().map(|value| plain_text(value).parse().ok()).collect()
         };
-        let (old, new) = (seconds(edit.before)?, seconds(edit.after)?);
+        let old = seconds(edit.before)?;
+        let new = seconds(edit.after)?;
         // A destination without a retention keeps everything.
         let starts_deleting = new.len() > old.len() + added;
         let falls = new.iter().min().zip(old.iter().max()).is_some_and(|(new, old)| new < old);

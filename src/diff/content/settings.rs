@@ -93,7 +93,8 @@ fn collect_changes(edit: &SettingEdit<'_>, rule: SettingRule<'_>, changes: &mut 
             (_, None) => ChangeKind::Left,
             _ => ChangeKind::Changed,
         };
-        let (before, after) = (edit.before.cloned(), edit.after.cloned());
+        let before = edit.before.cloned();
+        let after = edit.after.cloned();
         let graded = rating.unwrap_or_else(unknown_setting);
         changes.push(Change { at: edit.path.join("."), what, before, after, owner: None, graded });
         return;

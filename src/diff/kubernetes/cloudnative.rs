@@ -177,7 +177,8 @@ pub(super) fn archive_of(cluster: &Value) -> Option<(&str, &str)> {
 }
 
 fn rate_image(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let ((_, old), (_, new)) = (image_version(field.before)?, image_version(field.after)?);
+    let (_, old) = image_version(field.before)?;
+    let (_, new) = image_version(field.after)?;
     Some(match new.first().cmp(&old.first()) {
         std::cmp::Ordering::Less => RiskRating::new(Risk::Recreate, "the operator refuses an earlier major version")
             .by("write the deployed `version` into the blueprint"),
@@ -257,7 +258,8 @@ fn rate_synchronous(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRatin
 
 /// The list names every region that holds a copy, and the sources of a restore or a migration.
 fn rate_external_clusters(field: &ChangedField<'_>, keys: &[&str]) -> Option<RiskRating> {
-    let (old, new) = (&field.old["spec"], &field.new["spec"]);
+    let old = &field.old["spec"];
+    let new = &field.new["spec"];
     let entries = field.before.as_array().map_or(std::slice::from_ref(field.before), Vec::as_slice);
     let is_region = |entry: &Value| {
         let login = &entry["connectionParameters"]["user"];

@@ -136,7 +136,9 @@ impl<'w> ObjectDiffer<'w> {
             let names: Option<Vec<String>> = items.iter().map(|item| item_key(&keys, item)).collect();
             names.filter(|names| names.iter().collect::<BTreeSet<_>>().len() == names.len())
         };
-        if let (Some(a), Some(b)) = (named(wanted), named(live)) {
+        if let Some(a) = named(wanted)
+            && let Some(b) = named(live)
+        {
             for (name, item) in a.iter().zip(wanted) {
                 let other = b.iter().position(|other| other == name).and_then(|at| live.get(at));
                 self.with_step(Step::Item(name.clone()), Some(other.unwrap_or(item)), |walk| match other {
@@ -150,7 +152,8 @@ impl<'w> ObjectDiffer<'w> {
             let common = |names: &[String], others: &[String]| -> Vec<Value> {
                 names.iter().filter(|name| others.contains(name)).map(|name| Value::from(name.as_str())).collect()
             };
-            let (before, after) = (common(&b, &a), common(&a, &b));
+            let before = common(&b, &a);
+            let after = common(&a, &b);
             if before != after && order_counts(&keys, wanted, live) {
                 self.push_change(ChangeKind::Changed, Some(&Value::from(before)), Some(&Value::from(after)));
             }
@@ -362,7 +365,8 @@ impl<'w> ObjectDiffer<'w> {
 
     fn push_change(&mut self, kind: ChangeKind, before: Option<&Value>, after: Option<&Value>) {
         let steps = self.steps();
-        let (keys, (old, new)) = (map_keys(&steps), self.filled);
+        let keys = map_keys(&steps);
+        let (old, new) = self.filled;
         let field = ChangedField {
             subject: self.subject,
             steps: &steps,

@@ -8,7 +8,10 @@ use crate::diff::{Change, ChangeKind, Risk, RiskRating, content};
 
 /// Splits the change of a file in a ConfigMap into one change for each setting. `None` for any other field.
 pub(super) fn split_entry(field: &ChangedField<'_>, whole: &Change) -> Option<Vec<Change>> {
-    let ("ConfigMap", ["data", key]) = (field.subject.kind, field.keys) else { return None };
+    if field.subject.kind != "ConfigMap" {
+        return None;
+    }
+    let ["data", key] = field.keys else { return None };
     let [before, after] = [field.before, field.after].map(|text| text.as_str().unwrap_or_default());
     let locate = |setting: Change| Change {
         at: match setting.at.chars().next() {

@@ -65,7 +65,8 @@ fn loses_claim(field: &ChangedField<'_>, keys: &[&str]) -> bool {
     if !matches!(keys, ["spec", "volumes", ..] | ["spec", "containers", "volumeMounts", ..]) {
         return false;
     }
-    let (old, new) = (claim_mounts(field.old), claim_mounts(field.new));
+    let old = claim_mounts(field.old);
+    let new = claim_mounts(field.new);
     old.difference(&new).any(|[volume, _, path, _]| {
         field.item_of("volumes").is_none_or(|item| item == *volume)
             && field.item_of("volumeMounts").is_none_or(|item| item.split(':').next() == Some(*path))

@@ -81,7 +81,8 @@ fn has_remains(workload: &Value, old: &[&Value]) -> bool {
 
 /// Rates a missing Cluster if something shows that it has existed.
 fn rate_lost_cluster(cluster: &Value, old: &[&Value], was_rendered: bool) -> Option<RiskRating> {
-    let (metadata, archive) = (&cluster["metadata"], cloudnative::archive_of(cluster));
+    let metadata = &cluster["metadata"];
+    let archive = cloudnative::archive_of(cluster);
     let mut neighbours = old.iter().filter(|object| object["metadata"]["namespace"] == metadata["namespace"]);
     let store = neighbours.clone().find(|object| {
         object["kind"] == "ObjectStore" && archive.is_some_and(|(name, _)| object["metadata"]["name"] == name)
@@ -192,8 +193,8 @@ impl<'a> RemainingObjects<'a> {
             policies.entry(component_key(policy)).or_default().push(policy);
         }
         let workloads = objects().filter(|object| pod_template(object).is_some() || object["kind"] == "Cluster");
-        let (scaled, workloads) =
-            (objects().filter_map(scale_target).collect(), workloads.map(component_key).collect());
+        let scaled = objects().filter_map(scale_target).collect();
+        let workloads = workloads.map(component_key).collect();
         let secrets = objects().filter_map(pod_template).flat_map(secret_names).collect();
         Self { rendered, scaled, secrets, workloads, policies }
     }
@@ -258,7 +259,8 @@ impl<'a> RemainingObjects<'a> {
 
     /// Whether pods that stay, and stay isolated, lose a path with this policy.
     fn closes_path(&self, policy: &Value) -> bool {
-        let (key, selector) = (component_key(policy), &policy["spec"]["podSelector"]);
+        let key = component_key(policy);
+        let selector = &policy["spec"]["podSelector"];
         let has_pods = key[1].is_empty() || self.workloads.contains(&key);
         let others = self.policies.get(&key).into_iter().flatten().copied();
         let others: Vec<&Value> = others.filter(|other| other["spec"]["podSelector"] == *selector).collect();

@@ -53,14 +53,16 @@ pub(super) fn outdated_pods(
     shown: &[&Value],
 ) -> Option<Result<Change, String>> {
     let status = |key: &str| live.pointer(&format!("/status/{key}")).and_then(Value::as_i64);
-    let (pods, updated) = (status("replicas")?, status("updatedReplicas").unwrap_or(0));
+    let pods = status("replicas")?;
+    let updated = status("updatedReplicas").unwrap_or(0);
     if !subject.on_delete || updated >= pods {
         return None;
     }
     let text = |object: &'_ Value, pointer: &str| {
         object.pointer(pointer).and_then(Value::as_str).unwrap_or_default().to_owned()
     };
-    let (namespace, name) = (text(live, "/metadata/namespace"), text(live, "/metadata/name"));
+    let namespace = text(live, "/metadata/namespace");
+    let name = text(live, "/metadata/name");
     let revision = text(live, "/status/updateRevision");
     let is_old = |pod: &&&Value| {
         text(pod, "/kind") == "Pod"

@@ -52,7 +52,8 @@ impl RegionSides<'_> {
         let pods = ClusterPods::new(&shown, self.rendered);
         let selected = pods::namespace_selector_labels(&shown, self.rendered);
         for (id, rendered) in self.rendered.iter().filter(|(id, rendered)| is_compared(id, rendered)) {
-            let (new, old) = (&rendered.value, self.old.get(id).map(|old| old.object));
+            let new = &rendered.value;
+            let old = self.old.get(id).map(|old| old.object);
             let settings = CompareSettings {
                 former: cluster.and_then(|cluster| cluster.former.get(id)),
                 scaled: scaled.contains(id),
@@ -70,7 +71,9 @@ impl RegionSides<'_> {
                     vec![Change { after: Some(new.clone()), ..whole_change(ChangeKind::Missing, rating) }]
                 }
             };
-            if let (Some(Ok(applied)), Some(old)) = (dry_run, old) {
+            if let Some(Ok(applied)) = dry_run
+                && let Some(old) = old
+            {
                 changes = lifecycle::merge_dry_run(changes, RiskSubject::of(new), applied, old, &settings);
             }
             changes.iter_mut().for_each(qualify_foreign_reason);

@@ -148,7 +148,8 @@ mod tests {
             },
         ]}});
         let owners = Owners::from_object(&object, "hagen");
-        let (a, b) = (json!({"name": "a"}), json!({"name": "b"}));
+        let a = json!({"name": "a"});
+        let b = json!({"name": "b"});
         let key = |key: &str| (Step::Key(key.to_owned()), None);
         let path =
             |item, field| vec![key("spec"), key("containers"), (Step::Item("x".to_owned()), Some(item)), key(field)];

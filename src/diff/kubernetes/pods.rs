@@ -75,7 +75,8 @@ impl<'a> ClusterPods<'a> {
             .filter(makes)
             .filter_map(|object| {
                 let template = pod_template(object)?;
-                let (labels, spec) = (template.pointer("/metadata/labels"), template.get("spec"));
+                let labels = template.pointer("/metadata/labels");
+                let spec = template.get("spec");
                 let shown = format!("{} {}", string_at(object, "/kind"), string_at(object, "/metadata/name"));
                 Some(Pod { namespace: object_namespace(object), shown, labels, spec })
             })
@@ -183,7 +184,8 @@ impl<'a> ClusterPods<'a> {
         let closes = ["Ingress", "Egress"]
             .iter()
             .any(|direction| covers_direction(policy, direction) && !allows_beyond_dns(policy, direction));
-        let (namespace, name) = (object_namespace(policy), string_at(policy, "/metadata/name"));
+        let namespace = object_namespace(policy);
+        let name = string_at(policy, "/metadata/name");
         (whole && closes && !self.new.contains(namespace)).then(|| {
             format!(
                 "NetworkPolicy {namespace}/{name} isolates every pod in the namespace, including pods that hagen \

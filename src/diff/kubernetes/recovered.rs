@@ -37,7 +37,8 @@ pub(crate) fn rate_recovery_changes(blueprint: &Blueprint, rendered: &Value, liv
         let at = path::format_path(&["metadata", "annotations", EPOCH].map(|key| Step::Key(key.to_owned())));
         // The server's refusal has the same cause, and its usual advice, to delete the object, would do harm.
         changes.retain(|change| change.at != at && !(change.at.is_empty() && change.graded.risk == Risk::Recreate));
-        let (before, after) = (annotation(live), annotation(rendered));
+        let before = annotation(live);
+        let after = annotation(rendered);
         changes.push(Change { at, what: ChangeKind::Changed, before, after, owner: None, graded: rating });
     }
 }

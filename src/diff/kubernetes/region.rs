@@ -20,7 +20,8 @@ pub(crate) struct ByRegion<'a> {
 
 /// Groups dumps by region. An unlabelled dump gets the region that all others in its directory share.
 pub(crate) fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &'a Dump>) -> ByRegion<'a> {
-    let (mut all, mut silent) = (ByRegion::default(), Vec::new());
+    let mut all = ByRegion::default();
+    let mut silent = Vec::new();
     let mut beside: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for dump in dumps {
         match infer_region(blueprint, dump) {
@@ -34,7 +35,9 @@ pub(crate) fn by_region<'a>(blueprint: &Blueprint, dumps: impl Iterator<Item = &
     }
     for dump in silent {
         let regions: Vec<&String> = beside.get(source_directory(dump)).into_iter().flatten().collect();
-        if let ([region], false) = (&regions[..], source_directory(dump).is_empty()) {
+        if let [region] = &regions[..]
+            && !source_directory(dump).is_empty()
+        {
             all.notes.push(format!(
                 "{} does not name its region: hagen assumes {region}, the region of the files beside it",
                 dump.source

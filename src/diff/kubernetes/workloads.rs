@@ -64,7 +64,9 @@ fn orphan_advice(subject: RiskSubject<'_>) -> String {
 
 /// Rates the number of pods, also of CloudNativePG's objects.
 pub(super) fn rate_replicas(field: &ChangedField<'_>) -> Option<RiskRating> {
-    let (subject, old, new) = (field.subject, field.before.as_u64()?, field.after.as_u64()?);
+    let subject = field.subject;
+    let old = field.before.as_u64()?;
+    let new = field.after.as_u64()?;
     Some(match subject.kind {
         _ if new == 0 => RiskRating::new(Risk::Outage, "every pod is stopped"),
         _ if subject.holds_data() && new == 1 && old > 1 => {

@@ -48,12 +48,14 @@ pub(super) struct AttributeEdit<'a> {
 impl AttributeEdit<'_> {
     /// Whether both sides mean the same. Providers convert types, reorder sets, and complete `16` to `16.4`.
     pub(super) fn is_same(self, rule: Option<&AttributeRule>) -> bool {
-        let (Some(before), Some(after)) = (self.before, self.after) else { return false };
+        let Some(before) = self.before else { return false };
+        let Some(after) = self.after else { return false };
         let has = |transition| rule.is_some_and(|rule| rule.contains_key(&transition));
         if before.literal().is_some() != after.literal().is_some() {
             return false;
         }
-        let (old, new) = (as_document(before.content()), as_document(after.content()));
+        let old = as_document(before.content());
+        let new = as_document(after.content());
         plain_text(&old) == plain_text(&new)
             || has(ValueTransition::Grown) && covers(&new, &old) && covers(&old, &new)
             || has(ValueTransition::Major) && matches!(self.version_order(), Some((_, Ordering::Equal)))
@@ -93,7 +95,8 @@ impl AttributeEdit<'_> {
 
     /// The first part in which two versions of one product differ, and how the new one compares there.
     fn version_order(self) -> Option<(usize, Ordering)> {
-        let (old, new) = (plain_text(self.before?.literal()?), plain_text(self.after?.literal()?));
+        let old = plain_text(self.before?.literal()?);
+        let new = plain_text(self.after?.literal()?);
         let parts = old.split(['.', '_']).zip(new.split(['.', '_']));
         let numbers = parts.skip_while(|(old, new)| old == new && old.parse::<u64>().is_err());
         match numbers.enumerate().find(|(_, (old, new))| old != new) {

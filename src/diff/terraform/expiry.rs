@@ -177,7 +177,8 @@ pub(super) fn compare_expiry(
     history: &BucketHistory,
 ) -> Option<(Vec<Change>, [TerraformResource; 2])> {
     let syntax = syntax_of(after)?;
-    let ((old, old_rest), (new, new_rest)) = (syntax.split_rules(before), syntax.split_rules(after));
+    let (old, old_rest) = syntax.split_rules(before);
+    let (new, new_rest) = syntax.split_rules(after);
     let keys: BTreeSet<_> = old.keys().chain(new.keys()).filter(|key| old.get(key) != new.get(key)).collect();
     let changes = keys.into_iter().map(|key @ (name, prefix)| {
         let effective = |days: &ExpiryDays| {

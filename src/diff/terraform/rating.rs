@@ -153,6 +153,7 @@ fn is_comparable(
 /// RDS grows a volume up to its limit, and the provider then ignores the smaller size in the files.
 fn has_grown_itself(old: &TerraformResource, new: &TerraformResource, path: &str) -> bool {
     let sizes = |name: &str| [old, new].map(|resource| resource.attributes.get(name)?.literal()?.as_u64());
-    let ([actual, wanted], [old_limit, new_limit]) = (sizes(path), sizes("max_allocated_storage"));
+    let [actual, wanted] = sizes(path);
+    let [old_limit, new_limit] = sizes("max_allocated_storage");
     path == "allocated_storage" && wanted < actual && actual <= new_limit && old_limit <= new_limit
 }

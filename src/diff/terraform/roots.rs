@@ -58,7 +58,8 @@ pub(crate) fn read_roots<'a>(
 fn read_root(files: &[(&str, Body)]) -> RootModule {
     let blocks = || files.iter().flat_map(|(path, body)| body.blocks().map(move |block| (*path, block)));
     let values = module_values(blocks().map(|(_, block)| block));
-    let (scope, mut root) = (HclScope::new(&values), RootModule::default());
+    let scope = HclScope::new(&values);
+    let mut root = RootModule::default();
     let imports: BTreeMap<String, Value> = (blocks().filter(|(_, block)| block.has_ident("import")))
         .filter_map(|(_, it)| Some((argument_code(it, "to")?, scope.evaluate(&it.body.get_attribute("id")?.value))))
         .collect();
@@ -82,7 +83,8 @@ fn read_root(files: &[(&str, Body)]) -> RootModule {
 }
 
 fn module_values<'a>(blocks: impl Iterator<Item = &'a Block>) -> ModuleValues {
-    let (nothing, mut values) = (ModuleValues::default(), ModuleValues::default());
+    let nothing = ModuleValues::default();
+    let mut values = ModuleValues::default();
     for block in blocks {
         let address = block_address(block);
         if block.has_ident("variable") {
@@ -114,7 +116,8 @@ fn read_instances(
     imports: &BTreeMap<String, Value>,
 ) -> Vec<DeclaredResource> {
     let usual = |name: &str| block.body.get_attribute(name).map_or(Value::Null, |it| scope.usual_value(&it.value));
-    let (count, keys) = (usual("count").as_u64().filter(|count| *count <= MAX_INSTANCES), usual("for_each"));
+    let count = usual("count").as_u64().filter(|count| *count <= MAX_INSTANCES);
+    let keys = usual("for_each");
     let by_index = |index: u64| (format!("[{index}]"), scope.with("count.index", index.into()));
     let by_key = |key: &str| (format!("[{}]", Value::from(key)), scope.with("each.key", key.into()));
     let (expanded, instances): (&str, Vec<_>) = match (count, string_set(&keys)) {
@@ -130,7 +133,8 @@ fn read_instances(
     let mut body = block.body.clone();
     body.remove_attribute(expanded);
     let declare = |(key, scope): (String, HclScope<'_>)| {
-        let (address, mut values) = (block_address(block) + &key, scope.evaluate_body(&body));
+        let address = block_address(block) + &key;
+        let mut values = scope.evaluate_body(&body);
         values.extend(imports.get(&address).map(|id| ("id".to_owned(), id.clone())));
         let mut resource = TerraformResource::from_json(&kind, &address, &values.into());
         resource.ignored = ignored_arguments(block);

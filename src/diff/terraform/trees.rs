@@ -26,7 +26,8 @@ pub(crate) fn compare_roots(set: &ArtifactSet, selection: &Selection, tree: &Tre
     let old = read_modules(selected.map(|(path, (_, text))| (path.as_str(), text.as_str())))
         .map_err(|why| format!("{}: {why}", tree.source))?;
     let new = read_modules(set.values().map(|file| (file.path.as_str(), file.text.as_str())))?;
-    let (mut all, empty) = (Comparison::default(), RootModule::default());
+    let mut all = Comparison::default();
+    let empty = RootModule::default();
     for directory in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
         let [before, after] = [&old, &new].map(|roots| roots.get(directory).unwrap_or(&empty));
         for (block, what, changes) in compare_root(before, after) {
@@ -95,7 +96,8 @@ fn compare_root<'a>(old: &'a RootModule, new: &'a RootModule) -> Vec<(&'a Declar
     let resources = |root: &'a RootModule| root.resources.iter().map(|block| &block.resource);
     let history = BucketHistory::new(resources(old), resources(new));
     let whole = |what, graded| Change { at: String::new(), what, before: None, after: None, owner: None, graded };
-    let (mut former, mut all) = (index_blocks(old, &new.moved), Vec::new());
+    let mut former = index_blocks(old, &new.moved);
+    let mut all = Vec::new();
     let is_new_root = former.is_empty();
     for (address, after) in index_blocks(new, &BTreeMap::new()) {
         let created = || match rate_creation(&after.resource, &history) {

@@ -63,7 +63,8 @@ impl<'a> RenderedIndex<'a> {
         };
         for (&place, &root) in &index.roots {
             for declared in &root.resources {
-                let (placed, resource) = (PlacedResource { place, declared }, &declared.resource);
+                let placed = PlacedResource { place, declared };
+                let resource = &declared.resource;
                 index.by_address.entry(without_first_index(&resource.address)).or_default().push(placed);
                 if let Some((argument, name)) = cloud_names(resource).next() {
                     index.by_name.entry(&resource.kind).or_default().entry(name).or_default().push((argument, placed));
@@ -75,7 +76,8 @@ impl<'a> RenderedIndex<'a> {
 
     /// The resource that an apply of a root module would manage under this address.
     pub(super) fn find_by_address(&self, place: &str, address: &str) -> Option<PlacedResource<'a>> {
-        let (moved, block) = (&self.roots.get(place)?.moved, block_address(address));
+        let moved = &self.roots.get(place)?.moved;
+        let block = block_address(address);
         let with_block = || Some(format!("{}{}", moved.get(block)?, &address[block.len()..]));
         let target = moved.get(address).cloned().or_else(with_block);
         let candidates = self.by_address.get(without_first_index(target.as_deref().unwrap_or(address)))?;

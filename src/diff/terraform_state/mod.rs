@@ -33,7 +33,8 @@ pub(super) fn compare_sources(
     let former = former.as_ref().map(|roots| RenderedIndex::new(set, selection, roots));
     let index = RenderedIndex::new(set, selection, &roots);
     let mut states = StateComparison::new(&index, former.as_ref(), sources.len() == 1 && !selection.is_partial());
-    let (mut all, mut shown) = (Comparison::default(), BTreeSet::new());
+    let mut all = Comparison::default();
+    let mut shown = BTreeSet::new();
     for source in sources {
         let region = source.name.as_ref().or(selection.regions.first()).map(String::as_str);
         match &source.content {

@@ -28,7 +28,8 @@ pub(super) fn rate_plan<'a>(
     plan: &TerraformPlan,
     shown: &mut BTreeSet<&'a str>,
 ) -> Comparison {
-    let (file, named) = (source.source.as_str(), source.name.as_deref());
+    let file = source.source.as_str();
+    let named = source.name.as_deref();
     let edits: Vec<PlannedEdit<'_>> = plan.changes.iter().map(PlannedEdit::new).collect();
     let history = BucketHistory::new(edits.iter().map(|edit| &edit.before), edits.iter().map(|edit| &edit.after));
     let places = index.place_modules(named, edits.iter().map(|edit| (&edit.planned.address, edit.latest())));
@@ -63,7 +64,8 @@ pub(super) fn rate_plan<'a>(
 
 impl<'a> PlannedEdit<'a> {
     fn new(planned: &'a ResourceChange) -> Self {
-        let (kind, address) = (&planned.address.kind, &planned.address.local);
+        let kind = &planned.address.kind;
+        let address = &planned.address.local;
         let before = TerraformResource::from_json(kind, address, &planned.before);
         let after = TerraformResource::from_plan(kind, address, &planned.after, &planned.after_unknown);
         Self { planned, before, after }
@@ -125,7 +127,8 @@ impl<'a> PlannedEdit<'a> {
     }
 
     fn rate_replacement(&self, history: &BucketHistory) -> Vec<Change> {
-        let (forced_by, mut rating) = (&self.planned.forced_by, rate_replacement(&self.before));
+        let forced_by = &self.planned.forced_by;
+        let mut rating = rate_replacement(&self.before);
         if !forced_by.is_empty() {
             rating.why = format!("{} (forced by {})", rating.why, short_list(forced_by)).into();
         }

@@ -52,13 +52,16 @@ impl<'a> StateComparison<'a> {
     /// Pairs the resources of a state with rendered ones, and reports the others.
     pub(super) fn add_state(&mut self, source: &'a TerraformSource, stored: &'a [StateResource]) -> Result<(), String> {
         let deployed: Vec<TerraformResource> = stored.iter().map(read_resource).collect();
-        let (index, places) = (self.index, self.place_state(source, stored, &deployed)?);
+        let index = self.index;
+        let places = self.place_state(source, stored, &deployed)?;
         let place_of = |address: &ResourceAddress| places.get(address.module.as_str()).copied();
         let by_address = |address: &ResourceAddress| index.find_by_address(place_of(address)?, &address.local);
         let taken: BTreeSet<_> = stored.iter().filter_map(|it| Some(by_address(&it.address)?.key())).collect();
-        let (top, mut others) = (places.get("").copied(), BTreeSet::new());
+        let top = places.get("").copied();
+        let mut others = BTreeSet::new();
         for (stored, deployed) in stored.iter().zip(deployed) {
-            let (address, place) = (&stored.address, place_of(&stored.address));
+            let address = &stored.address;
+            let place = place_of(&stored.address);
             self.calls.extend(top.zip(rendered_call(address)));
             let root = place.and_then(|place| index.roots.get(place));
             let is_forgotten = root.is_some_and(|root| root.forgotten.contains(block_address(&address.local)));
@@ -90,7 +93,8 @@ impl<'a> StateComparison<'a> {
         }
         self.applied.extend(places.values().copied());
         if !others.is_empty() {
-            let (source, others) = (&source.source, short_list(&others));
+            let source = &source.source;
+            let others = short_list(&others);
             self.result.unknown.push(format!("{source}: not compared, because hagen does not render them: {others}"));
         }
         Ok(())
@@ -103,7 +107,8 @@ impl<'a> StateComparison<'a> {
         stored: &'a [StateResource],
         deployed: &[TerraformResource],
     ) -> Result<BTreeMap<&'a str, &'a str>, String> {
-        let (file, named) = (&source.source, source.name.as_deref());
+        let file = &source.source;
+        let named = source.name.as_deref();
         let knows = |name: &str| self.former.into_iter().chain([self.index]).any(|it| it.roots.contains_key(name));
         if let Some(name) = named.filter(|name| !knows(name)) {
             return Err(format!("{file}: {name}/terraform is not rendered; if it was, pass that tree as `--previous`"));
@@ -130,10 +135,13 @@ impl<'a> StateComparison<'a> {
         let Self { index, former, pairs, applied, calls: mut found, mut result, .. } = self;
         let rendered = index.roots.values().flat_map(|root| &root.resources).map(|declared| &declared.resource);
         let history = BucketHistory::new(pairs.iter().map(|pair| &pair.deployed), rendered);
-        let (mut unevaluated, mut unnamed, mut moved) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        let mut unevaluated = BTreeSet::new();
+        let mut unnamed = BTreeSet::new();
+        let mut moved = BTreeSet::new();
         let mut places = applied.clone();
         for pair in &pairs {
-            let (subject, place) = (pair.stored.address.to_string(), pair.rendered.place);
+            let subject = pair.stored.address.to_string();
+            let place = pair.rendered.place;
             places.insert(place);
             found.insert(pair.rendered.key());
             if !applied.contains(place) {
@@ -191,7 +199,8 @@ fn read_resource(stored: &StateResource) -> TerraformResource {
 
 /// The changes that an apply would make. Adds the attributes that cannot be compared to `unevaluated`.
 fn compare_pair(pair: &ResourcePair<'_>, history: &BucketHistory, unevaluated: &mut BTreeSet<String>) -> Vec<Change> {
-    let (mut before, mut after) = (pair.deployed.clone(), pair.rendered.declared.resource.clone());
+    let mut before = pair.deployed.clone();
+    let mut after = pair.rendered.declared.resource.clone();
     if pair.rendered.declared.is_dormant {
         let mut rating = rate_deletion(&before);
         rating.why += "; it stays only while you set the variable in its `count`";

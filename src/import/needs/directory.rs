@@ -144,7 +144,8 @@ impl<'a> HostDirectory<'a> {
 
     fn find_service(&self, host: &str) -> Option<&Vec<PartyId>> {
         let mut labels = host.split('.');
-        let (name, own) = (labels.next()?, self.objects.namespace);
+        let name = labels.next()?;
+        let own = self.objects.namespace;
         // Manifests that name no namespace may be meant for any.
         let is_unplaced = || {
             let metadata = &self.objects.find("Service", name)["metadata"];

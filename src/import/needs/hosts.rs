@@ -128,13 +128,17 @@ struct HostScanner<'a> {
 
 impl<'a> HostScanner<'a> {
     fn set_key(&mut self, key: &'a str) {
-        (self.key, self.meaning, self.has_value) = (key, KeyMeaning::from_name(key), false);
+        self.key = key;
+        self.meaning = KeyMeaning::from_name(key);
+        self.has_value = false;
     }
 
     fn scan_line(&mut self, line: &'a str) {
         let instances = connection_names(line).map(str::to_owned);
         self.found.extend(instances.map(|host| HostMention { host, is_certain: true, is_store: true }));
-        let (mut at, mut scheme, mut previous) = (0, None, "");
+        let mut at = 0;
+        let mut scheme = None;
+        let mut previous = "";
         while let Some(length) = line[at..].find(is_word_char) {
             let gap = &line[at..at + length];
             if let Some(start) = gap.find("://") {
@@ -197,7 +201,8 @@ impl<'a> HostScanner<'a> {
     }
 
     fn weigh_word(&self, word: PlacedWord<'_>, scheme: Option<&str>) -> Option<HostMention> {
-        let (host, port) = (word.text.trim_matches('.'), word.port_after(':'));
+        let host = word.text.trim_matches('.');
+        let port = word.port_after(':');
         let (host, is_srv) = srv_host(host).map_or((host, false), |host| (host, true));
         let is_path = scheme.is_none() && port.is_none() && word.before.ends_with('/');
         let is_hostless = port.is_none() && scheme.is_some_and(|scheme| lists_word(HOSTLESS_SCHEMES, scheme));

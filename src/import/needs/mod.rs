@@ -40,7 +40,8 @@ fn references_of<'a>(party: &Party<'a>) -> Vec<SettingsReference<'a>> {
 fn find_calls<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<'a>]) -> Vec<FoundCalls> {
     let HostDirectory { objects, parties, .. } = *directory;
     let secrets = StoreSecrets::new(parties);
-    let (mut hints, mut of_clients) = (Vec::new(), BTreeSet::new());
+    let mut hints = Vec::new();
+    let mut of_clients = BTreeSet::new();
     for (id, party) in parties.all.iter().enumerate().filter(|(_, party)| party.store.is_none()) {
         for reference in references_of(party) {
             of_clients.extend((!party.is_job()).then_some(reference.object));
@@ -72,7 +73,8 @@ fn find_calls<'a>(directory: &'a HostDirectory<'a>, cluster: &'a [HostDirectory<
 
 /// A database names its replicas and may name its clients, but works without both.
 fn is_dependency(parties: &Parties<'_>, calls: &[FoundCalls], from: PartyId, to: PartyId) -> bool {
-    let (caller, callee) = (&parties.all[from], &parties.all[to]);
+    let caller = &parties.all[from];
+    let callee = &parties.all[to];
     let is_own_replica = callee.shares_store(caller) && callee.is_replica();
     let is_client = caller.store.is_some()
         && callee.store.is_none()

@@ -36,7 +36,8 @@ pub(super) fn find_allowed_calls(
         for (direction, side, is_inbound) in [("ingress", "from", true), ("egress", "to", false)] {
             let peers = array_or_empty(&policy["spec"][direction]).iter().flat_map(|rule| array_or_empty(&rule[side]));
             for peer in peers.filter(|peer| includes_namespace(peer, objects.namespace)) {
-                let (own, other) = (&policy["spec"]["podSelector"], &peer["podSelector"]);
+                let own = &policy["spec"]["podSelector"];
+                let other = &peer["podSelector"];
                 let (from, to) = if is_inbound { (other, own) } else { (own, other) };
                 let callee = *callees.entry(to.to_string()).or_insert_with(|| single_callee(parties, to));
                 // A selector that matches the callee too stands for a whole release.

@@ -44,7 +44,8 @@ fn read_references<'a>(holder: &'a Value, suffix: &str, delivery: SettingsDelive
     for (field, is_secret) in [("configMap", false), ("secret", true)] {
         let source = &holder[format!("{field}{suffix}")];
         let Some(name) = source["name"].as_str().or(source["secretName"].as_str()) else { continue };
-        let (object, is_optional) = (SettingsObject { is_secret, name }, source["optional"] == true);
+        let object = SettingsObject { is_secret, name };
+        let is_optional = source["optional"] == true;
         let items = array_or_empty(&source["items"]);
         let keys = items.iter().chain(items.is_empty().then_some(source)).map(|item| item["key"].as_str());
         all.extend(keys.map(|key| SettingsReference { object, key, delivery, is_optional }));

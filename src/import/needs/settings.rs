@@ -55,7 +55,8 @@ impl ContainerVariables<'_> {
     /// Substitutes Kubernetes' `$(NAME)`, and a shell's `${NAME}` and `$NAME`.
     fn expand(&self, text: &str) -> TaintedText {
         let mut parts = text.split('$');
-        let (mut out, mut has_secret) = (parts.next().unwrap_or_default().to_owned(), false);
+        let mut out = parts.next().unwrap_or_default().to_owned();
+        let mut has_secret = false;
         for part in parts {
             let reference = match part.strip_prefix(['(', '{']) {
                 Some(inner) => inner.split_once([')', '}']),
@@ -163,7 +164,9 @@ impl<'a> SettingsReader<'a> {
         is_database: bool,
         of_clients: &BTreeSet<SettingsObject<'a>>,
     ) -> FoundCalls {
-        let (mut found, mut containers, mut unread) = (FoundCalls::default(), Vec::new(), Vec::new());
+        let mut found = FoundCalls::default();
+        let mut containers = Vec::new();
+        let mut unread = Vec::new();
         for container in all_containers(&workload.pod) {
             let mut references = list_references(&workload.pod, container);
             let variables = self.read_variables(container, &references, &mut found);
@@ -233,7 +236,8 @@ impl<'a> SettingsReader<'a> {
     ) -> ContainerVariables<'a> {
         let mut variables = ContainerVariables::default();
         for reference in references {
-            let (content, is_secret) = (self.scan_object(reference.object), reference.object.is_secret);
+            let content = self.scan_object(reference.object);
+            let is_secret = reference.object.is_secret;
             match reference.delivery {
                 SettingsDelivery::Environment { prefix } => variables.imported.push((prefix, is_secret, content)),
                 SettingsDelivery::Variable(name) => {
@@ -266,7 +270,8 @@ impl<'a> SettingsReader<'a> {
         variables: &ContainerVariables<'a>,
         found: &mut FoundCalls,
     ) -> bool {
-        let (object, content) = (reference.object, self.scan_object(reference.object));
+        let object = reference.object;
+        let content = self.scan_object(reference.object);
         match (reference.delivery, reference.key) {
             (SettingsDelivery::Variable(_), _) => {}
             (SettingsDelivery::Environment { prefix }, _) => {

@@ -70,8 +70,14 @@ pub(in crate::import) fn describe_claim(objects: &NamespaceObjects<'_>, claim: &
     let mut entry =
         VolumeClaim { access_mode: VolumeAccess::from_claim_spec(&claim["spec"]), ..VolumeClaim::default() };
     match volume_place(objects, volume) {
-        Some((VolumeScope::Region, zones)) => (entry.scope, entry.zones) = (Some(VolumeScope::Region), zones),
-        Some((scope, mut zones)) => (entry.scope, entry.zone) = (Some(scope), zones.pop()),
+        Some((VolumeScope::Region, zones)) => {
+            entry.scope = Some(VolumeScope::Region);
+            entry.zones = zones;
+        }
+        Some((scope, mut zones)) => {
+            entry.scope = Some(scope);
+            entry.zone = zones.pop();
+        }
         None if claim.is_null() => {}
         None => match find_copies(objects, claim, objects.find("StorageClass", class_name(objects, claim))) {
             Some(VolumeCopies::Single) => entry.scope = Some(VolumeScope::Node),

@@ -47,7 +47,8 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
         let wanted = object["status"]["desiredNumberScheduled"].as_u64().filter(|_| reported_ready(object).is_some());
         let is_idle = wanted.or(object["spec"]["replicas"].as_u64()) == Some(0);
         if is_idle {
-            let (kind, name) = (&workload.kind, &workload.name);
+            let kind = &workload.kind;
+            let name = &workload.name;
             draft.unread.insert(format!("{kind} {name} is scaled to 0: its figures apply only once it runs"));
         }
         let places = match is_idle || workload.fields.contains_key("job") {
@@ -70,7 +71,10 @@ pub(super) fn import_places(objects: &NamespaceObjects<'_>, draft: &mut Draft<'_
         claims.entry(name.to_string()).or_insert_with_key(|name| describe_claim(objects, objects.find(CLAIM, name)));
     }
     for (name, found) in std::mem::take(&mut draft.claim_protection) {
-        claims.entry(name).and_modify(|claim| (claim.backup, claim.scratch) = (found.backup, found.scratch));
+        claims.entry(name).and_modify(|claim| {
+            claim.backup = found.backup;
+            claim.scratch = found.scratch;
+        });
     }
     draft.claims = claims;
 }

@@ -43,7 +43,8 @@ fn may_own(objects: &NamespaceObjects<'_>, workload: &Value, pod: &Value) -> boo
     let is_workload =
         |owner: &Value| owner["kind"] == workload["kind"] && owner["name"] == workload["metadata"]["name"];
     let owner = &pod["metadata"]["ownerReferences"][0];
-    let (kind, name) = (str_or_empty(&owner["kind"]), str_or_empty(&owner["name"]));
+    let kind = str_or_empty(&owner["kind"]);
+    let name = str_or_empty(&owner["name"]);
     let is_revision = kind == "ReplicaSet"
         && !matches!(str_or_empty(&workload["kind"]), "StatefulSet" | "DaemonSet")
         && name.rsplit_once('-').is_some_and(|(stem, _)| workload["metadata"]["name"] == stem);
@@ -67,7 +68,8 @@ impl<'a> PodsByLabel<'a> {
         if workload["kind"] == "Pod" {
             return Vec::from_iter(workload["status"].is_object().then_some(workload));
         }
-        let (selector, template) = (&workload["spec"]["selector"], &workload["spec"]["template"]["metadata"]["labels"]);
+        let selector = &workload["spec"]["selector"];
+        let template = &workload["spec"]["template"]["metadata"]["labels"];
         let lists = labels_of(selector.get("matchLabels").unwrap_or(template)).filter_map(|label| self.0.get(&label));
         let mut pods = lists.min_by_key(|pods| pods.len()).cloned().unwrap_or_default();
         pods.retain(|pod| selects_labels(selector, &pod["metadata"]["labels"]) && may_own(objects, workload, pod));

@@ -43,7 +43,9 @@ impl<'a> StoreConversion<'a> {
         for (path, field, advice) in vendor_fields(store) {
             own.advise(path, field, advice);
         }
-        if let (None, Some((_, field, advice))) = (vendor_field(store, "spread"), vendor_field(store, "members")) {
+        if vendor_field(store, "spread").is_none()
+            && let Some((_, field, advice)) = vendor_field(store, "members")
+        {
             own.advise("spread", field, advice);
         }
         // The vendor's rule gives each member a zone of its own, so a fourth member might find none.
@@ -97,7 +99,8 @@ impl<'a> StoreConversion<'a> {
         }
         self.spec.replication = Some(ReplicationMode::Sync);
         self.origins.retain(|(path, _)| path != "lag");
-        (self.spec.sync_standbys, self.spec.strict) = (Some(standbys.min(MAX_COUNT)), strict);
+        self.spec.sync_standbys = Some(standbys.min(MAX_COUNT));
+        self.spec.strict = strict;
     }
 
     fn convert_switches(&mut self) {
@@ -122,7 +125,8 @@ impl<'a> StoreConversion<'a> {
 
     /// Fits the synchronous standbys to the members that were counted.
     fn limit_standbys(&mut self) {
-        let (Some(members), Some(wanted)) = (self.spec.members, self.spec.sync_standbys) else { return };
+        let Some(members) = self.spec.members else { return };
+        let Some(wanted) = self.spec.sync_standbys else { return };
         if self.spec.strict && wanted >= members {
             let field = vendor_field(self.store, "members").map_or("", |(_, field, _)| field);
             let advice = format!("have {} members ready: with fewer, no commit is confirmed", wanted + 1);
@@ -135,7 +139,8 @@ impl<'a> StoreConversion<'a> {
     pub(super) fn finish(mut self, draft: &mut Draft<'_>, entry: ImportedStore) {
         self.limit_standbys();
         if self.spec.members == Some(1) {
-            (self.spec.replication, self.spec.strict) = (None, false);
+            self.spec.replication = None;
+            self.spec.strict = false;
         }
         let name = draft.store_name(&entry.name);
         draft.origins.add(path!["stores", name], self.origin(""));

@@ -29,7 +29,8 @@ type ManagedPair<'a> = (&'a DataStore<'a>, &'a ShownResource);
 pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataStore<'a>], draft: &mut Draft<'_>) {
     let resources = &objects.files.terraform().resources;
     let index = HostingIndex::new(resources);
-    let (mut primaries, mut replicas) = (Vec::new(), BTreeMap::<Span, Vec<ManagedPair<'a>>>::new());
+    let mut primaries = Vec::new();
+    let mut replicas = BTreeMap::<Span, Vec<ManagedPair<'a>>>::new();
     let mut seen = BTreeSet::new();
     let pairs = all.iter().filter_map(|store| Some((store, store.resource?)));
     for (store, resource) in pairs.filter(|(_, it)| it.text("arn").is_none_or(|arn| seen.insert((&it.address, arn)))) {
@@ -47,7 +48,8 @@ pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataS
         if store.is_standby {
             own.spec.unread.push("it is a replica of a store that the sources do not have".to_owned());
         }
-        let (followers, mut entry) = (replicas.remove(&resource.span).unwrap_or_default(), new_entry(&index, resource));
+        let followers = replicas.remove(&resource.span).unwrap_or_default();
+        let mut entry = new_entry(&index, resource);
         followers.iter().for_each(|(_, replica)| add_replica(&mut own, &index, replica));
         for pair @ (_, replica) in followers {
             let hosts = &index.hosts(replica) - &index.hosts(resource);
@@ -57,7 +59,8 @@ pub(super) fn import_managed<'a>(objects: &NamespaceObjects<'a>, all: &'a [DataS
             }
             // Its callers stop with it, whatever the primary does. The primary's copies have its data.
             let mut reader = convert_store(&index, pair);
-            (reader.spec.backups, reader.spec.standbys) = (own.spec.backups.clone(), own.spec.standbys.clone());
+            reader.spec.backups = own.spec.backups.clone();
+            reader.spec.standbys = own.spec.standbys.clone();
             reader.spec.standbys.retain(|region, _| Some(region) != reader.spec.region.as_ref());
             reader.origins.extend(own.origins.iter().filter(|(path, _)| path.starts_with("backups")).cloned());
             reader.finish(draft, new_entry(&index, replica));
@@ -102,7 +105,9 @@ fn convert_store<'a>(index: &HostingIndex<'a>, (store, resource): ManagedPair<'a
     spec.volume = Some(if is_aurora { MemberVolume::Region } else { volume });
     spec.replication = spec.members.map(|_| replication);
     spec.spread.zones = spec.spread.zones.or(is_aurora.then_some(SpreadRule::Preferred));
-    if let (Some(members), None) = (spec.members, spec.shards) {
+    if let Some(members) = spec.members
+        && spec.shards.is_none()
+    {
         spec.places = zone_places(index, resource).into_iter().take(members as usize).collect();
     }
     let hidden = resource.attributes.iter().filter(|it| it.value == ShownValue::Unknown && is_decisive(it.path));
@@ -128,7 +133,8 @@ fn add_replica<'a>(own: &mut StoreConversion<'a>, index: &HostingIndex<'a>, repl
         }
         spec.members = spec.members.map(|members| members + 1);
         spec.spread.zones = Some(SpreadRule::Unconstrained);
-        (spec.replication, spec.failover.mode) = (Some(ReplicationMode::Async), Some(FailoverMode::Manual));
+        spec.replication = Some(ReplicationMode::Async);
+        spec.failover.mode = Some(FailoverMode::Manual);
     }
 }
 
@@ -185,7 +191,8 @@ fn add_backups<'a>(own: &mut StoreConversion<'a>, index: &HostingIndex<'a>, reso
     for copy in index.backup_copies(resource) {
         let Some(region) = region_of(copy) else { continue };
         own.origins.push((format!("backups.{region}"), resource_origin(copy, "")));
-        let (name, retention) = (Name::new(&region), days_at(copy, "retention_period"));
+        let name = Name::new(&region);
+        let retention = days_at(copy, "retention_period");
         own.spec.backups.insert(name, DeclaredBackup { retention, region: Some(region), ..backup.clone() });
     }
     if own.store.runner == StoreRunner::Provider(ManagedService::CloudSql) && backup.unusable.is_none() {
@@ -200,7 +207,8 @@ fn add_backups<'a>(own: &mut StoreConversion<'a>, index: &HostingIndex<'a>, reso
         }
         let region = resource.text(LOCATION).filter(|location| location.contains('-')).unwrap_or("global");
         backup.region = (is_name(region) && !resource.is_unknown(LOCATION)).then(|| region.to_owned());
-        (backup.max_age, backup.point_in_time) = (Some(whole_days(1)), false);
+        backup.max_age = Some(whole_days(1));
+        backup.point_in_time = false;
     }
     own.spec.backups.insert(Name::new("automated"), backup);
 }

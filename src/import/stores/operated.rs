@@ -34,7 +34,8 @@ pub(super) fn import_operated(objects: &NamespaceObjects<'_>, all: &[DataStore<'
     let stores = Vec::from_iter(by_name.values().copied());
     remove_own_workloads(&stores, draft);
     let pods = LabelledItems::new(objects.of_kind("Pod").map(|(_, pod)| (&pod["metadata"]["labels"], pod)));
-    let (helpers, backed_up) = (HelperSources::new(objects, &pods, &stores, draft), find_backed_up(objects));
+    let helpers = HelperSources::new(objects, &pods, &stores, draft);
+    let backed_up = find_backed_up(objects);
     for ((name, kind), store) in by_name {
         let object = objects.find(kind, name);
         let groups = || store.pods.iter().filter(|group| group.part == StorePodRole::Members);

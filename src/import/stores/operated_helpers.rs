@@ -88,7 +88,8 @@ impl<'a> HelperSources<'a> {
     }
 
     fn add_pooler(&self, own: &mut StoreConversion<'_>, group: &StorePods<'_>) {
-        let (store, name) = (own.store, group.hosts.first().map_or("", String::as_str));
+        let store = own.store;
+        let name = group.hosts.first().map_or("", String::as_str);
         let is_named = |host: &str| self.mentioned.contains(host);
         let is_used = is_named(name) || store.runner == StoreRunner::Crunchy && POOLER_KEYS.into_iter().any(is_named);
         let (helper, origin) = self.read_group(own, HelperRole::Proxy, group);

@@ -96,7 +96,10 @@ static MARKER_SEARCH: LazyLock<Option<AhoCorasick>> =
 /// The lines of a text that hold key material: their number, from 1, and what it is.
 pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
     let Some(marked) = MARKER_SEARCH.as_ref() else { return Vec::new() };
-    let (mut found, mut seen, mut counted, mut number) = (Vec::new(), 0, 0, 1u32);
+    let mut found = Vec::new();
+    let mut seen = 0;
+    let mut counted = 0;
+    let mut number = 1u32;
     for mark in marked.find_iter(text) {
         if mark.start() < seen {
             continue;
@@ -104,7 +107,8 @@ pub fn lines_with_key_material(text: &str) -> Vec<(u32, &'static str)> {
         let start = text[..mark.start()].rfind('\n').map_or(0, |at| at + 1);
         let end = text[mark.start()..].find('\n').map_or(text.len(), |at| mark.start() + at);
         number += text[counted..start].matches('\n').count() as u32;
-        (seen, counted) = (end, start);
+        seen = end;
+        counted = start;
         found.extend(key_material(&text[start..end]).map(|what| (number, what)));
     }
     found

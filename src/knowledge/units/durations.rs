@@ -57,7 +57,9 @@ impl std::str::FromStr for Duration {
 /// The milliseconds of all parts, or the predicate of a sentence that says what is wrong.
 fn sum_parts(text: &str) -> Result<u64, &'static str> {
     const INVALID: &str = "is not a valid duration";
-    let (mut rest, mut total, mut previous) = (text, 0u128, u64::MAX);
+    let mut rest = text;
+    let mut total = 0u128;
+    let mut previous = u64::MAX;
     while !rest.is_empty() {
         let (digits, tail) = split_unit(rest);
         let (unit, after) = tail.split_at(tail.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(tail.len()));
@@ -70,7 +72,8 @@ fn sum_parts(text: &str) -> Result<u64, &'static str> {
             None => return Err(INVALID),
         };
         total += u128::from(thousandths) * u128::from(millis);
-        (rest, previous) = (after.trim_ascii_start(), millis);
+        rest = after.trim_ascii_start();
+        previous = millis;
     }
     if !total.is_multiple_of(1000) {
         return Err("is not a whole number of milliseconds");

@@ -16,7 +16,8 @@ use crate::path;
 
 /// The alerts about backups in a region, and remarks on what is left out.
 pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (mut alerts, mut remarks) = (Vec::new(), Vec::new());
+    let mut alerts = Vec::new();
+    let mut remarks = Vec::new();
     for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
         let Some(backup) = &cluster.spec.spec.backup else {
             continue;
@@ -100,7 +101,8 @@ impl ArchiveBudget {
 
 fn archive_failing(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> AlertRule {
     let name = &cluster.spec.name;
-    let (window, timeout) = (cluster.context.rate_window(), backup.archive_timeout);
+    let window = cluster.context.rate_window();
+    let timeout = backup.archive_timeout;
     let failed = cluster.exporter.metric("pg_stat_archiver_failed_count");
     // A segment is at most archiveTimeout old when its first attempt fails; the longest hold that keeps the sum below
     // the RPO.
@@ -164,7 +166,8 @@ fn nothing_to_archive(cluster: &MonitoredPatroni<'_>, archive_age: &str) -> Stri
 }
 
 fn archive_stopped(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> AlertRule {
-    let (name, hold) = (&cluster.spec.name, Duration::from_secs(60));
+    let name = &cluster.spec.name;
+    let hold = Duration::from_secs(60);
     let last = cluster.exporter.metric("pg_stat_archiver_last_archive_age");
     let replica = cluster.exporter.metric("pg_replication_is_replica");
     // Well above the interval of checkpoints (5 min), and above three timeouts.
@@ -281,7 +284,8 @@ pub(crate) fn age_limit(
 fn backup_age_alerts(cluster: &MonitoredPatroni<'_>, backup: &PostgresBackup) -> Vec<AlertRule> {
     let scope = cluster.context.pgbackrest_scope(cluster.spec);
     let alert_for = |(own, cron): (BackupType, &Cron)| {
-        let (kind, larger) = (own.word(), own.larger(backup));
+        let kind = own.word();
+        let larger = own.larger(backup);
         let gap = gap_without(cron, &larger);
         let (name, limit) = age_limit(&cluster.context, backup, own, cron);
         let metric =

@@ -31,7 +31,8 @@ impl ServiceBatch {
     /// Divides services into batches. If there are several, each adds its bits of the hash to the name of the group.
     pub(crate) fn split(group: &str, mut services: Vec<&str>, field: Option<&'static str>) -> Vec<Self> {
         services.sort_unstable();
-        let (mut batches, mut open) = (Vec::new(), vec![(String::new(), services)]);
+        let mut batches = Vec::new();
+        let mut open = vec![(String::new(), services)];
         while let Some((bits, services)) = open.pop() {
             if services.len() > MAX_SERVICES && bits.len() < u32::BITS as usize {
                 let (ones, zeros) = services.into_iter().partition(|name| (stable_hash(name) >> bits.len()) & 1 == 1);

@@ -20,7 +20,8 @@ const DAYS_21: Duration = Duration::from_secs(21 * 86_400);
 
 /// The alerts about certificates in a region, and remarks on what is left out.
 pub(crate) fn certificate_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (mut alerts, mut remarks): (Vec<AlertRule>, Vec<String>) = (Vec::new(), Vec::new());
+    let mut alerts: Vec<AlertRule> = Vec::new();
+    let mut remarks: Vec<String> = Vec::new();
     alerts.extend(
         blackbox_probes(context).iter().filter(|probe| probe.encrypted).map(|probe| expiry_alert(context, probe)),
     );
@@ -72,7 +73,8 @@ fn store_alerts(
         .label_eq("probe", component);
     let scope = members.iter().fold(scope, |scope, m| scope.instance(&[("host", &m.host), ("instance", &m.address)]));
     let least = context.time_threshold("StoreCertificateExpiresSoon", DAYS_21);
-    let (metric, count) = (scope.metric("probe_ssl_earliest_cert_expiry"), members.len());
+    let metric = scope.metric("probe_ssl_earliest_cert_expiry");
+    let count = members.len();
     let with = |ends: u64, shown: usize| -> Vec<_> {
         let member_series = |at| {
             constant_series(

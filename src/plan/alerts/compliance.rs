@@ -52,7 +52,8 @@ impl RpoObjective {
         rpo: Duration,
         measure: LossQuery,
     ) -> Self {
-        let (system, to) = (&context.blueprint.name, to.map(str::to_owned));
+        let system = &context.blueprint.name;
+        let to = to.map(str::to_owned);
         let mut own = labels(&[("system", system), ("cluster", &cluster.name), ("scenario", scenario)]);
         own.extend(to.clone().map(|region| ("standby_region".to_owned(), region)));
         Self { scenario, to, rpo, labels: own, measure }
@@ -66,7 +67,8 @@ impl RpoObjective {
 
 /// The objectives of a cluster that its region measures.
 pub(crate) fn patroni_objectives(cluster: &MonitoredPatroni<'_>) -> Vec<RpoObjective> {
-    let (mut all, site) = (Vec::new(), (&cluster.context, cluster.spec));
+    let mut all = Vec::new();
+    let site = (&cluster.context, cluster.spec);
     // A subscriber's lag is reported by the publishing region.
     if cluster.role == PostgresRole::Subscriber {
         return all;
@@ -102,7 +104,9 @@ pub(crate) fn patroni_objectives(cluster: &MonitoredPatroni<'_>) -> Vec<RpoObjec
 /// The same under CloudNativePG. Only a primary has the series that these read.
 pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<RpoObjective> {
     const AGE: &str = "cnpg_pg_stat_archiver_seconds_since_last_archival";
-    let (context, spec, scope) = (&cluster.context, &cluster.spec.spec, &cluster.scope);
+    let context = &cluster.context;
+    let spec = &cluster.spec.spec;
+    let scope = &cluster.scope;
     let target = |scenario| context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo;
     let objective = |scenario, to, rpo: Duration, achieved, with: &dyn Fn(u64) -> Vec<TestSeries>| {
         let measure = LossQuery { achieved, met: with(0), missed: with(rpo.secs() * 2 + 60) };
@@ -118,7 +122,8 @@ pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<R
         (None, rpo) => all.extend(of_archive("region-loss", rpo)),
         (Some(cross), Some(rpo)) if context.region.is_primary() => {
             // The rows do not name their region. So each region gets the worst lag, and none while one is missing.
-            let (rows, count) = (cluster.region_streams(), cross.to.len());
+            let rows = cluster.region_streams();
+            let count = cross.to.len();
             let achieved = format!("max({rows}) and on () count({rows}) >= {count}");
             let row = |at: usize| scope.series(FLUSH, 0, &[("usename", REPLICATION), ("client_port", &at.to_string())]);
             let late = |lag: u64| (0..count).map(|at| constant_series(row(at), lag)).collect();
@@ -133,7 +138,8 @@ pub(super) fn cnpg_objectives(cluster: &cloudnative::MonitoredCnpg<'_>) -> Vec<R
 
 /// The recorded series of a region, and remarks on what cannot be measured.
 pub(crate) fn compliance_records(context: &AlertContext<'_>) -> (Vec<RecordingRule>, Vec<String>) {
-    let (mut records, mut remarks) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut remarks = Vec::new();
     for cluster in context.blueprint.postgres.iter().filter_map(|spec| MonitoredPatroni::new(context, spec)) {
         for mut objective in patroni_objectives(&cluster) {
             objective.measure.achieved = cluster.filter_writer_region(&objective.measure.achieved);

@@ -12,7 +12,9 @@ use crate::plan::calls;
 
 /// The alerts, and remarks on what is left out.
 pub(crate) fn degraded_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (blueprint, mut alerts, mut remarks) = (context.blueprint, Vec::new(), Vec::new());
+    let blueprint = context.blueprint;
+    let mut alerts = Vec::new();
+    let mut remarks = Vec::new();
     let running = || calls::kubernetes_services(blueprint).filter(|service| !service.is_scaled_to_zero(context.region));
     for (name, switch) in &blueprint.spec.switches {
         match &switch.metric {
@@ -62,7 +64,8 @@ fn switch_is_on(context: &AlertContext<'_>, name: &str, metric: &str) -> AlertRu
 
 /// One rule covers all services that have this counter.
 fn fallback_in_use(context: &AlertContext<'_>, counter: &str, first: &str) -> AlertRule {
-    let (scope, pod) = (context.namespace_scope(), format!("{first}-5d4f8c7b9d-abcde"));
+    let scope = context.namespace_scope();
+    let pod = format!("{first}-5d4f8c7b9d-abcde");
     let series = |calls: u8| vec![counter_series(scope.series(counter, 0, &[("pod", &pod)]), calls)];
     let calls = format!("sum by (pod) (rate({}[{}]))", scope.metric(counter), context.rate_window());
     let expr = format!(

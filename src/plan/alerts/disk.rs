@@ -67,8 +67,10 @@ struct Volumes<'a> {
 
 /// The alerts about disks in a region, and remarks on what is left out.
 pub(crate) fn disk_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (b, region) = (context.blueprint, context.region);
-    let (mut all, mut remarks) = (Vec::new(), Vec::new());
+    let b = context.blueprint;
+    let region = context.region;
+    let mut all = Vec::new();
+    let mut remarks = Vec::new();
     let unseen = |store: String| {
         format!(
             "{store}: no alert reports a full disk on hosts; that requires node_exporter, which hagen neither renders \
@@ -147,8 +149,10 @@ fn store_alerts(context: &AlertContext<'_>, volumes: &Volumes<'_>) -> Vec<AlertR
 }
 
 fn low_space_alert(volumes: &Volumes<'_>, limit: &DiskLimit) -> AlertRule {
-    let (scope, count) = (&volumes.scope, volumes.scope.instance_count());
-    let (available, capacity) = (scope.metric(AVAILABLE), scope.metric(CAPACITY));
+    let scope = &volumes.scope;
+    let count = volumes.scope.instance_count();
+    let available = scope.metric(AVAILABLE);
+    let capacity = scope.metric(CAPACITY);
     let by = "by (persistentvolumeclaim)";
     let free = format!("min {by} ({available})\n/ on (persistentvolumeclaim)\nmax {by} ({capacity})");
     let trend =
@@ -192,7 +196,8 @@ fn low_space_alert(volumes: &Volumes<'_>, limit: &DiskLimit) -> AlertRule {
 }
 
 fn missing_metrics_alert(volumes: &Volumes<'_>) -> AlertRule {
-    let (scope, count) = (&volumes.scope, volumes.scope.instance_count());
+    let scope = &volumes.scope;
+    let count = volumes.scope.instance_count();
     let metric = scope.metric(AVAILABLE);
     let reporting = |shown: usize| -> Vec<TestSeries> {
         (0..shown).map(|at| constant_series(scope.series(AVAILABLE, at, &[]), SIZE)).collect()

@@ -28,7 +28,8 @@ pub(crate) fn summary_suffix(namespace: &str) -> String {
 
 /// Every region has it, because a drill may stop any other.
 fn in_progress(context: &AlertContext<'_>) -> AlertRule {
-    let (scope, drill) = (context.namespace_scope(), [("drill", "region-failover")]);
+    let scope = context.namespace_scope();
+    let drill = [("drill", "region-failover")];
     let until = |time: u32| vec![constant_series(scope.series(names::METRIC_DRILL_UNTIL, 0, &drill), time)];
     let expr = format!("max by (drill) ({}) > time()", scope.metric(names::METRIC_DRILL_UNTIL));
     AlertRule::new(IN_PROGRESS, Severity::Info, expr)

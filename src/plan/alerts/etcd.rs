@@ -44,7 +44,8 @@ fn instance_label(scope: &MetricScope, at: usize) -> MetricLabels {
 
 fn quorum_alert(name: &str, scope: &MetricScope) -> AlertRule {
     let leader = scope.metric("etcd_server_has_leader");
-    let (count, majority) = (scope.instance_count(), majority(scope.instance_count()));
+    let count = scope.instance_count();
+    let majority = majority(scope.instance_count());
     // The first `knowing` members report a leader.
     let with_leader = |knowing: usize| -> Vec<TestSeries> {
         let values: Vec<u64> = (0..count).map(|at| u64::from(at < knowing)).collect();

@@ -58,7 +58,8 @@ fn overdue_alert(
     (scope, metric): (&MetricScope, &str),
     cron: &Cron,
 ) -> AlertRule {
-    let (limit, pushed) = (overdue_after(context, name, cron), scope.metric(metric));
+    let limit = overdue_after(context, name, cron);
+    let pushed = scope.metric(metric);
     // `time()` is 0 when a test begins.
     let aged = |seconds: i128| vec![constant_series(scope.series(metric, 0, &[]), -seconds)];
     AlertRule::new(

@@ -11,19 +11,22 @@ pub(crate) const FENCED: &str = "PostgresFenced";
 pub(crate) const NO_WITNESS: &str = "PostgresFenceWithoutWitness";
 
 pub(super) fn fence_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
-    let (blueprint, region) = (context.blueprint, context.region);
+    let blueprint = context.blueprint;
+    let region = context.region;
     let mut alerts = Vec::new();
     for cluster in blueprint.postgres_on_kubernetes_in(region).filter(|cluster| blueprint.has_fence(cluster)) {
         let needs_witness = region.is_primary() && !blueprint.fence_witnesses(cluster, region).is_empty();
         let own = [Some(fenced_alert(context, cluster)), needs_witness.then(|| witness_alert(context, cluster))];
-        let (labels, origin) = (context.store_labels("postgres", &cluster.name), path!["postgres", &cluster.name]);
+        let labels = context.store_labels("postgres", &cluster.name);
+        let origin = path!["postgres", &cluster.name];
         alerts.extend(own.into_iter().flatten().map(|alert| alert.about(labels.clone(), &origin)));
     }
     alerts
 }
 
 fn fenced_alert(context: &AlertContext<'_>, cluster: &Postgres) -> AlertRule {
-    let (scope, metric) = (context.pool_scope(cluster), "hagen_fence_closed");
+    let scope = context.pool_scope(cluster);
+    let metric = "hagen_fence_closed";
     let with = |value: u64| vec![constant_series(scope.series(metric, 0, &[]), value)];
     AlertRule::new(FENCED, Severity::Critical, format!("max({}) == 1", scope.metric(metric)))
         .for_minutes(1)
@@ -39,7 +42,8 @@ fn fenced_alert(context: &AlertContext<'_>, cluster: &Postgres) -> AlertRule {
 }
 
 fn witness_alert(context: &AlertContext<'_>, cluster: &Postgres) -> AlertRule {
-    let (scope, metric) = (context.pool_scope(cluster), "hagen_fence_witnesses");
+    let scope = context.pool_scope(cluster);
+    let metric = "hagen_fence_witnesses";
     let with = |value: u64| vec![constant_series(scope.series(metric, 0, &[]), value)];
     AlertRule::new(NO_WITNESS, Severity::Critical, format!("(max({}) or vector(0)) == 0", scope.metric(metric)))
         .for_minutes(3)

@@ -219,8 +219,8 @@ fn writer_count_alert(blueprint: &Blueprint, monitoring: &Monitoring, cluster: &
         };
         // Within the five-minute lookback, in which a series without a stale marker would still count.
         let before = LEAD.minutes() - 2;
-        let (gone, new) =
-            (Values::Ends("1".to_owned(), before), Values::Changes("0".to_owned(), before, "1".to_owned()));
+        let gone = Values::Ends("1".to_owned(), before);
+        let new = Values::Changes("0".to_owned(), before, "1".to_owned());
         vec![member("a", gone), member("b", new)]
     };
     let failover = cluster.patroni_failover_bound().secs();

@@ -151,7 +151,8 @@ pub(super) fn other_topics(context: AlertContext<'_>) -> impl Iterator<Item = To
         },
         |context| topic_with_remarks("disk", "Disks of the data stores", disk::disk_alerts(context)),
         |context| {
-            let ((alerts, remarks), cnpg) = (backup::backup_alerts(context), cloudnative::backup_alerts(context));
+            let (alerts, remarks) = backup::backup_alerts(context);
+            let cnpg = cloudnative::backup_alerts(context);
             topic_with_remarks(
                 "backup",
                 "Backups, archives, restores",

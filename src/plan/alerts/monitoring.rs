@@ -140,8 +140,8 @@ fn alertmanager_metrics_alert() -> AlertRule {
 }
 
 fn reload_alert() -> AlertRule {
-    let (prometheus, alertmanager) =
-        ("prometheus_config_last_reload_successful", "alertmanager_config_last_reload_successful");
+    let prometheus = "prometheus_config_last_reload_successful";
+    let alertmanager = "alertmanager_config_last_reload_successful";
     let series_labels = labels(&[("instance", "a")]);
     AlertRule::new(
         "ConfigurationReloadFailing",

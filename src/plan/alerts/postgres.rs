@@ -127,7 +127,8 @@ impl<'a> MonitoredPatroni<'a> {
         if !self.can_change_role() {
             return alert;
         }
-        let (standby, metric) = (self.role == PostgresRole::Standby, self.writer_filter().1);
+        let standby = self.role == PostgresRole::Standby;
+        let metric = self.writer_filter().1;
         alert.expr = self.filter_writer_region(&alert.expr);
         let of_role = |value: u64| self.patroni_series(metric, &[value, 0]);
         let fired = alert.tests.iter().find(|case| !case.fires.is_empty() && !case.series.is_empty()).cloned();
@@ -178,7 +179,8 @@ fn leader_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
     let timing = alert_timing::patroni_leader_missing(cluster.spec);
     let failover = cluster.spec.patroni_failover_bound().secs();
     // After a failover between regions the same member is leader in the other role: both count.
-    let (leader, standby) = (cluster.sum_by_scope("patroni_primary"), cluster.sum_by_scope("patroni_standby_leader"));
+    let leader = cluster.sum_by_scope("patroni_primary");
+    let standby = cluster.sum_by_scope("patroni_standby_leader");
     let expr = format!("{leader} + {standby} != 1\nor\nabsent({})", cluster.patroni.metric("patroni_primary"));
     let as_declared = |primary: &[u64], standby: &[u64]| {
         concat_series(
@@ -381,7 +383,9 @@ fn connections_alert(cluster: &MonitoredPatroni<'_>) -> AlertRule {
 
 fn pool_alerts(cluster: &MonitoredPatroni<'_>) -> Vec<AlertRule> {
     let pool = cluster.context.pool_scope(cluster.spec);
-    let (name, count, database) = (cluster.name(), pool.instance_count(), &cluster.spec.database);
+    let name = cluster.name();
+    let count = pool.instance_count();
+    let database = &cluster.spec.database;
     let up = |values: &[u64]| -> Vec<TestSeries> {
         let value = |at: usize| values.get(at).or(values.last()).copied().unwrap_or(0);
         (0..count).map(|at| constant_series(pool.series("pgbouncer_up", at, &[]), value(at))).collect()

@@ -67,7 +67,10 @@ fn public_hosts(context: &AlertContext<'_>) -> BTreeMap<String, ProbeEndpoint> {
         }
     }
     for service in context.blueprint.services.iter().filter(|s| s.is_public()) {
-        let (Some(host), Some(route)) = (&service.host, &service.spec.route) else {
+        let Some(host) = &service.host else {
+            continue;
+        };
+        let Some(route) = &service.spec.route else {
             continue;
         };
         let ready = service.spec.probes.readiness.as_ref().and_then(|probe| probe.http.as_ref());
@@ -94,7 +97,8 @@ pub(crate) struct TlsProbeTarget {
 /// REST API shows the same certificate. etcd and pgBackRest's server ask for a client's certificate only once they have
 /// shown their own (TLS 1.3; probed, with success), and so does Redis.
 pub(crate) fn tls_targets(context: &AlertContext<'_>) -> Vec<TlsProbeTarget> {
-    let (b, region) = (context.blueprint, context.region);
+    let b = context.blueprint;
+    let region = context.region;
     let mut all = Vec::new();
     for store in b.postgres.iter().filter(|p| p.uses_patroni() && p.role(region).is_some()) {
         let mut add = |component, host: String, address| {

@@ -56,13 +56,15 @@ pub(crate) fn prometheus_selector(
 ) -> Option<(String, MetricScope)> {
     Some(match store.vendor.offer().metric_source? {
         MetricSource::Stackdriver { prefix, label } => {
-            let (id, name) = (store.id_in(region), metric.name.replace('/', "_"));
+            let id = store.id_in(region);
+            let name = metric.name.replace('/', "_");
             let scope = MetricScope::default().label_matches(label, format!(".+:{}", escape_regex(&id)));
             (format!("{prefix}_{name}"), scope.instance(&[(label, &format!("project:{id}"))]))
         }
         MetricSource::CloudWatch { .. } => {
             let source = cloudwatch_source(store, region)?;
-            let (namespace, label) = (source.namespace.to_lowercase().replace('/', "_"), snake_case(source.dimension));
+            let namespace = source.namespace.to_lowercase().replace('/', "_");
+            let label = snake_case(source.dimension);
             let name = format!("{namespace}_{}_{}", snake_case(metric.name), snake_case(metric.statistic));
             (name, MetricScope::default().label_matches(&label, source.pattern).instance(&[(&label, &source.example)]))
         }

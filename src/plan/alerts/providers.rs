@@ -50,7 +50,9 @@ fn scrape_obstacle(context: &AlertContext<'_>, source: MetricSource) -> Option<&
 
 /// The alerts, and remarks on what is left out.
 pub(crate) fn provider_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (mut alerts, mut remarks, region) = (Vec::new(), Vec::new(), context.region);
+    let mut alerts = Vec::new();
+    let mut remarks = Vec::new();
+    let region = context.region;
     for store in vendor::managed_stores(&context.blueprint.spec)
         .filter(|candidate| candidate.vendor.has_commands() && candidate.in_region(region))
     {
@@ -111,7 +113,8 @@ impl MonitoredMetric<'_> {
     }
 
     fn missing_metrics_alert(&self) -> AlertRule {
-        let (item, id) = (self.store.item_ref(), self.store.id_in(self.context.region));
+        let item = self.store.item_ref();
+        let id = self.store.id_in(self.context.region);
         // AWS has no metric that says "down", so this is the only sign that the store which takes the writes is gone.
         let pages = self.store.vendor.is_aws() && self.store.writes_in(self.context.region);
         self.alert(
@@ -187,7 +190,8 @@ impl MonitoredMetric<'_> {
     }
 
     fn lag_alert(&self) -> AlertRule {
-        let (blueprint, item) = (self.context.blueprint, self.store.item_ref());
+        let blueprint = self.context.blueprint;
+        let item = self.store.item_ref();
         let rpo = Item::from_reference(blueprint, &item)
             .and_then(|found| targets::rpo(blueprint, &found, Some(Scenario::RegionLoss)));
         let half = rpo.map(|rpo| Duration::from_secs((rpo.value.secs() / 2).max(1)));

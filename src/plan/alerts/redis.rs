@@ -57,7 +57,8 @@ impl MonitoredRedis<'_> {
 
 /// The alerts about the Redis clusters of a region, and remarks on what is left out.
 pub(crate) fn redis_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (mut alerts, mut remarks) = (Vec::new(), Vec::new());
+    let mut alerts = Vec::new();
+    let mut remarks = Vec::new();
     for spec in context.blueprint.redis.iter().filter(|r| r.in_region(context.region)) {
         if crate::blueprint::vendor::Vendor::for_redis(&spec.spec).is_some_and(|vendor| vendor.has_commands()) {
             continue;

@@ -364,7 +364,8 @@ impl MonitoredRegionSlot<'_> {
 /// The bytes that the cluster writes in a second. Members that are no leader show 0: after a failover a rate over each
 /// would see the whole log being written.
 pub(crate) fn write_rate(cluster: &MonitoredPatroni<'_>) -> String {
-    let (window, location) = (cluster.context.rate_window(), cluster.patroni.metric("patroni_xlog_location"));
+    let window = cluster.context.rate_window();
+    let location = cluster.patroni.metric("patroni_xlog_location");
     format!("deriv((max({location}) > 0)[{window}:])")
 }
 
@@ -435,7 +436,8 @@ fn cross_region_alert(
     let fires = || labels(&[("slot_name", slot_name)]);
     // Write rates at which a backlog of two segments exceeds the allowed lag (`little`) or stays within it (`busy`).
     let little = (SEGMENT * 30 / allowed).clamp(1, SEGMENT / 64);
-    let (busy, declared) = ((8 * SEGMENT * 60).div_ceil(allowed), rates.declared.unwrap_or(u64::MAX));
+    let busy = (8 * SEGMENT * 60).div_ceil(allowed);
+    let declared = rates.declared.unwrap_or(u64::MAX);
     let mut gone = cluster.exporter.equality_labels();
     gone.insert("slot_name".to_owned(), slot_name.clone());
     let (copy, lost) = if reader.logical { ("subscriber", "confirmed") } else { ("copy", "received") };

@@ -50,7 +50,8 @@ pub(crate) fn restore_rto(context: &AlertContext<'_>, cluster: &Postgres) -> Opt
 }
 
 fn overdue_alert(context: &AlertContext<'_>, cluster: &Postgres, cron: &Cron) -> Option<AlertRule> {
-    let ((scope, name), limit) = (last_success(context, cluster)?, overdue_after(context, OVERDUE, cron));
+    let (scope, name) = last_success(context, cluster)?;
+    let limit = overdue_after(context, OVERDUE, cron);
     let metric = scope.metric(name);
     let aged = |seconds: i128| vec![constant_series(scope.series(name, 0, &[]), -seconds)];
     let expr = format!("time() - max({metric}) > {}\nor\nabsent({metric})", format_seconds(limit));
@@ -71,7 +72,8 @@ fn overdue_alert(context: &AlertContext<'_>, cluster: &Postgres, cron: &Cron) ->
 }
 
 fn too_slow(context: &AlertContext<'_>, cluster: &Postgres) -> Option<AlertRule> {
-    let (name, rto) = (&cluster.name, restore_rto(context, cluster)?);
+    let name = &cluster.name;
+    let rto = restore_rto(context, cluster)?;
     let limit = context.time_threshold(TOO_SLOW, rto);
     let scope = MetricScope::default().label_eq("namespace", &context.blueprint.namespace).label_eq("cluster", name);
     let scope = scope.label_eq("drill", "restore").instance(&[]);

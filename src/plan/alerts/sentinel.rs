@@ -10,8 +10,10 @@ use crate::path;
 
 /// The alerts about the sentinels of a store.
 pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<AlertRule> {
-    let (name, scope) = (&store.name, context.sentinel_scope(store));
-    let (about, origin) = (context.store_labels("redis", name), path!["redis", name]);
+    let name = &store.name;
+    let scope = context.sentinel_scope(store);
+    let about = context.store_labels("redis", name);
+    let origin = path!["redis", name];
     let count = scope.instance_count();
     let majority = majority(count);
     let alert = |alert: &'static str, severity, expr: String| {
@@ -22,7 +24,8 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
         (0..count).map(|at| constant_series(scope.series(metric, at, more), u64::from(at >= zeros))).collect()
     };
     let seen = [("master_name", name.as_str())];
-    let (up, quorum) = (scope.metric("redis_up"), scope.metric("redis_sentinel_master_ckquorum_status"));
+    let up = scope.metric("redis_up");
+    let quorum = scope.metric("redis_sentinel_master_ckquorum_status");
     let status = scope.metric("redis_sentinel_master_status");
     let named = |hosts: [&str; 2]| -> Vec<TestSeries> {
         let status_series = |at: usize| {
@@ -35,7 +38,8 @@ pub(super) fn sentinel_alerts(context: &AlertContext<'_>, store: &Redis) -> Vec<
         };
         (0..count).map(status_series).collect()
     };
-    let (first, other) = ("10.0.0.1:6379", "10.0.0.2:6379");
+    let first = "10.0.0.1:6379";
+    let other = "10.0.0.2:6379";
     vec![
         alert("RedisSentinelDown", Severity::Warning, format!("(sum({up}) or vector(0)) < {count}"))
             .for_minutes(5)

@@ -158,7 +158,9 @@ impl Counter<'_> {
 
 /// The SLOs of the services of a region: recorded series, alerts, and remarks on what is left out.
 pub(crate) fn slo_rules(context: &AlertContext<'_>) -> (Vec<RecordingRule>, Vec<AlertRule>, Vec<String>) {
-    let (mut records, mut alerts, mut remarks) = (Vec::new(), Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut alerts = Vec::new();
+    let mut remarks = Vec::new();
     let mut alike: BTreeMap<String, (Percent, Counter<'_>, Vec<&str>)> = BTreeMap::new();
     for service in &context.blueprint.services {
         // Nobody sends requests to a worker, unless it counts some itself.

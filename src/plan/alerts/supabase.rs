@@ -32,7 +32,8 @@ pub(crate) fn probed_functions<'a>(context: &AlertContext<'a>) -> Vec<(&'a Servi
 
 /// The alerts, and remarks on what is left out.
 pub(crate) fn supabase_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (blueprint, mut remarks) = (context.blueprint, Vec::new());
+    let blueprint = context.blueprint;
+    let mut remarks = Vec::new();
     if context.region.is_primary() && blueprint.on_vercel().is_some() {
         remarks.push(
             "Vercel offers Prometheus no metrics, so only the probe of the public host watches it; set an alert on \
@@ -60,7 +61,8 @@ pub(crate) fn supabase_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Ve
 }
 
 fn down_alert(scope: &MetricScope) -> AlertRule {
-    let (up, runs) = (scope.metric("up"), scope.metric("pg_up"));
+    let up = scope.metric("up");
+    let runs = scope.metric("pg_up");
     let series = |metric, value: u8| constant_series(scope.series(metric, 0, &[]), value);
     let with = |value| vec![series("up", 1), series("pg_up", value)];
     AlertRule::new(

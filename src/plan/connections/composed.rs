@@ -42,9 +42,12 @@ impl Connection {
 
     /// On failure, returns the placeholder that has no value.
     fn expand_placeholders<'t>(&self, text: &'t str) -> Result<Vec<EnvFragment>, &'t str> {
-        let (mut all, mut rest) = (Vec::new(), text);
+        let mut all = Vec::new();
+        let mut rest = text;
         while let Some(at) = rest.find(['{', '}']) {
-            let (before, brace, after) = (&rest[..at], &rest[at..=at], &rest[at + 1..]);
+            let before = &rest[..at];
+            let brace = &rest[at..=at];
+            let after = &rest[at + 1..];
             all.push(EnvFragment::Text(before.to_owned()));
             if brace == "}" || after.starts_with('{') {
                 all.push(EnvFragment::Text(brace.to_owned()));

@@ -75,7 +75,8 @@ pub(crate) fn all_exports(blueprint: &Blueprint) -> Vec<ScheduledExport<'_>> {
 
 fn dump_exports(blueprint: &Blueprint) -> impl Iterator<Item = ScheduledExport<'_>> {
     blueprint.postgres.iter().filter_map(|cluster| {
-        let (backup, name) = (cluster.spec.logical_dumps()?, &cluster.name);
+        let backup = cluster.spec.logical_dumps()?;
+        let name = &cluster.name;
         let holds = format!("PostgreSQL {name}: the URL of a session that may read every row");
         Some(ScheduledExport {
             item: name,

@@ -12,7 +12,8 @@ use crate::path;
 use crate::plan::hosted::secret_variable;
 
 pub(crate) fn check_exports(blueprint: &Blueprint) -> Vec<Diagnostic> {
-    let (exports, mut problems) = (all_exports(blueprint), Vec::new());
+    let exports = all_exports(blueprint);
+    let mut problems = Vec::new();
     for export in &exports {
         problems.extend(check_destinations(blueprint, export));
         problems.extend(check_variables(blueprint, export));

@@ -142,7 +142,8 @@ pub(crate) fn alert_policies(blueprint: &Blueprint) -> Vec<GoogleAlertPolicy> {
     let Some(monitoring) = blueprint.spec.cloud_monitoring() else { return Vec::new() };
     let overridden = |policy: GoogleAlertPolicy| {
         let own = monitoring.alerts.get(policy.kind.name).cloned().unwrap_or_default();
-        let (hold, severity) = (own.hold.unwrap_or(policy.hold), own.severity.unwrap_or(policy.severity));
+        let hold = own.hold.unwrap_or(policy.hold);
+        let severity = own.severity.unwrap_or(policy.severity);
         (own.enabled != Some(false)).then_some(GoogleAlertPolicy { hold, severity, ..policy })
     };
     default_policies(blueprint).into_iter().filter_map(overridden).collect()
@@ -203,7 +204,8 @@ fn zero_or_absent(gauge: &str) -> String {
 }
 
 fn service_policies(blueprint: &Blueprint, service: &Service) -> Vec<GoogleAlertPolicy> {
-    let (at, subject) = (path!["services", &service.name], GoogleAlertSubject::Service(service.name.clone()));
+    let at = path!["services", &service.name];
+    let subject = GoogleAlertSubject::Service(service.name.clone());
     let policy = |kind, query| GoogleAlertPolicy::new(kind, subject.clone(), &at, query);
     let mut all = vec![policy(REGION_ERRORS, format!("{} > 0.05", metrics::regional_errors(blueprint, service)))];
     if service.spec.probes.readiness.is_some() {
@@ -242,7 +244,8 @@ fn service_policies(blueprint: &Blueprint, service: &Service) -> Vec<GoogleAlert
 }
 
 fn store_policies(blueprint: &Blueprint, store: &Redis) -> Vec<GoogleAlertPolicy> {
-    let (at, subject) = (path!["redis", &store.name], GoogleAlertSubject::Store(store.name.clone()));
+    let at = path!["redis", &store.name];
+    let subject = GoogleAlertSubject::Store(store.name.clone());
     let used = metrics::memorystore_selector(blueprint, store, "stats_memory_system_memory_usage_ratio", None);
     let mut all =
         vec![GoogleAlertPolicy::new(REDIS_MEMORY, subject.clone(), &at, format!("max by (region) ({used}) > 0.8"))];

@@ -87,9 +87,11 @@ pub(crate) fn gcs_buckets(blueprint: &Blueprint) -> Vec<GcsBucket<'_>> {
     );
     let mut buckets: BTreeMap<&str, GcsBucket<'_>> = BTreeMap::new();
     for bucket in of_backups.chain(of_storage).filter(|_| spec.platform.google.is_some()) {
-        let (versions, immutable) = (bucket.versions, bucket.immutable);
+        let versions = bucket.versions;
+        let immutable = bucket.immutable;
         let known = buckets.entry(bucket.name).or_insert(bucket);
-        (known.versions, known.immutable) = (known.versions.max(versions), known.immutable.max(immutable));
+        known.versions = known.versions.max(versions);
+        known.immutable = known.immutable.max(immutable);
     }
     for export in blueprint.memorystore_instances().filter_map(|store| memorystore_export(blueprint, store)) {
         if let Some(bucket) = buckets.get_mut(export.bucket) {

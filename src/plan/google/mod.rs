@@ -100,7 +100,8 @@ pub(crate) fn ready_path(service: &Service) -> Option<&str> {
 
 /// Adds what always exists in a region.
 pub(super) fn add_components(plan: &mut PlanBuilder<'_>) {
-    let (blueprint, region) = (plan.blueprint, plan.region);
+    let blueprint = plan.blueprint;
+    let region = plan.region;
     let mut stores = BTreeMap::new();
     for store in blueprint.memorystore_instances().filter(|store| store.in_region(region)) {
         let id = google::store_id(&blueprint.spec, &store.name, &store.spec);

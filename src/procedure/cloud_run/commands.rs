@@ -155,7 +155,8 @@ pub(crate) fn public_url(service: &Service) -> Option<String> {
 
 /// Only a readiness path must succeed. Any other may well ask for a login.
 pub(crate) fn check_answer(service: &Service) -> Option<StepCheck> {
-    let (url, limit) = (public_url(service)?, if ready_path(service).is_some() { 400 } else { 500 });
+    let url = public_url(service)?;
+    let limit = if ready_path(service).is_some() { 400 } else { 500 };
     let call = CommandCall::new(&["curl", "--silent", "--show-error", "--max-time", "10", "--output", "/dev/null"])
         .with_args(&["--write-out", "%{http_code}\\n", &url]);
     Some(call.into_check(Expect::Number(200, limit - 1), format!("{url} answers with a status below {limit}")))

@@ -14,7 +14,8 @@ use crate::plan::google::buckets;
 use commands::ClientMove;
 
 fn client_move<'a>(script: &ProcedureBuilder<'a>, to: &'a str) -> ClientMove<'a> {
-    let (blueprint, intent) = (script.blueprint, script.intent);
+    let blueprint = script.blueprint;
+    let intent = script.intent;
     let mut change = ClientMove::to_reserve(blueprint, to);
     if intent.to.is_some() {
         change.from = vec![intent.lost.as_deref().unwrap_or(&blueprint.primary().name)];
@@ -38,7 +39,8 @@ pub(super) fn prepare_target(script: &mut ProcedureBuilder<'_>, to: &str) {
 }
 
 pub(super) fn move_clients(script: &mut ProcedureBuilder<'_>, to: &str) {
-    let (blueprint, change) = (script.blueprint, client_move(script, to));
+    let blueprint = script.blueprint;
+    let change = client_move(script, to);
     if blueprint.cloud_run().next().is_none() {
         return;
     }
@@ -105,7 +107,8 @@ fn creation_steps(
     change: &ClientMove<'_>,
     id: impl Fn(StepKind) -> StepId,
 ) -> Vec<RecoveryStep> {
-    let (blueprint, to) = (change.blueprint, change.to);
+    let blueprint = change.blueprint;
+    let to = change.to;
     let ready = blueprint.cloud_run().map(|service| StepCheck {
         standing: change.is_deployed(service),
         ..change.check_ready(service).check_once().overrulable()

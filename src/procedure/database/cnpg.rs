@@ -89,7 +89,8 @@ impl CnpgDatabase<'_> {
     /// Stops PostgreSQL in every member, or lets it start again. The pods and their volumes stay.
     pub(crate) fn fence_command(self, is_set: bool) -> CommandCall {
         let patch = json!({"metadata": {"annotations": {FENCED: is_set.then_some(EVERY_MEMBER)}}});
-        let (patch, timeout) = (format!("--patch={patch}"), format!("--request-timeout={SILENCE}s"));
+        let patch = format!("--patch={patch}");
+        let timeout = format!("--request-timeout={SILENCE}s");
         self.0.site.kubectl(&["patch", &self.resource(), "--type=merge", &patch, &timeout]).with_timeout(2 * SILENCE)
     }
 
@@ -116,8 +117,8 @@ impl CnpgDatabase<'_> {
 
     /// Runs psql as the services' role. No member has that password, so it comes through a pipe.
     pub(crate) fn as_client(self, host: &str, query: &str) -> CommandCall {
-        let (cluster, template) =
-            (self.0.cluster, format!("--output=go-template={{{{.data.{PASSWORD} | base64decode}}}}"));
+        let cluster = self.0.cluster;
+        let template = format!("--output=go-template={{{{.data.{PASSWORD} | base64decode}}}}");
         let password = self.0.site.kubectl(&["get", &self.application_secret(), &template]);
         let psql =
             "PGPASSWORD=$(cat) PGCONNECT_TIMEOUT=3 exec timeout 5 psql -XAt -h \"$0\" -U \"$1\" -d \"$2\" -c \"$3\"";
@@ -147,7 +148,8 @@ impl CnpgDatabase<'_> {
 
     /// The Backup that a stage takes, and the command that starts it.
     pub(crate) fn backup_command(self, epoch: u32) -> Option<(String, CommandCall)> {
-        let (object, _) = (self.0.cluster.object(), self.0.cluster.spec.backup.as_ref()?);
+        let object = self.0.cluster.object();
+        let _ = self.0.cluster.spec.backup.as_ref()?;
         let name = format!("{object}-e{epoch}");
         // A standby may still be on the old timeline.
         let spec = json!({

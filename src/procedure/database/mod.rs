@@ -245,7 +245,8 @@ impl<'a> SiteDatabase<'a> {
 
     /// The address of the services under Patroni, and the command that writes there.
     fn write_as_client(self) -> (String, CommandCall) {
-        let (cluster, spec) = (self.cluster, &self.cluster.spec);
+        let cluster = self.cluster;
+        let spec = &self.cluster.spec;
         let (host, port) = match cluster.has_pool() {
             true => (names::postgres_pool(&cluster.name), spec.pool.port),
             false => (cluster.object(), spec.ports.postgres),
@@ -269,8 +270,8 @@ impl<'a> SiteDatabase<'a> {
             r"--output=jsonpath=wanted={.spec.replicas} running={.status.replicas}",
             r" epoch={.metadata.annotations.hagen\.dev/epoch}"
         );
-        let (set, timeout) =
-            (format!("statefulset/{}", self.cluster.object()), format!("--request-timeout={SILENCE}s"));
+        let set = format!("statefulset/{}", self.cluster.object());
+        let timeout = format!("--request-timeout={SILENCE}s");
         let (command, state) = match self.as_cnpg() {
             Some(cnpg) => (cnpg.fence_state(), "is fenced and has no ready member"),
             None => (self.site.kubectl(&["get", &set, "--ignore-not-found", &timeout, output]), "has no pod"),
@@ -288,7 +289,8 @@ impl<'a> SiteDatabase<'a> {
             return cnpg.fence_command(is_set);
         }
         let members = if is_set { 0 } else { self.member_count() };
-        let (set, replicas) = (format!("statefulset/{}", self.cluster.object()), format!("--replicas={members}"));
+        let set = format!("statefulset/{}", self.cluster.object());
+        let replicas = format!("--replicas={members}");
         self.site
             .kubectl(&["scale", &set, &replicas, &format!("--request-timeout={SILENCE}s")])
             .with_timeout(2 * SILENCE)

@@ -53,7 +53,8 @@ pub(crate) fn plan_promotion(
     if !store.has_native_replication() || !store.in_region(to) || (store.vendor.is_aws() && !to.has_aws_name()) {
         return None;
     }
-    let (id, region) = (store.id_in(to), to.aws_region());
+    let id = store.id_in(to);
+    let region = to.aws_region();
     let promotion = match store.vendor {
         Vendor::Rds => rds_promotion(store, &id, region),
         Vendor::Aurora => aurora_promotion(&id, region, is_planned.then(|| blueprint.primary().aws_region())),
@@ -91,8 +92,10 @@ fn rds_promotion(store: &ManagedStore<'_>, id: &str, region: &str) -> ManagedPro
 
 /// The commands that restore RDS from its replicated backups, each after its explanation. None calls the lost region.
 pub(crate) fn replica_restore(blueprint: &Blueprint, replica: &BackupReplica<'_>) -> [(&'static str, String); 4] {
-    let (store, region) = (&replica.store, replica.region.aws_region());
-    let (source, id) = (store.id_in(blueprint.primary()), store.id_in(&replica.region));
+    let store = &replica.store;
+    let region = replica.region.aws_region();
+    let source = store.id_in(blueprint.primary());
+    let id = store.id_in(&replica.region);
     let id = if store.in_region(&replica.region) { format!("{id}-restored") } else { id };
     let aws = |verb: &str, id: &str| format!("aws rds {verb} --region {region} --db-instance-identifier {id}");
     let standby = if store.standby_count() > 0 { " --multi-az" } else { "" };

@@ -41,9 +41,11 @@ pub(super) fn promote_postgres(script: &mut ProcedureBuilder<'_>, here: SiteData
 /// The restore of a database from its replicated backups, for a region without an instance. People run it, because
 /// only they know the network there.
 pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDatabase<'_>) -> Option<RecoveryStep> {
-    let (blueprint, item) = (script.blueprint, ItemRef::Postgres(&here.cluster.name).to_string());
+    let blueprint = script.blueprint;
+    let item = ItemRef::Postgres(&here.cluster.name).to_string();
     let replica = BackupReplica::find(blueprint, &item)?;
-    let (store, region) = (&replica.store, &replica.region.name);
+    let store = &replica.store;
+    let region = &replica.region.name;
     if script.intent.to.is_some() && script.initial_role(here.cluster, here.site).is_some() {
         return None;
     }
@@ -71,7 +73,8 @@ pub(super) fn restore_backup_replica(script: &ProcedureBuilder<'_>, here: SiteDa
 /// The step of a failover that promotes the first database at a provider. From there on, a returning region stops
 /// nothing.
 pub(super) fn first_promotion(script: &ProcedureBuilder<'_>) -> Option<StepId> {
-    let (blueprint, site) = (script.blueprint, script.find_site(SiteRole::Primary)?);
+    let blueprint = script.blueprint;
+    let site = script.find_site(SiteRole::Primary)?;
     let is_copy = |cluster: &&Postgres| {
         Vendor::for_postgres(&cluster.spec).is_some_and(Vendor::has_commands)
             && script.initial_role(cluster, &site) == Some(PostgresRole::Standby)
@@ -86,7 +89,8 @@ fn add_promotion(
     drain: StepId,
     id: StepId,
 ) {
-    let (blueprint, is_planned) = (script.blueprint, script.intent.lost.is_none());
+    let blueprint = script.blueprint;
+    let is_planned = script.intent.lost.is_none();
     let region = blueprint.region(&site.region).filter(|region| store.in_region(region));
     // Without `instance`, the identifier is only hagen's guess.
     let known = region.filter(|_| store.instance().is_some());
@@ -177,7 +181,8 @@ pub(super) fn promote_other_stores(script: &mut ProcedureBuilder<'_>, site: &Rec
         add_promotion(script, &store, site, id(StepKind::RedisDrain), id(StepKind::RedisPromote));
     }
     for (name, broker) in &blueprint.spec.brokers {
-        let (id, region) = (StepKind::BrokerMove.qualified(name), &site.region);
+        let id = StepKind::BrokerMove.qualified(name);
+        let region = &site.region;
         let step = match (broker.endpoints.contains_key(region), &broker.mirror) {
             (false, _) if broker.endpoints.contains_key(home) => {
                 let step = script.manual_step(id, format!("Provide the broker {name} in {region}"));

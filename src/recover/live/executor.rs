@@ -85,7 +85,9 @@ impl CommandExecutor {
     /// The trimmed stdout, or the reason for the failure. A user's command shows output only if it fails.
     pub(crate) fn output(&self, call: &CommandCall) -> anyhow::Result<String> {
         let ran = self.run(call);
-        if let (true, ProcessExit::Status(status)) = (call.beside_blueprint, ran.exit) {
+        if call.beside_blueprint
+            && let ProcessExit::Status(status) = ran.exit
+        {
             return if ran.is_ok() {
                 Ok(String::new())
             } else {
@@ -99,7 +101,9 @@ impl CommandExecutor {
         match check.other.as_ref().map(|other| self.output(other)).transpose() {
             Ok(other) => {
                 let ran = self.run(&check.ask);
-                if let (Expect::Passes, ProcessExit::Status(status @ 1..)) = (&check.expect, ran.exit) {
+                if check.expect == Expect::Passes
+                    && let ProcessExit::Status(status @ 1..) = ran.exit
+                {
                     return CheckResult::No(format!("it ended with status {status}{}", quote_output(&ran)));
                 }
                 let counts_silence = matches!(check.expect, Expect::Silent | Expect::Fenced(_)) && is_silence(&ran);

@@ -23,13 +23,16 @@ pub(super) fn fold_repeats(entries: &[&JournalEntry]) -> BTreeSet<JournalEntry> 
             repeats.entry((&entry.step, entry.event, &entry.new)).or_default().push(index);
         }
         let middles = repeats.values().filter_map(|all| all.get(KEPT..all.len().saturating_sub(KEPT)));
-        let (dropped, mut last_kept) = (middles.flatten().copied().collect::<BTreeSet<_>>(), 0);
+        let dropped = middles.flatten().copied().collect::<BTreeSet<_>>();
+        let mut last_kept = 0;
         for (index, &entry) in attempt.iter().enumerate() {
             if !dropped.contains(&index) {
                 kept.insert(entry.clone());
             } else if attempt.get(index + 1).is_some_and(|next| next.at - last_kept > DORMANT) {
                 // A longer gap would read as the end of the attempt.
-                let (event, step, text) = (JournalEvent::Noted, String::new(), "repeats were dropped".to_owned());
+                let event = JournalEvent::Noted;
+                let step = String::new();
+                let text = "repeats were dropped".to_owned();
                 kept.insert(JournalEntry { event, step, text, checks: Vec::new(), ..entry.clone() });
             } else {
                 continue;

@@ -20,7 +20,9 @@ pub(crate) fn publish_stage(
     overlays: &[String],
     epoch: u32,
 ) -> anyhow::Result<String> {
-    let (name, path, base) = (stage.name(), &gitops.path, format!("origin/{}", gitops.branch));
+    let name = stage.name();
+    let path = &gitops.path;
+    let base = format!("origin/{}", gitops.branch);
     let index = executor.directory.join(".index");
     let git = |words: &[&str], input: &str| {
         let words: Vec<String> = ["git"].iter().chain(words).map(|word| (*word).to_owned()).collect();

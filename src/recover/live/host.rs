@@ -66,7 +66,9 @@ impl Host for Os {
     fn run_program(&self, words: &[String], directory: &Path, input: &str, seconds: u64) -> ProcessOutput {
         let mut words = words.to_vec();
         // Another hagen on the PATH may be another version.
-        if let (Some(first), Ok(own)) = (words.first_mut().filter(|word| *word == "hagen"), std::env::current_exe()) {
+        if let Some(first) = words.first_mut().filter(|word| *word == "hagen")
+            && let Ok(own) = std::env::current_exe()
+        {
             *first = own.display().to_string();
         }
         // Windows has no file for the input.
@@ -108,7 +110,8 @@ impl Host for Os {
     }
 
     fn replace_file(&self, path: &Path, old: &[u8], text: &str) -> io::Result<()> {
-        let (_lock, next) = (lock_beside(path)?, path.with_extension("next"));
+        let _lock = lock_beside(path)?;
+        let next = path.with_extension("next");
         if self.read(path)? != old {
             return Ok(());
         }

@@ -137,7 +137,10 @@ impl<'a> JournalStore<'a> {
             self.host().now_millis().max(self.refresh().attempt.0.last().map_or(0, |last| last.at.saturating_add(1)));
         let is_late = event == JournalEvent::Finished
             || self.saved.procedure.step(step).is_some_and(|step| step.phase > Phase::Failover);
-        let (step, text, who, run) = (step.to_owned(), without_output(text), self.who.clone(), self.run.clone());
+        let step = step.to_owned();
+        let text = without_output(text);
+        let who = self.who.clone();
+        let run = self.run.clone();
         let new = is_late.then(|| self.saved.new_region().to_owned());
         JournalEntry { at, event, step, who, text, checks: Vec::new(), values: BTreeMap::new(), run, new }
     }
@@ -223,7 +226,8 @@ impl<'a> JournalStore<'a> {
         let oldest = self.host().now_millis().saturating_sub(KEPT);
         let mut state = self.refresh();
         state.shared.update(text.into());
-        let (here, there) = (&state.local.entries, &state.shared.entries);
+        let here = &state.local.entries;
+        let there = &state.shared.entries;
         let is_own = |entry: &&JournalEntry| entry.run == self.run;
         let is_small = text.len().max(state.local.bytes.len()) <= UNFOLDED;
         let (missing, merged) = if is_small && state.shared.ends_line() {
@@ -232,7 +236,8 @@ impl<'a> JournalStore<'a> {
         } else {
             let own = fold_runs(there.union(here).filter(is_own));
             let others = fold_runs(there.iter().filter(|entry| !is_own(entry) && entry.at > oldest));
-            let (others, lines) = (format_lines(&others), format_lines(&own));
+            let others = format_lines(&others);
+            let lines = format_lines(&own);
             (
                 format_lines(own.difference(here)),
                 if others.len() + lines.len() > ROOM { lines } else { others + &lines },

@@ -246,12 +246,11 @@ fn check_rollout(list: &Value) -> CheckResult {
         .map(|scaler| (scaler["spec"]["scaleTargetRef"]["name"].as_str(), count(&scaler["spec"]["minReplicas"])))
         .collect();
     let behind = of_kind("Deployment").filter_map(|deployment| {
-        let (name, status) = (deployment["metadata"]["name"].as_str(), &deployment["status"]);
+        let name = deployment["metadata"]["name"].as_str();
+        let status = &deployment["status"];
         let wanted = least.get(&name).copied().unwrap_or(count(&deployment["spec"]["replicas"]));
-        let (ready, old) = (
-            count(&status["availableReplicas"]),
-            count(&status["replicas"]).saturating_sub(count(&status["updatedReplicas"])),
-        );
+        let ready = count(&status["availableReplicas"]);
+        let old = count(&status["replicas"]).saturating_sub(count(&status["updatedReplicas"]));
         let is_seen = count(&status["observedGeneration"]) >= count(&deployment["metadata"]["generation"]);
         (!is_seen || old > 0 || ready < wanted).then(|| {
             format!("{} (available pods: {ready}, wanted: {wanted}, outdated: {old})", name.unwrap_or_default())

@@ -40,7 +40,8 @@ struct Claim {
 impl Claim {
     fn of_run(store: &JournalStore<'_>) -> Self {
         let procedure = &store.saved.procedure;
-        let (lost, to) = (procedure.intent.lost.clone(), procedure.intent.to.clone().unwrap_or_default());
+        let lost = procedure.intent.lost.clone();
+        let to = procedure.intent.to.clone().unwrap_or_default();
         Self { epoch: procedure.epoch, lost, to, by: Some(store.holder_identity().to_owned()) }
     }
 
@@ -54,7 +55,8 @@ impl Claim {
     }
 
     fn refusal(&self, site: &RecoverySite) -> Denied {
-        let (to, lost) = (&self.to, self.lost.as_ref().map(|lost| format!("--lost {lost} ")).unwrap_or_default());
+        let to = &self.to;
+        let lost = self.lost.as_ref().map(|lost| format!("--lost {lost} ")).unwrap_or_default();
         Denied::Held(format!(
             "another run has begun to promote {to}, which may take writes by now. Finish that recovery: plan with \
              `{lost}--to {to}` into a new directory, and run it. Only if the databases of {to} are stopped for good, \
@@ -108,7 +110,9 @@ fn changed_lease(
     lease: &Value,
     change: Change<'_>,
 ) -> Result<Value, Denied> {
-    let (own, found, is_own) = (Claim::of_run(store), Claim::read(store, lease), is_holder(store, lease));
+    let own = Claim::of_run(store);
+    let found = Claim::read(store, lease);
+    let is_own = is_holder(store, lease);
     if let Some(rival) = found.as_ref().filter(|claim| claim.to != own.to) {
         return Err(rival.refusal(site));
     }
@@ -238,7 +242,8 @@ fn may_have_promoted(store: &JournalStore<'_>) -> bool {
 /// Takes the leases, and says whom they were taken from.
 pub(crate) fn acquire_lease(store: &JournalStore<'_>, by_force: bool) -> Result<Option<String>, Denied> {
     store.lock_state().takes_over = by_force;
-    let (change, mut former) = (if by_force { Change::TakeOver } else { Change::Take }, None);
+    let change = if by_force { Change::TakeOver } else { Change::Take };
+    let mut former = None;
     for site in find_sites(store, None) {
         let lease = update_if_needed(store, site, change).inspect_err(|_| release_lease(store))?;
         former = former.or_else(|| active_holder(store, &lease).filter(|_| !is_holder(store, &lease)));
@@ -291,7 +296,8 @@ pub(crate) fn release_lease(store: &JournalStore<'_>) {
     let unused = (!may_have_promoted(store)).then(|| Claim::of_run(store));
     store.executor.parallel_map(&known_sites(store), |site| {
         let Ok(lease) = store.get_object(site, "lease") else { return };
-        let (mut spec, mut claim) = (lease["spec"].clone(), Claim::parse(&lease));
+        let mut spec = lease["spec"].clone();
+        let mut claim = Claim::parse(&lease);
         let is_withdrawn = claim.take_if(|claim| Some(&*claim) == unused.as_ref()).is_some();
         if is_holder(store, &lease) {
             spec["holderIdentity"] = "".into();

@@ -22,7 +22,8 @@ pub(super) fn find_obstacle(words: &[String], ran: &ProcessOutput) -> Option<Str
                 return Some(format!("kubectl hangs at its start; use the context {context} in a terminal to log in"));
             }
             let config: Value = serde_json::from_str(&view.stdout).ok()?;
-            let (cluster, login) = (&config["clusters"][0]["cluster"], &config["users"][0]["user"]["exec"]);
+            let cluster = &config["clusters"][0]["cluster"];
+            let login = &config["users"][0]["user"]["exec"];
             let own = cluster["proxy-url"].as_str().map(str::to_owned);
             let proxy = own.or_else(|| proxy_for(cluster["server"].as_str()?));
             proxy.and_then(|proxy| check_proxy(&proxy)).or_else(|| check_login(context, login, cluster, ran))
@@ -43,7 +44,8 @@ fn variable(name: &str) -> Option<String> {
 /// The proxy that the environment gives kubectl. Ranges in `NO_PROXY` are not read, which can only add a doubt.
 fn proxy_for(server: &str) -> Option<String> {
     let url = UrlParts::split(server);
-    let (host, exceptions) = (url.host_and_port().0, variable("no_proxy").unwrap_or_default());
+    let host = url.host_and_port().0;
+    let exceptions = variable("no_proxy").unwrap_or_default();
     let covers = |name: &str| name == "*" || format!(".{host}").ends_with(&format!(".{}", name.trim_matches('.')));
     let is_loopback = host == "localhost" || host.starts_with("127.") || host == "[::1]";
     let is_direct = is_loopback || exceptions.split(',').map(str::trim).any(covers);

@@ -16,7 +16,8 @@ const SHORTEST_SECRET: usize = 4;
 pub(super) fn quote_output(ran: &ProcessOutput) -> String {
     let mut secrets = Vec::new();
     for (name, value) in std::env::vars_os() {
-        let (Some(name), Some(value)) = (name.to_str(), value.to_str()) else { continue };
+        let Some(name) = name.to_str() else { continue };
+        let Some(value) = value.to_str() else { continue };
         // Whoever knows the address of a webhook can use it.
         if name.contains("WEBHOOK")
             || credential::needs_mask(name, value)

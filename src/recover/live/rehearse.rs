@@ -46,7 +46,8 @@ pub(crate) struct Rehearsal<'a> {
 impl Rehearsal<'_> {
     /// Reports each result as soon as it is known.
     pub(crate) fn run(&self, steps: &[&RecoveryStep], report: &mut dyn FnMut(ReadyResult)) {
-        let (procedure, executor) = (&self.store.saved.procedure, &self.store.executor);
+        let procedure = &self.store.saved.procedure;
+        let executor = &self.store.executor;
         let absent = self.identify_sites(report);
         report(ReadyTopic::Plan.judge("the plan fits the epoch of the cluster", identity::check_epoch(self.store)));
         let ask = |check: &StepCheck| {
@@ -70,7 +71,8 @@ impl Rehearsal<'_> {
 
     /// Returns the keys of the sites that must not be asked.
     fn identify_sites(&self, report: &mut dyn FnMut(ReadyResult)) -> Vec<String> {
-        let (mut absent, is_dry_run) = (Vec::new(), self.kind == RehearsalKind::DryRun);
+        let mut absent = Vec::new();
+        let is_dry_run = self.kind == RehearsalKind::DryRun;
         for site in self.store.saved.procedure.sites.iter().filter(|site| is_dry_run || site.part != SiteRole::New) {
             let found = identity::identify_cluster(self.store, site);
             absent.extend(found.is_err().then(|| site.key()));
@@ -118,7 +120,8 @@ impl Rehearsal<'_> {
     }
 
     fn ask_step(&self, step: &RecoveryStep) -> Vec<ReadyResult> {
-        let (executor, is_dry_run) = (&self.store.executor, self.kind == RehearsalKind::DryRun);
+        let executor = &self.store.executor;
+        let is_dry_run = self.kind == RehearsalKind::DryRun;
         let is_open = !is_dry_run || self.store.read_journal().completion_entry(&step.id).is_none();
         let topic = if step.id.kind() == Some(StepKind::GitopsHold) { ReadyTopic::Hold } else { ReadyTopic::Step };
         let checks: Vec<&StepCheck> = step.before.iter().chain(&step.after).filter(|check| !check.writes).collect();

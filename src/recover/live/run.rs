@@ -166,7 +166,8 @@ fn run_steps(stepper: &Stepper<'_>, options: &RecoveryRunOptions<'_>) -> Result<
             journal.0.iter().filter(|entry| matches!(entry.event, JournalEvent::Approved | JournalEvent::Skipped));
         answers.filter(|entry| id.is_none_or(|id| id == entry.step)).count()
     };
-    let (mut done, mut resting) = (BTreeSet::new(), BTreeMap::new());
+    let mut done = BTreeSet::new();
+    let mut resting = BTreeMap::new();
     loop {
         let answered = approvals(None);
         for (at, step) in steps.iter().enumerate() {

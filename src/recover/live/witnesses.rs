@@ -53,7 +53,8 @@ fn succession(procedure: &Procedure, database: &WatchedDatabase, journal: &Recov
 
 /// Asks the lost region first, because silence takes time. So the standbys' answers are the newest.
 pub(super) fn ask_witnesses<'a>(store: &JournalStore<'a>, least_seconds: u64) -> WitnessLook<'a> {
-    let (procedure, executor): (&'a Procedure, _) = (&store.saved.procedure, &store.executor);
+    let procedure: &'a Procedure = &store.saved.procedure;
+    let executor = &store.executor;
     let checks = procedure.witness_step().into_iter().flat_map(|step| &step.after);
     let probes: Vec<&StepCheck> = checks.filter(|check| check.expect == Expect::Silent).collect();
     let fences = procedure.databases.iter().map(|database| procedure.step(&database.fence)?.after.first());
@@ -124,7 +125,8 @@ fn doubt_silence(store: &JournalStore<'_>, replies: &mut [Reply]) {
 }
 
 fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, reply: &Reply) -> DatabaseLook<'a> {
-    let (procedure, executor) = (&store.saved.procedure, &store.executor);
+    let procedure = &store.saved.procedure;
+    let executor = &store.executor;
     let succession = succession(procedure, database, &store.read_journal());
     let old = match reply {
         Reply::Silence(_) => OldState::Unreachable,
@@ -137,7 +139,8 @@ fn ask_about_old<'a>(store: &JournalStore<'_>, database: &'a WatchedDatabase, re
         answers::parse_instant_value(&executor.output(call).ok()?)
     };
     let samples = executor.parallel_map(&["written", "seen"], |name| sample(name));
-    let (written, scraped) = (samples[0].map(|bytes| bytes as u64), samples[1].map(to_millis));
+    let written = samples[0].map(|bytes| bytes as u64);
+    let scraped = samples[1].map(to_millis);
     DatabaseLook { database, succession, old, copies: Vec::new(), written, scraped }
 }
 
@@ -162,7 +165,8 @@ fn old_state(store: &JournalStore<'_>, database: &WatchedDatabase, reading: Fenc
 }
 
 fn ask_copies<'a>(store: &JournalStore<'_>, look: &DatabaseLook<'a>) -> Vec<CopyLook<'a>> {
-    let (database, executor) = (look.database, &store.executor);
+    let database = look.database;
+    let executor = &store.executor;
     let is_successor = |copy: &DatabaseCopy| store.saved.procedure.intent.to.as_ref() == Some(&copy.region);
     // After the promotion, only a fence needs an answer, and it must not wait for a third region.
     let needs_fence = matches!(look.old, OldState::Runs | OldState::Writes);

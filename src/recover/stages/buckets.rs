@@ -21,7 +21,8 @@ pub(crate) fn replace_buckets(edit: &mut StageEditor<'_>, lost: &Region, new: Op
     let blueprint = edit.blueprint;
     for (name, bucket) in &blueprint.spec.storage {
         let at = |field: &str| format!("storage.{name}.{field}");
-        let (own, home) = (bucket.bucket_name(name.as_str()), bucket.home_region(blueprint));
+        let own = bucket.bucket_name(name.as_str());
+        let home = bucket.home_region(blueprint);
         let Some((region, replica)) = bucket.replicate_to.as_deref().zip(bucket.replica_bucket.as_deref()) else {
             let is_spread = bucket.kind == ObjectStorageKind::Gcs && bucket.replicate_to.is_some();
             if lost.is_called(home) && !is_spread && bucket.kind != ObjectStorageKind::Supabase {

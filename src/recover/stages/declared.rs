@@ -39,8 +39,10 @@ pub(super) fn move_stores(edit: &mut StageEditor<'_>, intent: &Intent, stage: Re
 }
 
 fn move_primary(edit: &mut StageEditor<'_>, change: &StoreMove<'_>) {
-    let (item, from) = (change.item(), edit.blueprint.region(change.from));
-    let (field, to) = (format!("{item}.region"), change.to.as_str());
+    let item = change.item();
+    let from = edit.blueprint.region(change.from);
+    let field = format!("{item}.region");
+    let to = change.to.as_str();
     if matches!(edit.get(&format!("regions.{to}.role")).as_str(), Some("primary" | "secondary")) {
         edit.set_derived(&field, to, "the store's primary runs there after the recovery");
     } else {

@@ -142,7 +142,8 @@ fn stage_fields(view: &Loaded, intent: &Intent, stage: RecoveryStage, notes: &mu
     let stage = if stage == RecoveryStage::Settled { RecoveryStage::Alone } else { stage };
     let find =
         |name: &String| blueprint.region(name).ok_or_else(|| format!("there is no region `{}`", name.escape_debug()));
-    let (lost, to) = (intent.lost.as_ref().map(find).transpose()?, intent.to.as_ref().map(find).transpose()?);
+    let lost = intent.lost.as_ref().map(find).transpose()?;
+    let to = intent.to.as_ref().map(find).transpose()?;
     let mut edit = StageEditor { blueprint, fields: plain::json(&view.document.root), notes };
     edit.fields["metadata"]["epoch"] = stage.epoch(blueprint.spec.metadata.epoch).into();
     // An earlier recovery may have left them.
@@ -183,7 +184,8 @@ fn overlay_title(intent: &Intent, stage: RecoveryStage) -> String {
     if let Some(target) = &intent.restore {
         return format!("PostgreSQL {} was restored to {}.", target.cluster, target.moment());
     }
-    let (lost, to) = (intent.lost.as_deref().unwrap_or_default(), intent.to.as_deref().unwrap_or_default());
+    let lost = intent.lost.as_deref().unwrap_or_default();
+    let to = intent.to.as_deref().unwrap_or_default();
     let new = intent.new.as_ref().map_or("", |new| &new.name).escape_debug();
     match stage {
         RecoveryStage::Alone | RecoveryStage::Settled => format!("{lost} is lost, and {to} is primary."),

@@ -10,7 +10,8 @@ const LINE: usize = 80;
 
 /// The patch that turns one value into another.
 pub(crate) fn merge_patch(before: &Value, after: &Value) -> Value {
-    let (Value::Object(old), Value::Object(new)) = (before, after) else { return after.clone() };
+    let Value::Object(old) = before else { return after.clone() };
+    let Value::Object(new) = after else { return after.clone() };
     let gone = old.keys().filter(|key| !new.contains_key(*key)).map(|key| (key.clone(), Value::Null));
     let changed = new.iter().filter(|(key, value)| old.get(*key) != Some(value));
     Value::Object(gone.chain(changed.map(|(key, value)| (key.clone(), merge_patch(&before[key], value)))).collect())
@@ -31,7 +32,8 @@ pub(crate) fn rewrite_environment(fields: &mut Value, name: &str, wanted: &Value
 /// A patch from `base` to `wanted` that stays close to `former`. An overlay cannot add a `null` to it, so `unset` gets
 /// those paths.
 fn rewrite_patch(base: &Value, former: &Value, wanted: &Value, at: &Path, unset: &mut Vec<String>) -> Value {
-    let (Value::Object(inherited), Value::Object(fields)) = (base, wanted) else { return wanted.clone() };
+    let Value::Object(inherited) = base else { return wanted.clone() };
+    let Value::Object(fields) = wanted else { return wanted.clone() };
     let mut patch = Map::new();
     for key in inherited.keys().filter(|key| !fields.contains_key(*key)) {
         if former.get(key).is_some_and(Value::is_null) {

@@ -209,7 +209,8 @@ fn model_region(lost: &Region, new: &NewRegion) -> Region {
 fn copy_balancer(edit: &mut StageEditor<'_>, change: RegionMove<'_>, name: Option<&str>) {
     let Some(former) = &change.from.spec.load_balancer else { return };
     let at = |field: &str| format!("regions.{}.loadBalancer.{field}", change.to.name);
-    let (region, unknown) = (change.to.aws_region(), LoadBalancer::UNKNOWN_NAME);
+    let region = change.to.aws_region();
+    let unknown = LoadBalancer::UNKNOWN_NAME;
     let on_aws = change.to.spec.provider == Provider::Aws;
     if former.kind == LoadBalancerKind::Network {
         edit.set(&at("kind"), "network");

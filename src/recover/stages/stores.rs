@@ -15,7 +15,9 @@ const HOSTS: [&str; 4] = ["hosts", "consensus.hosts", "router.hosts", "sentinel.
 
 /// Turns replication round. A store without a copy in the new primary region moves there without its data.
 pub(crate) fn promote_stores(edit: &mut StageEditor<'_>, change: RegionMove<'_>) {
-    let (blueprint, from, to) = (edit.blueprint, &change.from.name, &change.to.name);
+    let blueprint = edit.blueprint;
+    let from = &change.from.name;
+    let to = &change.to.name;
     for cluster in &blueprint.postgres {
         let at = ItemRef::Postgres(&cluster.name).to_string();
         if cluster.role(change.to).is_none() {

@@ -49,7 +49,9 @@ struct Channel {
 
 /// Returns the channels for critical alerts and for warnings.
 fn select_channels(operations: &Operations) -> (Vec<Channel>, Vec<Channel>) {
-    let (pager, mail, chat) = (pager_channel(operations), mail_channel(operations), chat_channel(operations));
+    let pager = pager_channel(operations);
+    let mail = mail_channel(operations);
+    let chat = chat_channel(operations);
     let warning = chat.iter().chain(&mail).cloned().collect();
     // Without a pager of its own a critical alert goes to whatever there is.
     let first = if pager.is_some() { &pager } else { &mail };
@@ -122,7 +124,8 @@ fn dead_man_switches(blueprint: &Blueprint, monitoring: &Monitoring) -> Vec<Dead
     let alone = readable.is_empty() && blueprint.regions.len() == 1 && blueprint.spec.lost_regions.len() == replaced;
     let mut switches = Vec::new();
     if !readable.is_empty() {
-        let (receiver, origin) = ("dead-man".to_owned(), "from the global Prometheus".to_owned());
+        let receiver = "dead-man".to_owned();
+        let origin = "from the global Prometheus".to_owned();
         switches.push(DeadManSwitch { receiver, file: file.to_owned(), region: String::new(), origin });
     }
     for region in blueprint.regions.iter().filter(|r| !readable.iter().any(|(known, _)| known.name == r.name)) {
@@ -179,7 +182,8 @@ fn mail_channel(operations: &Operations) -> Option<Channel> {
 }
 
 fn chat_channel(operations: &Operations) -> Option<Channel> {
-    let (slack, channel) = (operations.slack.as_ref()?, operations.channels.incidents.as_ref()?);
+    let slack = operations.slack.as_ref()?;
+    let channel = operations.channels.incidents.as_ref()?;
     Some(Channel {
         integration: "slack_configs",
         settings: json!({

@@ -42,7 +42,8 @@ struct ConfigMap {
 
 /// The dashboards of a region.
 pub(crate) fn render_files(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
-    let (blueprint, region) = (context.blueprint, context.region);
+    let blueprint = context.blueprint;
+    let region = context.region;
     let file = |path: &str, kind, template| File {
         path: format!("{}/{path}", region.name),
         kind,
@@ -50,7 +51,8 @@ pub(crate) fn render_files(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
         template,
         origins: vec![path!["monitoring", "dashboards"]],
     };
-    let (mut maps, mut parts) = (Vec::new(), Vec::new());
+    let mut maps = Vec::new();
+    let mut parts = Vec::new();
     for dashboard in region_dashboards(context) {
         let page = build_page(context, &dashboard);
         jobs.push(file(&format!("dashboards/{}.json", dashboard.name), ArtifactKind::Json, TEMPLATE), &page);

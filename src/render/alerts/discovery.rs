@@ -26,7 +26,8 @@ pub(crate) fn scrape_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     if !context.uses_kubernetes() {
         return Vec::new();
     }
-    let (b, region) = (context.blueprint, context.region);
+    let b = context.blueprint;
+    let region = context.region;
     let mut jobs = vec![DiscoveryJob {
         comment: "kube-state-metrics. Keep its labels namespace and pod: they name the object that it reports on.",
         job: json!({
@@ -132,7 +133,8 @@ fn kubelet_job(context: &AlertContext<'_>) -> DiscoveryJob {
 
 /// The services' own metrics.
 fn service_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
-    let (b, region) = (context.blueprint, context.region);
+    let b = context.blueprint;
+    let region = context.region;
     let mut jobs = Vec::new();
     let mut pods = |name: String, comment, pattern: String, port: u16, path: &str, https: bool| {
         jobs.push(DiscoveryJob { comment, job: pod_job(context, &name, &pattern, port, path, https) });
@@ -153,13 +155,15 @@ fn service_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
 
 /// Jobs for the data stores and their pools, routers and etcd.
 fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
-    let (b, region) = (context.blueprint, context.region);
+    let b = context.blueprint;
+    let region = context.region;
     let mut jobs = Vec::new();
     let mut pods = |name: String, comment, pattern: String, port: u16, path: &str, https: bool| {
         jobs.push(DiscoveryJob { comment, job: pod_job(context, &name, &pattern, port, path, https) });
     };
     for cluster in b.cnpg_clusters_in(region) {
-        let (name, members) = (&cluster.name, format!("{}-[0-9]+", escape_regex(&cluster.object())));
+        let name = &cluster.name;
+        let members = format!("{}-[0-9]+", escape_regex(&cluster.object()));
         pods(format!("postgres/{name}"), "The members under CloudNativePG.", members, METRICS_PORT, "/metrics", false);
         if cluster.has_pool() {
             let pool = format!("{}-[a-z0-9]+-[a-z0-9]+", escape_regex(&names::postgres_pool(name)));
@@ -167,8 +171,10 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
         }
     }
     for cluster in b.postgres_in(region) {
-        let (object, name) = (escape_regex(&cluster.object()), &cluster.name);
-        let (members, tls) = (format!("{object}-[0-9]+"), cluster.spec.tls.is_some());
+        let object = escape_regex(&cluster.object());
+        let name = &cluster.name;
+        let members = format!("{object}-[0-9]+");
+        let tls = cluster.spec.tls.is_some();
         pods(
             format!("patroni/{name}"),
             "Patroni's REST API.",
@@ -225,7 +231,8 @@ fn store_jobs(context: &AlertContext<'_>) -> Vec<DiscoveryJob> {
     }
     for cluster in b.redis.iter().filter(|r| r.on_kubernetes() && r.in_region(region)) {
         let nodes = format!("{}-[0-9]+-0", escape_regex(&cluster.object()));
-        let (name, port) = (&cluster.name, cluster.spec.ports.exporter);
+        let name = &cluster.name;
+        let port = cluster.spec.ports.exporter;
         let mut node = pod_job(context, &format!("redis/{name}"), &nodes, port, "/metrics", false);
         if !cluster.spec.is_sentinel() {
             jobs.push(DiscoveryJob { comment: "redis_exporter.", job: node });

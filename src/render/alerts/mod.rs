@@ -32,7 +32,10 @@ use rules::{PrometheusRuleGroup, PromtoolTest, RuleScope};
 /// All files of this part of the output; none without `monitoring`.
 pub(crate) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = plan.blueprint;
-    let (Some(monitoring), Some(global)) = (blueprint.spec.prometheus(), plan.global_topic()) else {
+    let Some(monitoring) = blueprint.spec.prometheus() else {
+        return;
+    };
+    let Some(global) = plan.global_topic() else {
         return;
     };
     let of_regions = jobs.each_region(blueprint, |region, jobs| {
@@ -96,10 +99,13 @@ pub(crate) fn objects_path(region: &str) -> String {
 
 /// Renders a region's files. Each topic is dropped after rendering; only its README summary is kept.
 fn render_region(plan: &Plan<'_>, context: &AlertContext<'_>, jobs: &mut Jobs<'_>) -> Vec<readme::TopicSummary> {
-    let (blueprint, monitoring, region) = (context.blueprint, context.monitoring, context.region);
+    let blueprint = context.blueprint;
+    let monitoring = context.monitoring;
+    let region = context.region;
     let common = RuleScope { blueprint, monitoring, region: Some(region) };
     let operator = monitoring.prometheus.flavour == Flavour::Operator;
-    let (mut objects, mut origins) = (Vec::new(), vec![path!["monitoring"], path!["regions", &region.name]]);
+    let mut objects = Vec::new();
+    let mut origins = vec![path!["monitoring"], path!["regions", &region.name]];
     let mut summaries = Vec::new();
     for topic in plan.topics(region) {
         if !(topic.alerts.is_empty() && topic.records.is_empty()) {

@@ -13,7 +13,8 @@ const NEUTRAL: &str = "#6e7079";
 
 /// Lays out rows: first the tiles of each, then its graphs. `runbooks` is the base of their links.
 pub(crate) fn lay_out_rows(rows: &[PanelRow], runbooks: &str) -> Vec<Value> {
-    let (mut all, mut y) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut y = 0;
     for row in rows {
         let position = json!({"x": 0, "y": y, "w": COLUMNS, "h": 1});
         let mut heading = json!({

@@ -33,13 +33,16 @@ struct CloudwatchEntry {
 
 /// `REGION/alerts/cloudwatch.yml`. The exporter would write a metric twice if two entries named it.
 pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
-    let (region, mut metrics) = (context.region, Vec::<CloudwatchEntry>::new());
+    let region = context.region;
+    let mut metrics = Vec::<CloudwatchEntry>::new();
     let mut origins = vec![path!["monitoring", "exporters"]];
     for store in providers::monitored_stores(context) {
         let Some(source) = provider_metrics::cloudwatch_source(&store, region) else { continue };
         origins.push(store.blueprint_path());
         for metric in provider_metrics::store_metrics(&store, region) {
-            let (namespace, name, dimension) = (source.namespace, metric.name, source.dimension);
+            let namespace = source.namespace;
+            let name = metric.name;
+            let dimension = source.dimension;
             match metrics
                 .iter_mut()
                 .find(|item| (item.namespace, item.name, item.dimension) == (namespace, name, dimension))
@@ -54,7 +57,8 @@ pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
     }
     let mut replication = Vec::new();
     for metric in buckets::S3Metric::ALL {
-        let ((name, statistic), watched) = (metric.cloudwatch_name(), metric.monitored_buckets(context));
+        let (name, statistic) = metric.cloudwatch_name();
+        let watched = metric.monitored_buckets(context);
         if !watched.is_empty() {
             replication.push(S3ReplicationMetric {
                 name,
@@ -65,7 +69,8 @@ pub(super) fn render_config(context: &AlertContext<'_>, jobs: &mut Jobs<'_>) {
         }
     }
     if !metrics.is_empty() || !replication.is_empty() {
-        let (path, template) = (format!("{}/alerts/cloudwatch.yml", region.name), "alerts/cloudwatch.yaml.tera");
+        let path = format!("{}/alerts/cloudwatch.yml", region.name);
+        let template = "alerts/cloudwatch.yaml.tera";
         let file = File { path, kind: ArtifactKind::CloudwatchExporter, region: Some(region), template, origins };
         jobs.push(file, &CloudwatchConfig { region: region.aws_region(), metrics, replication });
     }

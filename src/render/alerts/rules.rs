@@ -201,7 +201,8 @@ fn expand_annotation(text: &str, result: &MetricLabels) -> String {
     let mut out = String::new();
     let mut rest = text;
     while let Some(start) = rest.find(LABEL_PREFIX) {
-        let (before, after) = (&rest[..start], &rest[start + LABEL_PREFIX.len()..]);
+        let before = &rest[..start];
+        let after = &rest[start + LABEL_PREFIX.len()..];
         out.push_str(before);
         let Some((label, tail)) = after.split_once(" }}") else { break };
         out.push_str(result.get(label).map_or("", String::as_str));
@@ -267,7 +268,8 @@ struct AlertFixture<'a> {
 
 impl<'a> AlertFixture<'a> {
     fn new(scope: &RuleScope<'_>, alert: &'a AlertRule) -> Self {
-        let (labels, annotations) = (scope.alert_labels(alert), scope.alert_annotations(alert));
+        let labels = scope.alert_labels(alert);
+        let annotations = scope.alert_annotations(alert);
         let shared = (labels.clone().into(), annotations.clone().into());
         Self { alert, labels, annotations, shared }
     }
@@ -335,7 +337,9 @@ fn alert_tests(scope: &RuleScope<'_>, alerts: &[&AlertRule]) -> Vec<PromtoolTest
     let minutes = at.minutes() + 5;
     let carried: Vec<AlertFixture<'_>> = alerts.iter().map(|alert| AlertFixture::new(scope, alert)).collect();
     let test = |case: &&str| {
-        let (mut input_series, mut exp_alerts, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut input_series = Vec::new();
+        let mut exp_alerts = Vec::new();
+        let mut known = BTreeSet::new();
         for carried in &carried {
             // An alert without this case uses its non-firing series.
             let tests = &carried.alert.tests;
@@ -409,7 +413,8 @@ impl Serialize for ManifestRule<'_> {
 
 /// PrometheusRule objects with these groups.
 pub(crate) fn rule_objects(scope: &RuleScope<'_>, topic: &str, groups: &[PrometheusRuleGroup]) -> Vec<Shared> {
-    let (mut parts, mut bytes): (Vec<Vec<&PrometheusRuleGroup>>, usize) = (vec![Vec::new()], 0);
+    let mut parts: Vec<Vec<&PrometheusRuleGroup>> = vec![Vec::new()];
+    let mut bytes: usize = 0;
     for group in groups {
         let size = serde_json::to_vec(&manifest_group(&group)).map_or(MAX_OBJECT_BYTES, |json| json.len());
         if bytes > 0 && bytes + size > MAX_OBJECT_BYTES {

@@ -147,7 +147,8 @@ fn host_labels(context: &AlertContext<'_>, cluster: &str, name: &str, zone: Opti
 }
 
 fn postgres_jobs(context: &AlertContext<'_>, cluster: &Postgres) -> Vec<StaticScrapeJob> {
-    let (region, name) = (context.region, cluster.name.as_str());
+    let region = context.region;
+    let name = cluster.name.as_str();
     if cluster.role(region).is_none() {
         return Vec::new();
     }
@@ -208,7 +209,8 @@ fn sentinel_job(context: &AlertContext<'_>, store: &Redis) -> StaticScrapeJob {
         let colocated = nodes.iter().find(|node| node.name == sentinel.name);
         let exporter_node =
             colocated.or_else(|| nodes.iter().find(|node| node.zone == sentinel.zone)).or_else(|| nodes.first());
-        let (Some(host), Some(node)) = (&sentinel.address, exporter_node) else { continue };
+        let Some(host) = &sentinel.address else { continue };
+        let Some(node) = exporter_node else { continue };
         let Some(exporter) = &node.address else { continue };
         let mut target_labels = host_labels(context, &store.name, &sentinel.name, Some(&sentinel.zone));
         target_labels.insert("__param_target".to_owned(), format!("{scheme}://{}", host_port(host, sentinel.port)));

@@ -144,7 +144,8 @@ impl Catalogue {
                 }
             }
             Expr::Binary(binary) => {
-                let (mut left, right) = (self.check_expr(&binary.lhs, errors), self.check_expr(&binary.rhs, errors));
+                let mut left = self.check_expr(&binary.lhs, errors);
+                let right = self.check_expr(&binary.rhs, errors);
                 let matching = binary.modifier.as_ref().and_then(|m| m.matching.as_ref());
                 grouped(matching, &left, errors);
                 grouped(matching, &right, errors);
@@ -313,7 +314,8 @@ fn overrides_that_change_nothing_are_reported() {
 fn without_monitoring_nothing_is_rendered() {
     let (_, mut blueprint) = load_blueprints().into_iter().find(|(name, _)| name == "agentic-platform.yaml").unwrap();
     blueprint.spec.monitoring = None;
-    let (engine, selection) = (Engine::embedded().unwrap(), Selection::default());
+    let engine = Engine::embedded().unwrap();
+    let selection = Selection::default();
     let mut jobs = super::Jobs::new(Family::Alerts, Renderer { engine: &engine, selection: &selection });
     super::render_files(&crate::plan::Plan::new(&blueprint), &mut jobs);
     assert!(jobs.done().is_empty());

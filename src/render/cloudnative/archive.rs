@@ -22,7 +22,8 @@ pub(super) struct Archive {
 }
 
 pub(super) fn build_context(site: &CnpgSite<'_>) -> Option<Archive> {
-    let (backup, store) = (site.cluster.spec.backup.as_ref()?, site.blueprint.archive_destination(site.cluster)?);
+    let backup = site.cluster.spec.backup.as_ref()?;
+    let store = site.blueprint.archive_destination(site.cluster)?;
     let region = site.region.near(store).region.filter(|_| store.kind == DestinationKind::S3);
     Some(Archive {
         retention: format!("{}d", backup.retention.secs().div_ceil(86_400).max(1)),

@@ -91,7 +91,8 @@ pub(super) fn member_spec(site: &CnpgSite<'_>) -> CnpgMemberSpec {
 
 /// A member of the Cluster itself. No restored copy may answer the fence in its name.
 pub(super) fn serving_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
-    let (mut member, name) = (member_spec(site), site.blueprint.fence_site(site.cluster, site.region));
+    let mut member = member_spec(site);
+    let name = site.blueprint.fence_site(site.cluster, site.region);
     member.parameters.extend(name.map(|name| (fence::SITE_PARAMETER.to_owned(), name)));
     member
 }
@@ -108,7 +109,8 @@ pub(super) fn passive_member(site: &CnpgSite<'_>) -> CnpgMemberSpec {
 }
 
 fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
-    let (spec, slots) = (&cluster.spec, max_slot_wal_size(cluster));
+    let spec = &cluster.spec;
+    let slots = max_slot_wal_size(cluster);
     let mut all = BTreeMap::from([("max_slot_wal_keep_size".to_owned(), slots.postgres())]);
     if spec.cross_region.is_some() {
         // Another region streams without a slot, so only this keeps its WAL through an interruption (F-CN-126).
@@ -125,8 +127,10 @@ fn postgres_parameters(cluster: &Postgres) -> BTreeMap<String, String> {
 }
 
 pub(super) fn build_spec(site: &CnpgSite<'_>) -> CnpgClusterSpec {
-    let (cluster, spec) = (site.cluster, &site.cluster.spec);
-    let (members, zones) = (cluster.member_count(site.region), site.region.spec.zones.len());
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
+    let members = cluster.member_count(site.region);
+    let zones = site.region.spec.zones.len();
     let has_zones = site.blueprint.has_zone_labels(site.region);
     let mut pg_hba = Vec::new();
     pg_hba.extend(spec.tls.as_ref().map(|_| "hostnossl all all all reject".to_owned()));
@@ -229,7 +233,8 @@ pub(super) fn restore_source(site: &CnpgSite<'_>, server: &str) -> Value {
 /// Every region that holds the cluster, by name, so that a change of roles changes nothing here.
 fn external_clusters(site: &CnpgSite<'_>) -> Vec<Value> {
     let cluster = site.cluster;
-    let (authority, login) = (tls_secret(&cluster.spec), &cluster.credentials.replication);
+    let authority = tls_secret(&cluster.spec);
+    let login = &cluster.credentials.replication;
     let endpoints = cluster.spec.cross_region.iter().flat_map(|cross| &cross.endpoints);
     let holds = |name: &str| site.blueprint.region(name).is_some_and(|region| cluster.role(region).is_some());
     let to_entry = |(region, host): (&String, &raw::Host)| {

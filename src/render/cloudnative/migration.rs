@@ -31,8 +31,8 @@ struct MigrationScript {
 /// The entry of `externalClusters` that the subscription reads. Its role gets the password of the new cluster's
 /// services.
 pub(super) fn external_cluster(site: &CnpgSite<'_>) -> Option<Value> {
-    let (old, login) =
-        (site.blueprint.followed_cluster(site.cluster, site.region)?, &site.cluster.credentials.application);
+    let old = site.blueprint.followed_cluster(site.cluster, site.region)?;
+    let login = &site.cluster.credentials.application;
     let mode = if old.spec.tls.is_some() { "verify-ca" } else { "prefer" };
     let port = old.spec.ports.postgres.to_string();
     let mut entry = json!({
@@ -54,7 +54,8 @@ pub(super) fn external_cluster(site: &CnpgSite<'_>) -> Option<Value> {
 }
 
 pub(super) fn render_script(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let (new, region) = (site.cluster, site.region);
+    let new = site.cluster;
+    let region = site.region;
     let Some(old) = site.blueprint.followed_cluster(new, region) else { return };
     let context = MigrationScript {
         context: region.spec.kube_context.clone(),

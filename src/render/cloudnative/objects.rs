@@ -84,7 +84,8 @@ struct CnpgNetworkPolicy {
 }
 
 pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let (blueprint, cluster) = (site.blueprint, site.cluster);
+    let blueprint = site.blueprint;
+    let cluster = site.cluster;
     let labels = site.labels(common::DATABASE);
     let monitoring = blueprint.spec.prometheus().filter(|_| platform::has_operator(blueprint));
     let mut policies = vec![network_policy(site, Kind::Member)];
@@ -131,7 +132,8 @@ fn guarded_pool<'a>(site: &CnpgSite<'a>) -> GuardedPool<'a> {
 }
 
 fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
-    let (spec, selector) = (&site.cluster.spec, site.cluster.operator_selector(true));
+    let spec = &site.cluster.spec;
+    let selector = site.cluster.operator_selector(true);
     CnpgPooler {
         name: names::postgres_pool(&site.cluster.name),
         labels: site.labels(common::POOL),
@@ -152,7 +154,8 @@ fn build_pooler(site: &CnpgSite<'_>) -> CnpgPooler {
 
 /// The load balancers through which other regions reach the primary and the pool.
 fn build_endpoints(site: &CnpgSite<'_>) -> Vec<CnpgEndpoint> {
-    let (cluster, region) = (site.cluster, site.region);
+    let cluster = site.cluster;
+    let region = site.region;
     let endpoint = |name, part, address: String, selector: &[(&str, String)]| CnpgEndpoint {
         name,
         labels: site.labels(part),
@@ -171,7 +174,8 @@ fn build_endpoints(site: &CnpgSite<'_>) -> Vec<CnpgEndpoint> {
 }
 
 fn network_policy(site: &CnpgSite<'_>, kind: Kind) -> CnpgNetworkPolicy {
-    let (cluster, is_pool) = (site.cluster, kind == Kind::Pool);
+    let cluster = site.cluster;
+    let is_pool = kind == Kind::Pool;
     let traffic = site.plan.traffic_of(&path!["postgres", &cluster.name], kind);
     CnpgNetworkPolicy {
         name: if is_pool { names::postgres_pool(&cluster.name) } else { cluster.object() },

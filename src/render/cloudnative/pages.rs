@@ -94,7 +94,8 @@ struct RestoreNetworkPolicy {
 }
 
 pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let (cluster, page) = (site.cluster, build_page(site));
+    let cluster = site.cluster;
+    let page = build_page(site);
     let file = |name: &str, kind, template| site.file(format!("{}/{name}", page.directory), kind, template);
     jobs.push(file("README.md", ArtifactKind::Markdown, "cloudnative-pg/README.md.tera"), &page);
     if let Some(backup) = &cluster.spec.backup {
@@ -114,7 +115,10 @@ pub(super) fn render_files(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
 }
 
 fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
-    let (blueprint, cluster, region, spec) = (site.blueprint, site.cluster, site.region, &site.cluster.spec);
+    let blueprint = site.blueprint;
+    let cluster = site.cluster;
+    let region = site.region;
+    let spec = &site.cluster.spec;
     let context = region.spec.kube_context.as_deref().map(|name| format!("--context {} ", shell_word(name)));
     let other = |other: &'a Region| CnpgPeerRegion {
         name: &other.name,
@@ -164,7 +168,8 @@ fn build_page<'a>(site: &CnpgSite<'a>) -> CnpgPage<'a> {
 
 /// A single member that reads the archive and never writes to it.
 fn restore_context(site: &CnpgSite<'_>) -> ManualRestore {
-    let (blueprint, name) = (site.blueprint, cloudnative::restored_name(&site.cluster.name));
+    let blueprint = site.blueprint;
+    let name = cloudnative::restored_name(&site.cluster.name);
     let traffic = crate::plan::cloudnative::base_traffic(blueprint, site.cluster);
     ManualRestore {
         namespace: blueprint.namespace.clone(),

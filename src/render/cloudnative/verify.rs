@@ -78,10 +78,13 @@ struct TestRestoreScript<'a> {
 }
 
 pub(super) fn render_file(site: &CnpgSite<'_>, jobs: &mut Jobs<'_>) {
-    let (blueprint, cluster) = (site.blueprint, site.cluster);
-    let (Some(backup), Some(schedule)) = (&cluster.spec.backup, cluster.verify_schedule()) else { return };
+    let blueprint = site.blueprint;
+    let cluster = site.cluster;
+    let Some(backup) = &cluster.spec.backup else { return };
+    let Some(schedule) = cluster.verify_schedule() else { return };
     // The dot keeps these names apart from those of a cluster that is called NAME-verify.
-    let (name, copy) = (format!("{}.verify", cluster.object()), verified_name(&cluster.name));
+    let name = format!("{}.verify", cluster.object());
+    let copy = verified_name(&cluster.name);
     let policy = |name: &str, selector, traffic: Traffic| TestRestorePolicy {
         name: name.to_owned(),
         selector,
@@ -137,7 +140,9 @@ fn job_env(cluster: &Postgres) -> Value {
 }
 
 fn script_context<'a>(site: &CnpgSite<'a>, backup: &raw::PostgresBackup) -> TestRestoreScript<'a> {
-    let (blueprint, cluster, retention) = (site.blueprint, site.cluster, backup.retention.secs());
+    let blueprint = site.blueprint;
+    let cluster = site.cluster;
+    let retention = backup.retention.secs();
     let gateway = blueprint.spec.prometheus().and_then(|monitoring| monitoring.exporters.pushgateway.as_ref());
     TestRestoreScript {
         namespace: &blueprint.namespace,

@@ -156,12 +156,17 @@ pub(crate) fn build_checks(blueprint: &Blueprint, records: &[Record]) -> Route53
 
 /// Route 53 prefers a healthy primary, so an open gate alone would send the clients back when that region returns.
 fn add_shut_out_checks(checks: &mut Route53Checks, owner: &str, record: &Record, primary: &Region) {
-    let (Some(gate), Some(endpoint), Some(serves)) =
-        (&record.spec.gate, gate_endpoint(record), checks.region_token(record, primary))
-    else {
+    let Some(gate) = &record.spec.gate else {
         return;
     };
-    let (host, region) = (&record.host, &primary.name);
+    let Some(endpoint) = gate_endpoint(record) else {
+        return;
+    };
+    let Some(serves) = checks.region_token(record, primary) else {
+        return;
+    };
+    let host = &record.host;
+    let region = &primary.name;
     let name = names::shut_out_check(host, region);
     let switch = Route53CheckKind::Endpoint(CheckEndpoint { path: gate.shut_out_path(region), ..endpoint });
     checks.push(owner, record, name.clone(), switch, format!("healthy until {region} is shut out of {host}"));
@@ -202,7 +207,8 @@ impl Route53Checks {
         let reference = format!("{}{}", self.prefix, &sha256_hex(&content)[..self.digits]);
         let column = if children.is_empty() { "None".to_owned() } else { children.join(",") };
         let origins = vec![path!["dns", "records", record.label]];
-        let (owner, threshold) = (owner.to_owned(), children.len());
+        let owner = owner.to_owned();
+        let threshold = children.len();
         self.all.push(Route53Check { name, reference, owner, endpoint, children, threshold, column, purpose, origins });
     }
 }

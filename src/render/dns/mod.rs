@@ -41,7 +41,8 @@ use records::{ChangeBatch, RecordSet};
 
 /// All files of this part of the output.
 pub(crate) fn render_files(plan: &crate::plan::Plan<'_>, jobs: &mut Jobs<'_>) {
-    let (blueprint, records) = (plan.blueprint, &plan.records);
+    let blueprint = plan.blueprint;
+    let records = &plan.records;
     let Some(spec) = blueprint.spec.route53() else { return };
     if records.is_empty() {
         return;

@@ -223,7 +223,8 @@ fn host_section<'a>(blueprint: &'a Blueprint, record: &'a Record<'a>) -> DnsHost
 
 /// X-DN-1: a check fails after `[(f-1)·i, f·i + timeout]`; X-DN-2 adds what resolvers keep.
 fn failover_timing(record: &Record) -> Timing {
-    let (interval, failures) = (record.spec.health.interval.secs(), u64::from(record.spec.health.failures));
+    let interval = record.spec.health.interval.secs();
+    let failures = u64::from(record.spec.health.failures);
     let high = detection_seconds(&record.spec.health);
     let low = failures.saturating_sub(1) * interval;
     Timing { interval, failures, timeout: CHECK_TIMEOUT, low, high, clients: high + TTL }

@@ -183,7 +183,8 @@ impl RecordSetBuilder<'_> {
 
     /// The name that leads to the first region of a location, and to those behind it.
     fn entry_name(&self, answer: &Answer) -> String {
-        let (host, head) = (&self.record.host, &answer.order[0].name);
+        let host = &self.record.host;
+        let head = &answer.order[0].name;
         if answer.order.len() == 1 { names::regional_host(host, head) } else { names::failover_host(host, head, &[]) }
     }
 
@@ -279,7 +280,9 @@ impl RecordSet {
 
 /// Cuts a list into requests that Route 53 takes.
 fn split_requests(records: Vec<RecordSet>) -> Vec<Vec<RecordSet>> {
-    let (mut chunks, mut current, mut characters) = (Vec::new(), Vec::new(), 0);
+    let mut chunks = Vec::new();
+    let mut current = Vec::new();
+    let mut characters = 0;
     for record in records {
         if current.len() == MAX_CHANGES || characters + record.target.len() > MAX_CHARACTERS {
             chunks.push(std::mem::take(&mut current));

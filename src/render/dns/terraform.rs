@@ -18,7 +18,8 @@ pub(in crate::render) fn route53_blocks(plan: &Plan<'_>) -> Vec<HclBlock> {
     let blueprint = plan.blueprint;
     let Some(dns) = blueprint.spec.route53().filter(|dns| dns.is_in_terraform()) else { return Vec::new() };
     let checks = health::build_checks(blueprint, &plan.records);
-    let (mut all, mut ids) = (Vec::new(), BTreeMap::new());
+    let mut all = Vec::new();
+    let mut ids = BTreeMap::new();
     for check in checks.all() {
         let block = health_check(check, &ids);
         ids.insert(health::id_token(&check.reference), block.attribute("id"));

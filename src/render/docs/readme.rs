@@ -163,7 +163,8 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
     let mut counts: std::collections::BTreeMap<String, (usize, &'static str)> = std::collections::BTreeMap::new();
     for job in jobs {
         let mut parts = job.path.split('/');
-        let (Some(first), Some(second)) = (parts.next(), parts.next()) else { continue };
+        let Some(first) = parts.next() else { continue };
+        let Some(second) = parts.next() else { continue };
         let whole = match (first, job.family) {
             ("runbooks", _) => Some("what to do in an incident, and a page for each alert"),
             ("ansible", Family::Machines) => Some("the playbook that installs and starts the data stores on machines"),
@@ -199,7 +200,8 @@ fn directory_rows(jobs: &[Job]) -> Vec<DirectoryRow> {
 }
 
 fn region_steps<'a>(plan: &Plan<'a>, region_plan: &RegionPlan<'a>, jobs: &[Job]) -> RegionSteps<'a> {
-    let (blueprint, region) = (plan.blueprint, region_plan.region);
+    let blueprint = plan.blueprint;
+    let region = region_plan.region;
     let patroni =
         blueprint.postgres.iter().filter(|p| p.uses_patroni() && !p.on_kubernetes() && p.role(region).is_some());
     let redis = blueprint.redis.iter().filter(|r| r.is_self_hosted() && !r.on_kubernetes() && r.in_region(region));

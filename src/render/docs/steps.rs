@@ -123,7 +123,8 @@ impl RegionCommands<'_> {
     fn wait_steps(&self, region_plan: &RegionPlan<'_>) -> Vec<Wait> {
         let mut waits = Vec::new();
         for component in region_plan.components.iter().filter(|component| matches!(component.runs, Runs::Pods(1..))) {
-            let (object, name) = (&component.id.name, component.item());
+            let object = &component.id.name;
+            let name = component.item();
             let mut rollout = |what: String, controller: &str| {
                 waits.push(Wait { what, command: self.rollout_command(&format!("{controller}/{object}"), 10) });
             };
@@ -258,7 +259,8 @@ impl RegionCommands<'_> {
 
 /// The steps of a region.
 pub(super) fn kubernetes_steps(plan: &Plan<'_>, region_plan: &RegionPlan<'_>, jobs: &[Job]) -> KubernetesSteps {
-    let (blueprint, region) = (plan.blueprint, region_plan.region);
+    let blueprint = plan.blueprint;
+    let region = region_plan.region;
     let commands = RegionCommands { blueprint, region, jobs };
     let others = plan.regions.iter().filter(|other| other.on_kubernetes).count();
     let all = format!("-k {}/kubernetes", region.name);

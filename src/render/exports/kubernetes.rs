@@ -53,7 +53,8 @@ fn cron_job(run: ExportJob<'_>) -> CronJob {
 }
 
 pub(super) fn render_file(blueprint: &Blueprint, export: &ScheduledExport<'_>, jobs: &mut Jobs<'_>) {
-    let (region, instance) = (blueprint.primary(), export.name());
+    let region = blueprint.primary();
+    let instance = export.name();
     // No service can have a dot in its name.
     let name = format!("export.{instance}");
     let identity = ObjectIdentity::store("job", "export", &instance);
@@ -75,7 +76,8 @@ pub(super) fn render_file(blueprint: &Blueprint, export: &ScheduledExport<'_>, j
         container_security: common::container_security(),
         policy: common::network_policy(metadata, &common::pod_selector(blueprint, identity), &[], &egress),
     };
-    let (path, template) = (format!("{}/kubernetes/50-{instance}.yaml", region.name), "exports/kubernetes.yaml.tera");
+    let path = format!("{}/kubernetes/50-{instance}.yaml", region.name);
+    let template = "exports/kubernetes.yaml.tera";
     let origins = vec![export.origin.clone()];
     jobs.push(File { path, kind: ArtifactKind::Kubernetes, region: Some(region), template, origins }, &context);
 }

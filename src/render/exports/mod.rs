@@ -23,7 +23,8 @@ pub(super) fn render_files(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     let blueprint = plan.blueprint;
     let all = exports::all_exports(blueprint);
     for export in &all {
-        let (template, context) = (script::template_path(export), script::ExportScript::new(blueprint, export));
+        let template = script::template_path(export);
+        let context = script::ExportScript::new(blueprint, export);
         jobs.push(
             global_file(export.script_path(), ArtifactKind::Shell, template, vec![export.origin.clone()]),
             &context,
@@ -86,7 +87,8 @@ struct ExportSecretRow {
 
 impl<'a> ExportsReadme<'a> {
     fn new(blueprint: &'a Blueprint, all: &[ScheduledExport<'a>]) -> Self {
-        let (mut rows, mut secrets) = (Vec::new(), BTreeMap::new());
+        let mut rows = Vec::new();
+        let mut secrets = BTreeMap::new();
         for export in all {
             let mut runs = Vec::new();
             for run in export.scheduled_jobs(blueprint) {

@@ -97,7 +97,8 @@ fn build_remotes(blueprint: &Blueprint, export: &ScheduledExport<'_>) -> Vec<Exp
             .map(|target| blueprint.region(target).map_or(target, |target| target.aws_region()));
         let own = (name.to_owned(), to.bucket.as_deref(), to.region.as_deref());
         for (name, bucket, region) in [own, (format!("{name}.replica"), to.replica_bucket.as_deref(), replica_region)] {
-            let (Some(bucket), Some(region)) = (bucket, region) else { continue };
+            let Some(bucket) = bucket else { continue };
+            let Some(region) = region else { continue };
             let provider_settings = match to.url_authority() {
                 Some(host) => ["PROVIDER=Other".to_owned(), format!("ENDPOINT=https://{host}")],
                 // A bucket whose ACLs are off accepts this one.

@@ -62,7 +62,8 @@ fn prepend_items(map: &mut Value, key: &str, items: Vec<Value>) {
 impl AdoptedWorkload<'_> {
     /// The workload, its Service and its autoscaler.
     pub(super) fn build_objects(&self, labels: &ObjectLabels) -> Vec<AdoptedObject> {
-        let (service, rest) = (self.service, self.rest);
+        let service = self.service;
+        let rest = self.rest;
         let metadata = |name: &str| {
             let annotations = json!({(names::ADOPTED): "true"});
             json!({"name": name, "namespace": self.blueprint.namespace, "labels": labels, "annotations": annotations})
@@ -117,7 +118,9 @@ impl AdoptedWorkload<'_> {
     }
 
     fn workload_spec(&self) -> (&'static str, &'static str, Value) {
-        let (service, spec, template) = (self.service, &self.service.spec, self.pod_template());
+        let service = self.service;
+        let spec = &self.service.spec;
+        let template = self.pod_template();
         if spec.is_job() {
             let job = spec.job.clone().unwrap_or_default();
             let suspend = (!self.region.is_primary()).then_some(true);
@@ -145,7 +148,8 @@ impl AdoptedWorkload<'_> {
             || (self.rest.autoscaler.is_some() && !service.is_scaled_to_zero(self.region));
         let replicas =
             (!is_scaled && self.rest.kind != WorkloadKind::DaemonSet).then(|| service.replicas(self.region).0);
-        let (rollout, least) = (&spec.rollout, spec.replicas.min);
+        let rollout = &spec.rollout;
+        let least = spec.replicas.min;
         let is_default = (rollout.max_unavailable, rollout.max_surge) == (least / 4, least.div_ceil(4));
         let strategy = (!is_default && service.is_deployment()).then(|| {
             json!({
@@ -167,7 +171,8 @@ impl AdoptedWorkload<'_> {
     }
 
     fn pod_template(&self) -> Value {
-        let (service, spec) = (self.service, &self.service.spec);
+        let service = self.service;
+        let spec = &self.service.spec;
         let is_movable = !spec.is_job() && self.rest.kind != WorkloadKind::DaemonSet;
         let metadata = merge_fields(json!({"labels": self.selector()}), &self.rest.pod_metadata.0);
         // Add no constraint that the pod's anti-affinity already enforces.
@@ -213,11 +218,13 @@ impl AdoptedWorkload<'_> {
     }
 
     fn container_spec(&self) -> Value {
-        let (service, spec) = (self.service, &self.service.spec);
+        let service = self.service;
+        let spec = &self.service.spec;
         let amounts = |cpu: Option<String>, memory: Option<String>| {
             merge_fields(json!({"cpu": cpu, "memory": memory}), &Map::new())
         };
-        let (requests, limits) = (&spec.resources.requests, &spec.resources.limits);
+        let requests = &spec.resources.requests;
+        let limits = &spec.resources.limits;
         let mut resources = json!({
             "requests": amounts(
                 requests.cpu.map(|value| value.to_string()),
@@ -249,7 +256,8 @@ impl AdoptedWorkload<'_> {
             "readinessProbe": probe(&spec.probes.readiness, READINESS.failures),
             "lifecycle": waits.filter(|_| spec.port != 0 && !has_own_hook).map(|hook| json!({"preStop": hook})),
         });
-        let (mut container, env) = (merge_fields(derived, &self.rest.container.0), self.env_vars());
+        let mut container = merge_fields(derived, &self.rest.container.0);
+        let env = self.env_vars();
         if !env.is_empty() {
             container["env"] = Value::Array(env);
         }
@@ -259,7 +267,8 @@ impl AdoptedWorkload<'_> {
     /// The variables, all in the container: those of `order` first, then the others by name, then those that name
     /// others.
     fn env_vars(&self) -> Vec<Value> {
-        let (settings, own) = (self.settings, &self.service.spec.env);
+        let settings = self.settings;
+        let own = &self.service.spec.env;
         // The written text counts, because a ConfigMap's differs where it has `$$(`.
         let plain = |(name, value): (&String, &String)| {
             json!({
@@ -289,7 +298,8 @@ impl AdoptedWorkload<'_> {
     }
 
     fn service_spec(&self, rest: &Map<String, Value>) -> Value {
-        let (port, target) = (self.service.service_address().1, self.service.spec.port);
+        let port = self.service.service_address().1;
+        let target = self.service.spec.port;
         let mut spec = merge_fields(json!({"selector": self.selector()}), rest);
         let mut ports: Vec<Value> = list_items(rest, "ports").collect();
         // The first port of the rest is the service's own.

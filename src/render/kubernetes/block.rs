@@ -107,7 +107,8 @@ fn merge_service(merge: PodMerge<'_>, object: &mut Value) {
     // A mesh takes a name for the protocol. A single port needs one only for hagen's routes and monitors.
     let service = merge.service;
     let needs_name = service.is_confined() || service.is_public() || service.scraped_port().is_some();
-    if let ([Value::Object(own)], [port]) = (&mut ports[..], array_or_empty(&written))
+    if let [Value::Object(own)] = &mut ports[..]
+        && let [port] = array_or_empty(&written)
         && port["name"].is_null()
         && !needs_name
     {

@@ -34,7 +34,8 @@ pub(super) fn add_variables(
 ) -> Option<ComposedSecret> {
     let settings = &blueprint.spec.platform.secrets;
     let target = settings.store.as_ref().zip(client.composed_secret(blueprint));
-    let (mut templates, mut read) = (ObjectLabels::new(), BTreeMap::new());
+    let mut templates = ObjectLabels::new();
+    let mut read = BTreeMap::new();
     for (variable, pieces) in client.composed_variables() {
         let has_secret = pieces.iter().any(|piece| matches!(piece, EnvFragment::Secret(..)));
         let Some((_, name)) = target.as_ref().filter(|_| has_secret) else {

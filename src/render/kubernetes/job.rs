@@ -31,8 +31,10 @@ pub(super) fn job_context(
     service: &Service,
     workload: &DeploymentContext,
 ) -> JobContext {
-    let (settings, pod) = (service.spec.job.clone().unwrap_or_default(), workload.job_pod(&service.name));
-    let (deadline, retries) = (service.job_deadline().secs(), settings.retries.unwrap_or(2));
+    let settings = service.spec.job.clone().unwrap_or_default();
+    let pod = workload.job_pod(&service.name);
+    let deadline = service.job_deadline().secs();
+    let retries = settings.retries.unwrap_or(2);
     let name = match service.spec.schedule {
         Some(_) => service.name.clone(),
         // The pod of a Job cannot change, so every release gets a Job of its own.

@@ -325,7 +325,8 @@ pub(super) fn render_file(blueprint: &Blueprint, region: &Region, jobs: &mut Job
     let ports = reached.iter().flat_map(|service| service.exposed_ports()).chain([HBONE]);
     let targets =
         NetworkRule::new("the services that are called", pods(&mut reached.iter().map(|s| s.name.as_str())), ports);
-    let (Some(callers), Some(targets)) = (callers, targets) else { return };
+    let Some(callers) = callers else { return };
+    let Some(targets) = targets else { return };
     let backends =
         backend_rules(blueprint, &targets.why, reached.iter().map(|service| (*service, service.exposed_ports())));
     let labels = common::base_labels(blueprint, region);

@@ -101,7 +101,8 @@ mod tests {
         let blueprint =
             sample_blueprint("\n  api: {image: IMAGE, port: 80, replicas: {min: 3, max: 9}, autoscale: {cpu: 60%}}");
         let files = render_texts(&blueprint);
-        let (warm, cold) = (&files["aa/kubernetes/api.yaml"], &files["bb/kubernetes/api.yaml"]);
+        let warm = &files["aa/kubernetes/api.yaml"];
+        let cold = &files["bb/kubernetes/api.yaml"];
         assert!(warm.contains("kind: HorizontalPodAutoscaler") && !warm.contains("\n  replicas:"));
         assert!(!cold.contains("kind: HorizontalPodAutoscaler") && cold.contains("\n  replicas: 0"));
     }
@@ -210,7 +211,8 @@ mod tests {
             assert!(!files["aa/kubernetes/20-edge.yaml"].contains("NetworkPolicy"));
             files["aa/kubernetes/api.yaml"].clone()
         };
-        let (global, regional) = (ingress("gke-l7-global-external-managed"), ingress("gke-l7-rilb"));
+        let global = ingress("gke-l7-global-external-managed");
+        let regional = ingress("gke-l7-rilb");
         assert!(global.contains("130.211.0.0/22") && !global.contains("10.0.0.0/8"));
         // Requests come from the proxy-only subnet, whose range is one's own.
         assert!(regional.contains("35.191.0.0/16") && regional.contains("10.0.0.0/8"));
@@ -257,7 +259,8 @@ mod tests {
             let client = plan.regions[0].clients.iter().find(|client| client.service.name == name).unwrap();
             serde_json::to_value(network::service_policy(&blueprint, blueprint.primary(), client)).unwrap()
         };
-        let (api, web) = (policy("api"), policy("web"));
+        let api = policy("api");
+        let web = policy("web");
         let pods =
             |name: &str| common::pod_peer(&common::pod_selector(&blueprint, common::ObjectIdentity::service(name)));
         assert_eq!(api["ingress"][0]["peers"][0], pods("web"));

@@ -31,7 +31,9 @@ pub(super) fn files_data(service: &Service) -> ObjectLabels {
 
 /// The mounts of the container, and the volumes of the pod.
 pub(super) fn mounts_and_volumes(service: &Service, settings: &ConnectionSettings) -> (Vec<Value>, Vec<Value>) {
-    let (spec, mut mounts, mut volumes) = (&service.spec, Vec::new(), Vec::new());
+    let spec = &service.spec;
+    let mut mounts = Vec::new();
+    let mut volumes = Vec::new();
     for (index, directory) in spec.security.writable.iter().enumerate() {
         let name = format!("writable-{index}");
         mounts.push(json!({"name": &name, "mountPath": directory.as_str()}));

@@ -73,7 +73,8 @@ fn egress_rules(blueprint: &Blueprint, client: &ServiceClient<'_>) -> Vec<Networ
     let mut rules = Vec::new();
     let mut meshed = false;
     for connection in &client.connections {
-        let (reference, peers) = (&connection.need.reference, egress_peers(blueprint, &connection.flow()));
+        let reference = &connection.need.reference;
+        let peers = egress_peers(blueprint, &connection.flow());
         let mut ports = connection.ports.clone();
         if matches!(connection.peer, Peer::Service(_)) && mesh::is_ambient(blueprint) {
             ports.push(HBONE);

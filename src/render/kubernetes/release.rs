@@ -59,7 +59,8 @@ struct Readiness {
 fn readiness_query(blueprint: &Blueprint, order: &ReleaseOrder, part: &Component) -> Option<Readiness> {
     const DEPLOYMENT: (&str, &str) = ("deployment", "{.status.readyReplicas}/{.spec.replicas}");
     const STATEFUL_SET: (&str, &str) = ("statefulset", DEPLOYMENT.1);
-    let (name, mut object) = (part.item(), part.id.name.clone());
+    let name = part.item();
+    let mut object = part.id.name.clone();
     let (section, (kind, counts)) = match part.id.kind {
         Kind::Member => match blueprint.postgres(name)?.runtime() {
             PostgresRuntime::Cnpg => {

@@ -34,8 +34,12 @@ struct ExternalSecretEntry {
 /// `10-secrets.yaml`, where the External Secrets operator makes the Secrets.
 pub(super) fn render_file(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, jobs: &mut Jobs<'_>) {
     let settings = &blueprint.spec.platform.secrets;
-    let (raw::SecretsBackend::ExternalSecrets, Some(store)) = (settings.backend, &settings.store) else { return };
-    let (region, secrets) = (region_plan.region, region_plan.secrets_made_by(Maker::ExternalSecrets));
+    if settings.backend != raw::SecretsBackend::ExternalSecrets {
+        return;
+    }
+    let Some(store) = &settings.store else { return };
+    let region = region_plan.region;
+    let secrets = region_plan.secrets_made_by(Maker::ExternalSecrets);
     if secrets.is_empty() {
         return;
     }

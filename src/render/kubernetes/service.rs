@@ -98,7 +98,8 @@ pub(super) fn render_files(blueprint: &Blueprint, region_plan: &RegionPlan<'_>, 
     let mut all: Vec<&ServiceClient<'_>> = region_plan.clients.iter().chain(&region_plan.jobs).collect();
     all.retain(|client| client.service.unmanaged_object().is_none());
     jobs.each(&all, |client, jobs| {
-        let (region, service) = (region_plan.region, client.service);
+        let region = region_plan.region;
+        let service = client.service;
         let origins = vec![path!["services", &service.name]];
         let template = match service.spec.adopted {
             Some(_) => "kubernetes/adopted.yaml.tera",

@@ -10,7 +10,8 @@ const KUBELET_PREFIX: &str = "KUBERNETES_";
 
 /// The names in `$(…)` references. `$$` is an escaped dollar sign.
 pub(super) fn referenced_names(value: &str) -> Vec<&str> {
-    let (mut names, mut rest) = (Vec::new(), value);
+    let mut names = Vec::new();
+    let mut rest = value;
     while let Some((_, after)) = rest.split_once('$') {
         rest = after;
         if let Some(escaped) = after.strip_prefix('$') {

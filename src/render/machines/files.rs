@@ -42,7 +42,8 @@ impl<'a> StoreFileIndex<'a> {
 pub(crate) fn assign_files(machines: &mut [InventoryMachine<'_>], stores: &[StoreSetup<'_>], jobs: &[Job]) {
     let tree = StoreFileIndex::new(stores, jobs);
     for machine in machines {
-        (machine.files, machine.secrets) = (rendered_files(machine, &tree), secret_files(machine));
+        machine.files = rendered_files(machine, &tree);
+        machine.secrets = secret_files(machine);
     }
 }
 

@@ -80,10 +80,12 @@ pub(crate) fn step_id(store: &StoreSetup<'_>, stage: InstallStage) -> String {
 /// The machines, in the order of their first host. They have no files yet.
 pub(crate) fn collect_machines<'a>(stores: &'a [StoreSetup<'a>]) -> Vec<InventoryMachine<'a>> {
     let mut machines: Vec<InventoryMachine<'a>> = Vec::new();
-    let (mut known, mut taken) = (BTreeMap::new(), BTreeSet::from(RESERVED.map(str::to_owned)));
+    let mut known = BTreeMap::new();
+    let mut taken = BTreeSet::from(RESERVED.map(str::to_owned));
     for store in stores {
         for host in &store.hosts {
-            let (region, address) = (store.region.name.as_str(), host.address.as_str());
+            let region = store.region.name.as_str();
+            let address = host.address.as_str();
             let at = *known.entry((region, address)).or_insert_with(|| {
                 let name = free_name(store, host, &mut taken);
                 let loopback = address == "localhost" || address.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());

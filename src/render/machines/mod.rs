@@ -67,7 +67,8 @@ pub(crate) fn render_files(plan: &Plan<'_>, renderer: Renderer<'_>, rendered: &m
     // Each list belongs to its store, so that a render of one family or region has it too.
     for store in &stores {
         let path = format!("{}/installs.json", store.directory);
-        let (region, origins) = (Some(store.region), vec![store.origin()]);
+        let region = Some(store.region);
+        let origins = vec![store.origin()];
         let file = File { path, kind: ArtifactKind::Json, region, template: INSTALLS_TEMPLATE, origins };
         jobs.in_family(store.family, |jobs| jobs.push(file, &files::install_list(store, &machines)));
     }

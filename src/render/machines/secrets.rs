@@ -90,7 +90,8 @@ pub(crate) fn secrets_script<'a>(
 }
 
 fn distribute_files(machines: &[InventoryMachine<'_>]) -> (Vec<ComposedSecretFile>, Vec<ScriptCall>) {
-    let (mut contents, mut files) = (Vec::<ComposedSecretFile>::new(), Vec::new());
+    let mut contents = Vec::<ComposedSecretFile>::new();
+    let mut files = Vec::new();
     for machine in machines {
         let mut seen = BTreeSet::new();
         let mut give = |destination: &str, from: String| {

@@ -107,7 +107,8 @@ fn standby_cluster(inputs: &DcsInputs<'_>) -> Option<Value> {
 /// The slots that outlive a failover: one for each region that reads from this one (F-PT-13, R-PG-29).
 fn permanent_slots(inputs: &DcsInputs<'_>) -> Map<String, Value> {
     let mut slots = Map::new();
-    let (cluster, region) = (inputs.cluster, inputs.region);
+    let cluster = inputs.cluster;
+    let region = inputs.region;
     let Some(cross) = cluster.spec.cross_region.as_ref().filter(|_| region.is_primary()) else {
         return slots;
     };

@@ -265,7 +265,9 @@ fn objects_context(
     configurations: &[(String, RedisConf)],
     script: &RedisScript,
 ) -> RedisObjects {
-    let (blueprint, redis, region) = (site.blueprint, site.redis, site.region);
+    let blueprint = site.blueprint;
+    let redis = site.redis;
+    let region = site.region;
     let instance = instance_name(redis);
     let node_identity = ObjectIdentity::store("cache", "redis", &instance);
     let job = ObjectIdentity::store("job", "redis", &instance);
@@ -449,7 +451,10 @@ fn exporter_sidecar(site: &RedisSite<'_>) -> Option<RedisExporterSidecar> {
 /// Scrapes each node's exporter, once for the node and once for its sentinel. The metric names overlap, so they get the
 /// same `job` labels as on hosts.
 fn pod_monitors(site: &RedisSite<'_>) -> Vec<RedisPodMonitor> {
-    let (Some(_), Some(monitoring)) = (exporter_sidecar(site), site.blueprint.spec.prometheus()) else {
+    if exporter_sidecar(site).is_none() {
+        return Vec::new();
+    }
+    let Some(monitoring) = site.blueprint.spec.prometheus() else {
         return Vec::new();
     };
     if !platform::has_operator(site.blueprint) {

@@ -184,7 +184,8 @@ pub(super) fn advertised_host(blueprint: &Blueprint, redis: &Redis, name: &str, 
 fn layout_node(blueprint: &Blueprint, redis: &Redis, node: &Node) -> LayoutNode {
     let host = advertised_host(blueprint, redis, &node.name, &node.address);
     let (first, last) = node.slots(redis.spec.shards());
-    let (port, bus) = (node.ports.redis, node.bus_port());
+    let port = node.ports.redis;
+    let bus = node.bus_port();
     let row = format!("{} {host} {port} {bus} {} {} {first} {last} {}", node.name, node.shard, node.rank, node.zone);
     LayoutNode {
         name: node.name.clone(),

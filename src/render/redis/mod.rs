@@ -57,7 +57,9 @@ fn redis_sites<'a>(plan: &'a Plan<'a>) -> impl Iterator<Item = RedisSite<'a>> {
 pub(super) fn is_primary_command(redis: &Redis) -> String {
     let mut command = format!("timeout 3 redis-cli -p {}", redis.spec.ports.redis);
     if redis.spec.auth.enabled {
-        let (secrets, key, user) = (pods::SECRETS_DIR, &redis.operator.key, settings::OPERATOR_USER);
+        let secrets = pods::SECRETS_DIR;
+        let key = &redis.operator.key;
+        let user = settings::OPERATOR_USER;
         command = format!("REDISCLI_AUTH=$(cat {secrets}/{key}) {command} --user {user}");
     }
     if redis.spec.tls.is_some() {

@@ -135,7 +135,8 @@ struct NodeDataDir {
 /// The files of the nodes' starts, of every sentinel, and the scripts.
 pub(super) fn render_files(site: &RedisSite<'_>, layout: &RedisLayout, script: &RedisScript, jobs: &mut Jobs<'_>) {
     let redis = site.redis;
-    let (nodes, sentinels) = (redis.nodes(site.region), redis.sentinels(site.region));
+    let nodes = redis.nodes(site.region);
+    let sentinels = redis.sentinels(site.region);
     for node in &nodes {
         let start = start_context(site, node, &sentinels, SentinelSecretPaths::for_host(redis, &node.config));
         let file = format!("{}/start.sh", node.name);

@@ -91,7 +91,8 @@ fn add_secret(site: &RedisSite<'_>, host: &mut HostSetup, file: &str) -> Option<
 
 /// The setup that nodes and sentinels share.
 fn base_host_setup(site: &RedisSite<'_>, name: &str, address: Option<&str>, config: &str, data: &str) -> HostSetup {
-    let (account, address) = (&site.redis.spec.account, address.unwrap_or_default().to_owned());
+    let account = &site.redis.spec.account;
+    let address = address.unwrap_or_default().to_owned();
     let directory = |path: &str, owner: &str, mode| SetupDirectory {
         path: path.trim_end_matches('/').to_owned(),
         owner: owner.to_owned(),

@@ -58,7 +58,8 @@ pub(in crate::render) fn render_pages(assessed: &Assessed<'_>, jobs: &mut Jobs<'
     let blueprint = plan.blueprint;
     for redis in blueprint.redis.iter().filter(|redis| redis.is_self_hosted() && !redis.on_kubernetes()) {
         for region_plan in plan.regions.iter().filter(|region_plan| redis.in_region(region_plan.region)) {
-            let (spec, nodes) = (&redis.spec, redis.nodes(region_plan.region));
+            let spec = &redis.spec;
+            let nodes = redis.nodes(region_plan.region);
             let Some(first) = nodes.first() else { continue };
             let certificates = spec.tls.as_ref().and_then(|t| t.certificates.as_ref()).map(ToString::to_string);
             let tls = tls_files(redis, certificates.as_deref().unwrap_or_default());

@@ -189,7 +189,9 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
 }
 
 fn page_context(blueprint: &Blueprint) -> HostedPageContext<'_> {
-    let (spec, home, all) = (&blueprint.spec, blueprint.primary(), exports::all_exports(blueprint));
+    let spec = &blueprint.spec;
+    let home = blueprint.primary();
+    let all = exports::all_exports(blueprint);
     let context = home.spec.kube_context.as_deref().unwrap_or(&home.name);
     let copy = |export: &ScheduledExport<'_>| ExportView {
         kind: export.kind(),
@@ -247,7 +249,8 @@ fn database_view<'a>(
             _ => continue,
         };
         let at_vercel = blueprint.on_vercel().filter(|(_, item)| item.name == service.name).and(need.spec.env.as_ref());
-        let (in_pods, at_vercel) = (service.on_kubernetes(), at_vercel.map(ToString::to_string));
+        let in_pods = service.on_kubernetes();
+        let at_vercel = at_vercel.map(ToString::to_string);
         secrets.insert(DatabaseSecret { secret: secret.secret.to_string(), key: secret.key, in_pods, at_vercel });
     }
     SupabaseDatabaseView {

@@ -89,7 +89,8 @@ fn buckets_set_up_by_hand(blueprint: &Blueprint) -> Vec<(Path, BucketProtection)
 }
 
 pub(super) fn render_file(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
-    let (mut stores, mut origins) = (Vec::new(), Vec::new());
+    let mut stores = Vec::new();
+    let mut origins = Vec::new();
     for store in vendor::managed_stores(&blueprint.spec) {
         if !is_set_up_by_hand(blueprint, &store) {
             continue;
@@ -117,7 +118,8 @@ pub(super) fn render_file(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
         origins.push(origin);
     }
     if !stores.is_empty() {
-        let (path, template) = (PROVIDER_SETTINGS.to_owned(), "runbooks/providers/settings.json.tera");
+        let path = PROVIDER_SETTINGS.to_owned();
+        let template = "runbooks/providers/settings.json.tera";
         let file = File { path, kind: ArtifactKind::Json, region: None, template, origins };
         jobs.push(file, &ProviderSettingsFile { stores });
     }

@@ -84,7 +84,8 @@ struct BrokerPage<'a> {
 pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
     let mut guides = Vec::new();
     for store in vendor::managed_stores(&blueprint.spec) {
-        let (Some(page), item) = (store.runbook_name(), store.item_ref()) else { continue };
+        let Some(page) = store.runbook_name() else { continue };
+        let item = store.item_ref();
         let guide = |anchor: &str, title: &str, scenarios: &[scenario::RunbookScenario]| Guide {
             link: format!("{page}.md#{anchor}"),
             title: format!("{item}: {title}"),

@@ -58,7 +58,9 @@ struct StoreRunbookContext<'a, T> {
 impl<'a> RunbookStore<'a> {
     /// A PostgreSQL cluster.
     pub(in crate::render) fn for_postgres(cluster: &'a Postgres, region: &'a Region) -> Self {
-        let (name, pods, backup) = (&cluster.name, cluster.on_kubernetes(), cluster.spec.backup.is_some());
+        let name = &cluster.name;
+        let pods = cluster.on_kubernetes();
+        let backup = cluster.spec.backup.is_some();
         let copied = cluster.spec.cross_region.as_ref().filter(|_| cluster.primary_region == region.name);
         let hosts = cluster.members(region).into_iter().map(|member| MemberPaths {
             name: member.name,
@@ -95,7 +97,9 @@ impl<'a> RunbookStore<'a> {
 
     /// A Redis store.
     pub(in crate::render) fn for_redis(redis: &'a Redis, region: &'a Region) -> Self {
-        let (name, pods, tls) = (&redis.name, redis.on_kubernetes(), redis.spec.tls.as_ref());
+        let name = &redis.name;
+        let pods = redis.on_kubernetes();
+        let tls = redis.spec.tls.as_ref();
         Self {
             section: "redis",
             name,

@@ -90,7 +90,8 @@ struct GitOpsCommands {
 
 /// The scenarios that can happen to a blueprint with these stores.
 pub(super) fn applicable_scenarios(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec<RunbookScenario> {
-    let (general, guides) = (with_general_steps(blueprint, stores), guides::all_guides(blueprint));
+    let general = with_general_steps(blueprint, stores);
+    let guides = guides::all_guides(blueprint);
     let guided = |scenario| guides.iter().any(|guide| guide.scenarios.contains(&scenario));
     scenario::ALL.iter().copied().filter(|scenario| general.contains(scenario) || guided(*scenario)).collect()
 }
@@ -125,10 +126,12 @@ fn with_general_steps(blueprint: &Blueprint, stores: &[RunbookStore<'_>]) -> Vec
 }
 
 pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
-    let (blueprint, operations) = (plan.blueprint, &plan.blueprint.spec.operations);
+    let blueprint = plan.blueprint;
+    let operations = &plan.blueprint.spec.operations;
     let stores = RunbookStore::all(blueprint);
     let scenarios = applicable_scenarios(blueprint, &stores);
-    let (general, guides) = (with_general_steps(blueprint, &stores), guides::all_guides(blueprint));
+    let general = with_general_steps(blueprint, &stores);
+    let guides = guides::all_guides(blueprint);
     let regions: Vec<RunbookRegion<'_>> =
         plan.regions.iter().map(|region_plan| region_context(blueprint, region_plan)).collect();
     let mut context = SystemRunbookContext {
@@ -167,7 +170,8 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
     };
     jobs.push(runbook_file("README", "runbooks/README.md.tera", vec![path!["metadata"]]), &context);
     for scenario in scenarios {
-        (context.title, context.scenario) = (scenario.title, scenario.name);
+        context.title = scenario.title;
+        context.scenario = scenario.name;
         context.stores = stores
             .iter()
             .filter(|store| scenario.store_templates.is_none() || store.template_for(scenario).is_some())
@@ -182,7 +186,9 @@ fn region_context<'a>(blueprint: &Blueprint, region_plan: &'a RegionPlan<'_>) ->
     let region = region_plan.region;
     let mut hosts: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for component in &region_plan.components {
-        if let (Runs::Host { name, .. }, [zone]) = (&component.runs, component.zones.as_slice()) {
+        if let Runs::Host { name, .. } = &component.runs
+            && let [zone] = component.zones.as_slice()
+        {
             hosts.entry(zone).or_default().insert(name);
         }
     }

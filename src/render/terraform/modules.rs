@@ -13,7 +13,8 @@ pub(super) fn add_module_calls(blueprint: &Blueprint, roots: &mut Roots) {
     let reserves = storage::reserve_regions(&blueprint.spec);
     for region in blueprint.regions.iter().chain(&reserves) {
         for (name, module) in &blueprint.spec.platform.modules {
-            let (root, mut blocks) = (roots.root_mut(&region.name), Vec::new());
+            let root = roots.root_mut(&region.name);
+            let mut blocks = Vec::new();
             let mut call = HclBlock::labelled("module", &[name.as_str()]).set("source", &module.source);
             call = call.set_optional("version", module.version.as_ref());
             if region.spec.role == RegionRole::Reserve {

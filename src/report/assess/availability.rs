@@ -54,8 +54,8 @@ fn objective_row(objective: &Availability, all: &[String]) -> Vec<String> {
 pub(super) fn budget_point(assessment: &Assessment, verdict: Verdict) -> Option<ReportPoint> {
     let mut judged = assessment.availability.iter().filter_map(|it| Some((it, it.expected.as_ref()?)));
     let (objective, expected) = judged.find(|(_, expected)| expected.verdict == verdict)?;
-    let (items, downtime) =
-        (words::summarize_items(&objective.items, &assessment.items), format_typical(expected.downtime));
+    let items = words::summarize_items(&objective.items, &assessment.items);
+    let downtime = format_typical(expected.downtime);
     let largest = expected.events.iter().max_by_key(|event| (event.time.bound, event.time.typical));
     let cause =
         |event: &Event| format!("{} costs the most downtime; `--explain availability` shows the sum.", event.scenario);

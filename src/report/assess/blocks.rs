@@ -51,9 +51,10 @@ impl ReportBlock {
 
 fn point_text((number, point): (usize, &ReportPoint)) -> Vec<String> {
     let marker = format!("{number}. ");
-    let (indent, head) =
-        (" ".repeat(marker.len()), format!("[{}] {}. {}", point.label, capitalize(&point.title), point.text));
-    let (bullet, blank) = (format!("{indent}- "), format!("{indent}  "));
+    let indent = " ".repeat(marker.len());
+    let head = format!("[{}] {}. {}", point.label, capitalize(&point.title), point.text);
+    let bullet = format!("{indent}- ");
+    let blank = format!("{indent}  ");
     let lines = point.details.iter().flat_map(|entry| entry.iter().enumerate());
     let details = lines.flat_map(|(at, line)| wrap_text(line, if at == 0 { &bullet } else { &blank }, &blank));
     wrap_text(head.trim_end(), &marker, &indent).into_iter().chain(details).collect()

@@ -32,7 +32,8 @@ fn row_heading(scenario: &Scenario, row: &Row) -> [ReportBlock; 2] {
 fn verdict_block(name: &str, figure: &Figure) -> ReportBlock {
     let target =
         figure.target.as_ref().map(|target| format!(", and the target is {} (`{}`)", target.seconds, target.source));
-    let (time, verdict) = (words::figure_time(figure), words::qualified_verdict(&[figure]));
+    let time = words::figure_time(figure);
+    let verdict = words::qualified_verdict(&[figure]);
     ReportBlock::Text(format!("The {} is {time}{}: {verdict}.", figure_noun(name), target.unwrap_or_default()))
 }
 

@@ -69,7 +69,8 @@ fn column_widths(rows: &[Vec<String>]) -> Vec<usize> {
 }
 
 pub(super) fn align_columns(rows: &[Vec<String>]) -> Vec<String> {
-    let (widths, mut lines) = (column_widths(rows), Vec::new());
+    let widths = column_widths(rows);
+    let mut lines = Vec::new();
     for row in rows {
         let cells: Vec<_> = row.iter().zip(&widths).map(|(cell, room)| (wrap_lines(cell, *room), room + GAP)).collect();
         for at in 0..cells.iter().map(|(cell, _)| cell.len()).max().unwrap_or_default() {

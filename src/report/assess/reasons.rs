@@ -60,7 +60,8 @@ pub(super) fn missing_inputs(figure: &Figure) -> impl Iterator<Item = (&Term, &s
 
 /// The request for some fields. Constants go by their keys, which are shorter.
 pub(super) fn describe_missing<'a>(fields: impl Iterator<Item = &'a str>) -> Option<String> {
-    let (mut named, mut keys) = (Vec::new(), Vec::new());
+    let mut named = Vec::new();
+    let mut keys = Vec::new();
     for field in words::unique(fields) {
         match constants::override_key(field) {
             Some(key) => keys.push(format!("`{key}`")),
@@ -93,7 +94,8 @@ fn describe_remediations(figure: &Figure) -> String {
 
 /// The step that takes too long or has no limit, although it has all that it needs.
 pub(super) fn time_reason(figure: &Figure) -> Option<FigureReason<'_>> {
-    let (time, fails) = (figure.derivation.time, figure.verdict == Verdict::Fails);
+    let time = figure.derivation.time;
+    let fails = figure.verdict == Verdict::Fails;
     let (step, mut text) = if time.bound == Bound::Unbounded {
         let is_open = |step: &&Term| step.time.bound == Bound::Unbounded && !step.has_lost_need();
         let step = figure.derivation.counted_steps().find(is_open)?;

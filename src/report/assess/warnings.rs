@@ -56,7 +56,8 @@ fn is_far(own: Millis, derived: Time) -> bool {
 /// The constants that lie far from the time that they replace.
 pub(crate) fn implausible_constants(blueprint: &Blueprint, assessment: &Assessment) -> Vec<String> {
     words::unique(all_rows(assessment).flat_map(own_inputs).filter_map(|(key, input)| {
-        let (derived, own) = (input.replaces?, constants::find_override(blueprint, &key)?.0.worst);
+        let derived = input.replaces?;
+        let own = constants::find_override(blueprint, &key)?.0.worst;
         let shown = if derived.bound == Bound::Known { derived.to_string() } else { format!("≥ {}", derived.best) };
         is_far(own, derived).then(|| {
             format!(

@@ -137,7 +137,8 @@ fn describe_limits(state: &State) -> Option<String> {
         };
         return Some(format!("First to break: {name}, {load} (`{}`).", first.field));
     }
-    let (load, all) = (state.load.as_ref()?, state.limits.len());
+    let load = state.load.as_ref()?;
+    let all = state.limits.len();
     Some(match state.limits.iter().filter(|limit| limit.outcome == Survival::Unknown).count() {
         0 if all == 0 => "Unknown: hagen knows no capacity limits for these platforms.".to_owned(),
         0 => format!("No known limit breaks at {load}."),

@@ -12,7 +12,8 @@ use crate::verdict::standing::Standing;
 /// Some services and stores, in a few words.
 pub(crate) fn summarize_items(subset: &[String], all: &[String]) -> String {
     let services = |list: &[String]| list.iter().filter(|item| ItemRef::service_name(item).is_some()).count();
-    let (count, mut names) = (services(subset), Vec::new());
+    let count = services(subset);
+    let mut names = Vec::new();
     if subset.len() > 1 && subset.len() == all.len() {
         return "everything".to_owned();
     }
@@ -165,7 +166,8 @@ pub(super) fn unique<T: Ord + Clone>(all: impl Iterator<Item = T>) -> Vec<T> {
 
 /// The values with equal keys, in the order of first appearance. No group is empty.
 pub(super) fn group_by<T, K: Ord>(all: impl IntoIterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<Vec<T>> {
-    let (mut groups, mut places) = (Vec::<Vec<T>>::new(), BTreeMap::<K, usize>::new());
+    let mut groups = Vec::<Vec<T>>::new();
+    let mut places = BTreeMap::<K, usize>::new();
     for value in all {
         let at = *places.entry(key(&value)).or_insert(groups.len());
         match groups.get_mut(at) {

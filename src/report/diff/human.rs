@@ -131,7 +131,8 @@ fn write_change(change: &Change, unified: bool, paint: Paint, out: &mut String) 
         Some(value) => value.to_string(),
         None => String::new(),
     };
-    let (before, after) = (lines(&change.before), lines(&change.after));
+    let before = lines(&change.before);
+    let after = lines(&change.after);
     if unified || before.contains('\n') || after.contains('\n') {
         let _ = writeln!(
             out,
@@ -194,7 +195,8 @@ fn truncate_value(value: &Value) -> String {
 fn elide_common_ends(before: &Value, after: &Value) -> (String, String) {
     const AROUND: usize = 24;
     let chars = |value: &Value| one_line(&value.to_string()).chars().collect::<Vec<char>>();
-    let (a, b) = (chars(before), chars(after));
+    let a = chars(before);
+    let b = chars(after);
     if a.len().max(b.len()) <= MAX_VALUE_CHARS {
         return (a.into_iter().collect(), b.into_iter().collect());
     }
@@ -202,7 +204,8 @@ fn elide_common_ends(before: &Value, after: &Value) -> (String, String) {
     let rest = a.len().min(b.len()) - first;
     let last = a.iter().rev().zip(b.iter().rev()).take(rest).take_while(|(a, b)| a == b).count();
     let part = |all: &[char]| {
-        let (from, to) = (first.saturating_sub(AROUND), (all.len() - last + AROUND).min(all.len()));
+        let from = first.saturating_sub(AROUND);
+        let to = (all.len() - last + AROUND).min(all.len());
         let inside: String = all[from..to].iter().take(2 * MAX_VALUE_CHARS).collect();
         let cut = to - from > 2 * MAX_VALUE_CHARS;
         format!("{}{inside}{}", if from > 0 { "… " } else { "" }, if to < all.len() || cut { " …" } else { "" })

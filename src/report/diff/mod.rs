@@ -125,7 +125,8 @@ fn risk_label(difference: &Difference) -> String {
 
 /// Groups items with equal keys, in order of first appearance. No group is empty.
 fn group_by_key<'a, T, K: Ord>(all: &[&'a T], key: impl Fn(&'a T) -> K) -> Vec<Vec<&'a T>> {
-    let (mut places, mut groups) = (BTreeMap::new(), Vec::<Vec<_>>::new());
+    let mut places = BTreeMap::new();
+    let mut groups = Vec::<Vec<_>>::new();
     for item in all {
         let at = *places.entry(key(item)).or_insert(groups.len());
         if at == groups.len() {

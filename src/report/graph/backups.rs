@@ -23,7 +23,8 @@ impl SystemDiagram {
             let Some(retention) = store.retention().filter(|time| time.millis() > 0) else { continue };
             let mut lines = vec![format!("kept for {retention:#}")];
             lines.extend(store.backups_to().map(|region| format!("{region}: replica")));
-            let (owner, title) = (store.item_ref(), format!("backups by {}", store.vendor.offer().name));
+            let owner = store.item_ref();
+            let title = format!("backups by {}", store.vendor.offer().name);
             self.add_backup(&owner, store.retention_field().to_string(), &title, lines);
         }
         for (name, store) in blueprint.declared_stores() {
@@ -38,7 +39,8 @@ impl SystemDiagram {
                 let region = backup.region.as_ref().unwrap_or(&blueprint.primary().name);
                 let age = backup.max_age.map_or_else(|| "age unknown".to_owned(), |age| format!("up to {age:#} old"));
                 let lines = vec![format!("in {region}"), age];
-                let (owner, title) = (ItemRef::Service(&service.name), format!("backup of {}", volume.name));
+                let owner = ItemRef::Service(&service.name);
+                let title = format!("backup of {}", volume.name);
                 self.add_backup(&owner.to_string(), volume.field_path("backup").to_string(), &title, lines);
             }
         }

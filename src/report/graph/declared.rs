@@ -12,7 +12,8 @@ impl SystemDiagram {
     /// A store stands in for the services that run it, so their callers point to it.
     pub(super) fn add_declared_stores(&mut self, blueprint: &Blueprint) {
         for (name, store) in blueprint.declared_stores() {
-            let (reference, index) = (ItemRef::Store(name).to_string(), self.nodes.len());
+            let reference = ItemRef::Store(name).to_string();
+            let index = self.nodes.len();
             self.add_node(reference.clone(), GraphNodeRole::Store, &reference, store_lines(blueprint, store));
             self.indexes.extend(store.services.iter().map(|it| (ItemRef::Service(it.as_str()).to_string(), index)));
         }

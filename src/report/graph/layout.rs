@@ -15,7 +15,8 @@ pub(super) struct GraphLayout {
 
 /// The nodes in an order in which each one precedes what it needs, except in a circle.
 fn topological_order(next: &[Vec<usize>]) -> Vec<usize> {
-    let (mut seen, mut order) = (vec![false; next.len()], Vec::new());
+    let mut seen = vec![false; next.len()];
+    let mut order = Vec::new();
     for root in 0..next.len() {
         let mut open = if std::mem::replace(&mut seen[root], true) { Vec::new() } else { vec![(root, 0)] };
         while let Some((node, at)) = open.pop() {
@@ -65,7 +66,8 @@ pub(super) fn compute_layout(graph: &SystemDiagram) -> GraphLayout {
     let rank = assign_ranks(graph);
     let mut columns = vec![Vec::new(); rank.iter().max().map_or(0, |last| last + 1)];
     rank.iter().enumerate().for_each(|(node, column)| columns[*column].push(node));
-    let (mut slots, mut paths) = (rank.len(), Vec::new());
+    let mut slots = rank.len();
+    let mut paths = Vec::new();
     for edge in &graph.edges {
         let is_back = rank[edge.to] < rank[edge.from];
         let (left, right) = if is_back { (edge.to, edge.from) } else { (edge.from, edge.to) };

@@ -239,7 +239,8 @@ fn region_lines(blueprint: &Blueprint, describe: impl Fn(&Region) -> Option<Stri
 }
 
 fn service_lines(blueprint: &Blueprint, service: &Service) -> Vec<String> {
-    let (spec, home) = (&service.spec, format!("in {}", blueprint.primary().name));
+    let spec = &service.spec;
+    let home = format!("in {}", blueprint.primary().name);
     if let Some(schedule) = &spec.schedule {
         return vec![format!("job at {schedule}"), home];
     }

@@ -28,8 +28,8 @@ fn node_size(node: &DiagramNode) -> (usize, usize) {
 
 fn draw_node(out: &mut String, node: &DiagramNode, SvgRect { x, y, width, height }: SvgRect) {
     let (_, fill, border) = node.role.style();
-    let (round, middle) =
-        (if matches!(node.role, GraphNodeRole::Store | GraphNodeRole::Entry) { 14 } else { 3 }, x + width / 2);
+    let round = if matches!(node.role, GraphNodeRole::Store | GraphNodeRole::Entry) { 14 } else { 3 };
+    let middle = x + width / 2;
     let _ = writeln!(
         out,
         r#"<rect x="{x}" y="{y}" width="{width}" height="{height}" rx="{round}" fill="{fill}" stroke="{border}"/>"#
@@ -50,7 +50,8 @@ fn draw_arrow(frames: &[SvgRect], is_back: bool, kind: ArrowKind) -> String {
     let level = |frame: &SvgRect| frame.y + frame.height / 2;
     let mut path = format!("M{} {}", frames[0].x + frames[0].width, level(&frames[0]));
     for (at, pair) in frames.windows(2).enumerate() {
-        let (right, bend) = (pair[0].x + pair[0].width, GAPS.0 / 2);
+        let right = pair[0].x + pair[0].width;
+        let bend = GAPS.0 / 2;
         // Two boxes of one column are joined on their right side.
         let (end, turn) = if pair[1].x > pair[0].x { (pair[1].x, pair[1].x - bend) } else { (right, right + bend) };
         let _ = write!(path, " C{} {} {turn} {2} {end} {2}", right + bend, level(&pair[0]), level(&pair[1]));
@@ -68,22 +69,24 @@ fn draw_arrow(frames: &[SvgRect], is_back: bool, kind: ArrowKind) -> String {
 }
 
 pub(super) fn render_svg(graph: &SystemDiagram) -> String {
-    let (mut boxes, mut x) = (String::new(), MARGIN);
+    let mut boxes = String::new();
+    let mut x = MARGIN;
     for region in &graph.regions {
         let (width, height) = node_size(region);
         draw_node(&mut boxes, region, SvgRect { x, y: 44, width, height });
         x += width + GAPS.1;
     }
-    let (top, regions_end, layout) = (116, x, compute_layout(graph));
+    let top = 116;
+    let regions_end = x;
+    let layout = compute_layout(graph);
     let slot_size = |slot: usize| graph.nodes.get(slot).map_or((0, 0), node_size);
     let height = |column: &[usize]| column.iter().map(|slot| slot_size(*slot).1 + GAPS.1).sum::<usize>();
     let tallest = layout.columns.iter().map(|column| height(column)).max().unwrap_or(0);
-    let (mut frames, mut x) = (BTreeMap::new(), MARGIN);
+    let mut frames = BTreeMap::new();
+    let mut x = MARGIN;
     for column in layout.columns.iter().filter(|column| !column.is_empty()) {
-        let (width, spare) = (
-            column.iter().map(|slot| slot_size(*slot).0).max().unwrap_or(0),
-            (tallest - height(column)) / (column.len() + 1),
-        );
+        let width = column.iter().map(|slot| slot_size(*slot).0).max().unwrap_or(0);
+        let spare = (tallest - height(column)) / (column.len() + 1);
         let mut y = top + spare;
         for &slot in column {
             let frame = SvgRect { x, y, width, height: slot_size(slot).1 };
@@ -96,7 +99,8 @@ pub(super) fn render_svg(graph: &SystemDiagram) -> String {
     let arrows = layout.paths.iter().zip(&graph.edges).map(|((path, is_back), edge)| {
         draw_arrow(&path.iter().map(|slot| frames[slot]).collect::<Vec<_>>(), *is_back, edge.kind)
     });
-    let (width, height) = ((x + MARGIN).saturating_sub(GAPS.0).max(regions_end).max(760), top + tallest + 34);
+    let width = (x + MARGIN).saturating_sub(GAPS.0).max(regions_end).max(760);
+    let height = top + tallest + 34;
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" font-family=\"sans-serif\" font-size=\"12\" fill=\"#111827\" \

@@ -137,7 +137,8 @@ impl ResultAnalysis<'_> {
     }
 
     fn check_comparison(&self, operator: &str, left: &Expression, right: &Expression) -> Option<EmptyResult> {
-        let ((least, most), (low, high)) = (value_bounds(left, &self.recorded), value_bounds(right, &self.recorded));
+        let (least, most) = value_bounds(left, &self.recorded);
+        let (low, high) = value_bounds(right, &self.recorded);
         let round = |number: f64| (number * 1e6).round() / 1e6;
         let cause = if operator == ">" && most <= low || matches!(operator, ">=" | "==") && most < low {
             format!("the value is at most {}, so it is never {operator} {}", round(most), round(low))
@@ -162,7 +163,8 @@ impl ResultAnalysis<'_> {
             let intervals = scraping.intervals.iter().map(|text| prometheus_duration(text));
             intervals.min()?.filter(|_| scraping.servers.iter().any(|server| server.loads_rules))
         });
-        let (window, interval) = (range.as_secs(), shortest.filter(|interval| range <= interval)?.as_secs());
+        let window = range.as_secs();
+        let interval = shortest.filter(|interval| range <= interval)?.as_secs();
         Some(EmptyResult {
             cause: format!("a rate needs two samples, but the window is {window} s and scrapes are {interval} s apart"),
             fix: "use a window of four scrape intervals or more",

@@ -58,8 +58,8 @@ fn find_unmonitored_certificates(blueprint: &Blueprint, findings: &mut Vec<Diagn
             findings.push(expiry_finding(at, "no alert fires before certificates expire").fix("leave `enabled` out"));
         }
     }
-    let (has_blackbox, has_issuer) =
-        (monitoring.exporters.blackbox.is_some(), blueprint.spec.edge.tls.issuer.is_some());
+    let has_blackbox = monitoring.exporters.blackbox.is_some();
+    let has_issuer = blueprint.spec.edge.tls.issuer.is_some();
     let edge = matches!(blueprint.spec.edge.ingress, Ingress::GatewayApi | Ingress::Nginx);
     let public = blueprint.services.iter().find(|service| service.on_kubernetes() && service.is_public());
     if let Some(service) = public.filter(|_| edge && !blueprint.shares_gateway() && !has_blackbox && !has_issuer) {

@@ -134,7 +134,8 @@ impl RuleFileCheck<'_, '_> {
     fn check_rule(&mut self, rule: &Node) {
         // A misspelt key explains a missing one.
         let has_known_keys = self.check_keys(rule, "a rule", &RULE_FIELDS);
-        let (alert, record) = (filled_entry(rule, "alert"), filled_entry(rule, "record"));
+        let alert = filled_entry(rule, "alert");
+        let record = filled_entry(rule, "record");
         match (alert, record) {
             (Some(_), Some(record)) => {
                 let fix = "make it two rules, each with its own `-`";

@@ -76,7 +76,8 @@ fn check_gaps(schedules: &[Stated<&str>]) -> Option<Diagnostic> {
 }
 
 fn find_rare_jobs(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (chain, mut seen) = (view.chain(), BTreeSet::new());
+    let chain = view.chain();
+    let mut seen = BTreeSet::new();
     let mut report = |frequent: Option<(&RecurringBackup<'_>, Duration)>, most: u64, what: &str, doubt: &str| {
         // BK130 reports a date that never comes.
         let Some((job, gap)) = frequent.filter(|(_, gap)| gap.days() > most && *gap < NEVER) else { return };

@@ -40,7 +40,8 @@ pub(crate) static RULE: Rule = Rule {
 
 fn find_slow_copies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for (name, bucket) in &blueprint.spec.storage {
-        let (at, item) = (path!["storage", name], ItemRef::Storage(name.as_str()).to_string());
+        let at = path!["storage", name];
+        let item = ItemRef::Storage(name.as_str()).to_string();
         let rpo = |scenario| {
             scenario_target(blueprint, Item::from_reference(blueprint, &item)?, ObjectiveKind::Rpo, scenario)
         };

@@ -85,7 +85,8 @@ fn find_single_region_backups(blueprint: &Blueprint, findings: &mut Vec<Diagnost
 
 /// Whether only the destinations of its `backup` could hold backups outside the primary region.
 fn depends_on_destinations(blueprint: &Blueprint, cluster: &Postgres) -> bool {
-    let (has_dumps, project) = (cluster.spec.logical_dumps().is_some(), blueprint.spec.platform.supabase.as_ref());
+    let has_dumps = cluster.spec.logical_dumps().is_some();
+    let project = blueprint.spec.platform.supabase.as_ref();
     let Some(vendor) = Vendor::for_postgres(&cluster.spec) else { return cluster.is_self_hosted() };
     match vendor.offer().backup_location {
         BackupLocation::StoreRegion => {
@@ -137,7 +138,8 @@ fn check_directories(
         }
     }
     let (store, is_known) = *directories.iter().min_by_key(|(_, is_known)| *is_known)?;
-    let (place, region) = (Place::Value(at.index(0)), &region.name);
+    let place = Place::Value(at.index(0));
+    let region = &region.name;
     let mut finding = if is_known {
         RULE.finding(place, format!("every backup of `{name}` is lost with `{region}`"))
             .because(if copied {

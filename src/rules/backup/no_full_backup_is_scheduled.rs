@@ -64,7 +64,8 @@ fn find_missing_full_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
 fn check_repository(view: &View<'_>, stanza: &BackrestStanza<'_>, number: u32) -> Option<Diagnostic> {
     // BK025 reports a stanza without any job.
     let (any, _) = view.chain().jobs.calls(stanza, "backup").next()?;
-    let (name, backups) = (stanza.name.escape_debug(), backups_into(view, stanza, number));
+    let name = stanza.name.escape_debug();
+    let backups = backups_into(view, stanza, number);
     let fix = format!("schedule `pgbackrest --stanza={name} --repo={number} --type=full backup` once a week");
     let Some((job, _)) = backups.first() else {
         return Some(

@@ -66,7 +66,10 @@ fn find_single_shard_backups(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
         let runs = script.commands();
         let dumps = find_dumps(&runs);
         let mut of_redis = dumps.iter().filter(|dump| dump.tool == "redis-cli");
-        let (Some(dump), None) = (of_redis.next(), of_redis.next()) else { continue };
+        let Some(dump) = of_redis.next() else { continue };
+        if of_redis.next().is_some() {
+            continue;
+        }
         let host = dump.arguments.iter().skip_while(|word| word.text != "-h").nth(1).map(|it| script.expand(&it.text));
         let is_node = host.is_some_and(|host| {
             let pod = host.split('.').next().unwrap_or_default();

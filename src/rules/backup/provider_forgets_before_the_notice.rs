@@ -43,7 +43,9 @@ fn find_short_provider_retention(blueprint: &Blueprint, findings: &mut Vec<Diagn
             StoreSpec::Redis(own) => !matches!(own.usage, Usage::Cache | Usage::Pubsub),
         };
         let Some(kept) = store.retention().filter(|kept| depends && expires_unnoticed(*kept, notice)) else { continue };
-        let (offer, least, field) = (store.vendor.offer(), notice.secs() / DAY + 1, store.retention_field());
+        let offer = store.vendor.offer();
+        let least = notice.secs() / DAY + 1;
+        let field = store.retention_field();
         // Add a week to decide and restore, if the provider offers it.
         let enough = match offer.backups {
             Days::UpTo(most) => (least <= most).then(|| (least + 6).min(most)),

@@ -130,7 +130,8 @@ fn loader_of(dump: &DumpCommand<'_>) -> Option<&'static str> {
 }
 
 fn check_bucket(view: &View<'_>, at: Place, source: &str, dumps: &DumpsByName) -> Option<Diagnostic> {
-    let (read, named) = (bucket_of(source)?, dumps.get(&name_pattern(source)?)?);
+    let read = bucket_of(source)?;
+    let named = dumps.get(&name_pattern(source)?)?;
     // An unknown bucket sorts first.
     let written = named.buckets.first()?.as_ref()?;
     if named.buckets.contains(&Some(read.clone())) {

@@ -140,7 +140,8 @@ fn compare_passphrases(first: &BackrestStanza<'_>, other: &BackrestStanza<'_>) -
     first.repositories.iter().find_map(|(number, ours)| {
         let theirs = other.repositories.get(number)?;
         let is_shared = remote_location(ours)?.0 == remote_location(theirs)?.0;
-        let (at, beside) = (theirs.get(KEY)?.key_span, ours.get(KEY)?.key_span);
+        let at = theirs.get(KEY)?.key_span;
+        let beside = ours.get(KEY)?.key_span;
         (is_shared && literal_option(ours, KEY)? != literal_option(theirs, KEY)?).then(|| {
             RULE.finding(Place::Span(at), format!("two members have different passphrases for repo{number}"))
                 .also(Place::Span(beside), "that of another member")

@@ -51,10 +51,8 @@ fn find_unknown_restore_times(blueprint: &Blueprint, findings: &mut Vec<Diagnost
             continue;
         };
         let data = cluster.spec.data.as_ref();
-        let (restore, prefix) = (
-            restore::restore_time(blueprint, cluster, false).unwrap_or_default(),
-            format!("{}.", path!["postgres", cluster.name, "data"]),
-        );
+        let restore = restore::restore_time(blueprint, cluster, false).unwrap_or_default();
+        let prefix = format!("{}.", path!["postgres", cluster.name, "data"]);
         let missing = restore.counted_steps().flat_map(|step| &step.missing);
         let missing: Vec<&str> = missing.filter_map(|field| field.strip_prefix(prefix.as_str())).collect();
         if missing.is_empty() {

@@ -74,7 +74,8 @@ fn check_repository(view: &View<'_>, number: u32, repository: &RepositoryOptions
     {
         return None;
     }
-    let (at, region) = (Place::Span(repository.get("s3-key-type")?.value.span), region.escape_debug());
+    let at = Place::Span(repository.get("s3-key-type")?.value.span);
+    let region = region.escape_debug();
     let mut finding = RULE
         .finding(at, format!("repo{number} asks the global STS, whose tokens `{region}` refuses"))
         .because("by default, an opt-in region accepts only tokens from a regional STS endpoint")

@@ -54,7 +54,8 @@ fn find_disabled_safeguards(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     };
     let sections = view.written_settings(Kind::Pgbackrest).flat_map(|tree| tree.map().unwrap_or_default());
     for entry in sections.flat_map(|section| section.value.map().unwrap_or_default()) {
-        let (key, value) = (&*entry.key, option_value(entry));
+        let key = &*entry.key;
+        let value = option_value(entry);
         if let Some((name, why)) = SAFEGUARDS.into_iter().find(|(name, _)| *name == key && value == "n") {
             findings.push(disabled(entry.value.span, name, why));
         }

@@ -48,7 +48,8 @@ fn find_rare_snapshots(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     let system = figures::unplanned_system(blueprint);
     for redis in system.redis().filter(|redis| redis.is_self_hosted()) {
         let Some(loss) = figures::snapshot_age(&redis).filter(|_| redis.spec.backup.is_some()) else { continue };
-        let (gap, lost) = (loss.worst_of("snapshot"), loss.worst());
+        let gap = loss.worst_of("snapshot");
+        let lost = loss.worst();
         let mut scenarios = vec![Scenario::DataCorruption, Scenario::RegionLoss];
         scenarios.retain(|scenario| {
             verdict::covering_target(blueprint, &redis.item, ObjectiveKind::Rpo, *scenario).is_some()

@@ -91,7 +91,8 @@ fn check_recovery(store: &DataStore<'_>) -> Option<Diagnostic> {
 }
 
 fn find_shared_stanzas(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (chain, mut writers) = (view.chain(), BTreeMap::new());
+    let chain = view.chain();
+    let mut writers = BTreeMap::new();
     for cluster in chain.patroni_clusters().filter(|cluster| !cluster.is_standby()) {
         let server = cluster.config();
         let mut archiving = cluster.members.iter().filter(|member| member.config.setting("archive_command").is_some());

@@ -93,7 +93,8 @@ fn check_wal_retention(number: u32, repository: &RepositoryOptions<'_>, full: &E
                 .fix(format!("leave `repo{number}-retention-archive` out: WAL is then kept as long as the backups"))
         });
     }
-    let (kept, backups): (u64, u64) = (option_value(archive).parse().ok()?, option_value(full).parse().ok()?);
+    let kept: u64 = option_value(archive).parse().ok()?;
+    let backups: u64 = option_value(full).parse().ok()?;
     (kept < backups).then(|| {
         RULE.finding(
             Place::Span(archive.value.span),

@@ -40,7 +40,8 @@ const MAX_CHARACTERS: usize = 32_000;
 fn find_oversized_batches(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
     for batch in files.of(Kind::Route53Changes) {
         let Some(changes) = batch_changes(batch) else { continue };
-        let (mut records, mut characters) = (0, 0);
+        let mut records = 0;
+        let mut characters = 0;
         for change in list_items(changes) {
             let (more, longer) = change_size(change);
             records += more;

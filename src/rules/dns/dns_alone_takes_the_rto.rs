@@ -80,7 +80,8 @@ fn rto_by_host(blueprint: &Blueprint) -> BTreeMap<&str, DeclaredTarget> {
 fn check_record(blueprint: &Blueprint, record: &Record<'_>, rto: &DeclaredTarget) -> Option<Diagnostic> {
     let health = &record.spec.health;
     let failover = record_failover(blueprint, record.label, health);
-    let (takes, ttl) = (failover.worst(), failover.worst_of(DNS_TTL.name).secs());
+    let takes = failover.worst();
+    let ttl = failover.worst_of(DNS_TTL.name).secs();
     let usual = 3 * 10 + CHECK_TIMEOUT + ttl;
     if takes <= rto.value {
         return None;
@@ -117,7 +118,8 @@ fn find_slow_dns_failover_in_files(files: &View<'_>, findings: &mut Vec<Diagnost
     let moving = zones.groups.iter().filter(|group| group.iter().any(ZoneRecord::fails_over));
     findings.extend(moving.flatten().filter_map(|record| check_ttl(files, record)));
     for check in &zones.checks {
-        let (Some(failures), detection) = (check.failures, detection_seconds(check)) else { continue };
+        let Some(failures) = check.failures else { continue };
+        let detection = detection_seconds(check);
         if detection <= LONGEST_DETECTION {
             continue;
         }

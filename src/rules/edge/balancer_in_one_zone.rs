@@ -39,7 +39,8 @@ fn find_balancers_in_one_zone(files: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let key = format!("{}subnets", annotation_prefix(balancer.is_application));
         let written = balancer.members.iter().find_map(|member| balancer_annotation(*member, &key));
         let Some(node) = written.filter(|node| node.scalar().is_some_and(|own| is_one_id(&own.text))) else { continue };
-        let (kind, name) = (balancer.kind_name(), balancer.object.name().escape_debug());
+        let kind = balancer.kind_name();
+        let name = balancer.object.name().escape_debug();
         findings.push(
             RULE.finding(Place::Span(node.span), format!("the {kind} of `{name}` is in one zone"))
                 .label("the only subnet")

@@ -49,7 +49,8 @@ fn find_long_deregistration_delays(files: &View<'_>, findings: &mut Vec<Diagnost
 }
 
 fn check_delay(files: &View<'_>, group: &AwsTargetGroup<'_>, findings: &mut Vec<Diagnostic>) {
-    let (object, Some(service)) = (group.object, group.service) else { return };
+    let object = group.object;
+    let Some(service) = group.service else { return };
     let written = group.setting("target-group-attributes").map(|(node, _)| node);
     if target_type(files, object, service) != Some("ip") {
         return;

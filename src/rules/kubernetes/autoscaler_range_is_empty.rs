@@ -38,7 +38,8 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_empty_ranges(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (patches, places) = (&files.workloads().patches, files.places());
+    let patches = &files.workloads().patches;
+    let places = files.places();
     for scaler in Scaler::find_all(files) {
         let mut all: Vec<ScalerRange> = scaler_ranges(patches, places, scaler).into_values().flatten().collect();
         let file = scaler.object.node.span.file;

@@ -60,7 +60,8 @@ const PREMISES: &[Premise] = &[
 ];
 
 fn find_missing_backends(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (names, references) = (files.cluster().names(), References::new(files));
+    let names = files.cluster().names();
+    let references = References::new(files);
     let aliases = LazyCell::new(|| Aliases::from_files(files));
     let by_name: BTreeMap<&str, Object<'_>> = core_services(files).map(|own| (own.name(), own)).collect();
     let operated: BTreeSet<&str> =

@@ -23,7 +23,9 @@ pub(super) struct Backend<'a> {
 
 /// The addresses in variables that may mean Services. One in a shared ConfigMap is listed once.
 pub(super) fn called_backends<'v>(view: &'v View<'_>) -> Vec<Backend<'v>> {
-    let (variables, mut seen, mut all) = (Variables::from_files(view), BTreeSet::new(), Vec::new());
+    let variables = Variables::from_files(view);
+    let mut seen = BTreeSet::new();
+    let mut all = Vec::new();
     for pods in view.cluster().all_pods().filter(|_| !view.is_complete()) {
         for (variable, at) in
             variables.environment(pods).into_iter().filter(|(_, at)| seen.insert(std::ptr::from_ref(*at)))

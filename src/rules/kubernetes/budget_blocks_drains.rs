@@ -226,7 +226,8 @@ fn check_minimum_replicas(
 /// The same for each overlay that sets the count of the budget's only workload and leaves the budget alone.
 fn check_overlay_replicas(view: &View<'_>, budget: Object<'_>, picked: &[&ManifestWorkload<'_>]) -> Vec<Diagnostic> {
     let [workload] = picked else { return Vec::new() };
-    let (all, places) = (view.workloads(), view.places());
+    let all = view.workloads();
+    let places = view.places();
     let keys = ["maxUnavailable", "minAvailable", "selector"];
     if all.patches.is_patched_by_flux(budget, &keys) {
         return Vec::new();

@@ -131,7 +131,8 @@ fn is_set_by(files: &FileSet, commands: &[String], object: Object<'_>, image: &N
             && !OFFICIAL.contains(&name)
             && files.deploying_texts().iter().any(|text| text.contains(name))
     };
-    let (image, workload) = (format!("/{name}:"), format!("/{} ", object.name()));
+    let image = format!("/{name}:");
+    let workload = format!("/{} ", object.name());
     // `kustomize edit set image` writes the old name before `=`.
     let old =
         format!(" {}=", whole.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).map_or(whole, |(old, _)| old));
@@ -226,7 +227,8 @@ fn replaced_images(files: &FileSet) -> Vec<&str> {
 }
 
 fn check_image(object: Object<'_>, image: &Node, replaced: &[&str], files: &View<'_>) -> Option<Diagnostic> {
-    let (whole, is_hand_written) = (files.is_complete(), !files.is_complete() && files.is_hand_written());
+    let whole = files.is_complete();
+    let is_hand_written = !files.is_complete() && files.is_hand_written();
     let text = &*image.scalar()?.text;
     // No image has capitals in its name: `PROJECT_ID` is to be filled in.
     let open = |c: char| c.is_whitespace() || matches!(c, '{' | '}' | '$' | '<' | '>' | '%') || c.is_ascii_uppercase();

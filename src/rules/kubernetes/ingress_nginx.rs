@@ -50,7 +50,8 @@ pub(crate) fn controller_images(files: &FileSet) -> impl Iterator<Item = (Object
 fn is_controller(image: &str) -> bool {
     let name = image.split(['@']).next().unwrap_or_default();
     let last = name.rsplit('/').next().unwrap_or_default();
-    let (last, whole) = (last.split(':').next().unwrap_or_default(), name);
+    let last = last.split(':').next().unwrap_or_default();
+    let whole = name;
     last == "nginx-ingress-controller" && !whole.contains("nginxinc") && !whole.contains("nginx/")
         || (last == "controller" || last == "controller-chroot") && whole.contains("ingress-nginx/")
 }

@@ -59,7 +59,8 @@ fn find_short_startup_limits(blueprint: &Blueprint, findings: &mut Vec<Diagnosti
     for service in &blueprint.services {
         let Some((start, limit)) = service.spec.start.zip(StartupLimit::exceeded_by(service)) else { continue };
         let written = service.spec.probes.startup.as_ref();
-        let (StartupLimit { delay, period, failures }, startup_limit) = (limit, limit.seconds());
+        let StartupLimit { delay, period, failures } = limit;
+        let startup_limit = limit.seconds();
         let needed = start.secs().saturating_sub(written.map_or(0, |_| delay)).div_ceil(period);
         let at = path!["services", service.name];
         let startup = at.key("probes").key("startup");

@@ -44,7 +44,8 @@ fn find_unknown_kinds(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
 }
 
 fn check_kind(object: Object<'_>) -> Option<Diagnostic> {
-    let (kind, written) = (object.kind(), text_at(object.node, &["apiVersion"])?);
+    let kind = object.kind();
+    let written = text_at(object.node, &["apiVersion"])?;
     let place = |key: &str| object.node.get(key).map(|node| Place::Span(node.span));
     if kind.is_empty() || is_templated(kind) || kind.ends_with("List") || RemovedApi::find(written, kind).is_some() {
         return None;

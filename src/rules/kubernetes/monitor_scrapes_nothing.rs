@@ -58,7 +58,8 @@ fn find_idle_monitors(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     let selection = OperatorSelection::new(view, view.places());
     for (kind, prefix) in [("ServiceMonitor", "serviceMonitor"), ("PodMonitor", "podMonitor")] {
         let targets: Vec<_> = all_objects(view).filter_map(|object| read_target(&selection, kind, object)).collect();
-        let (mut by_label, mut by_name) = (ByLabel::default(), BTreeMap::new());
+        let mut by_label = ByLabel::default();
+        let mut by_name = BTreeMap::new();
         for (at, target) in targets.iter().enumerate() {
             by_label.add(at, &target.labels);
             by_name.entry(target.object.name()).or_insert(target.object);

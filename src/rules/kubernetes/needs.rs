@@ -95,7 +95,8 @@ pub(crate) struct ServiceCall<'c, 'a> {
 
 /// The calls that the environment of containers names: an address with a scheme or a port, or a name below `svc`.
 pub(crate) fn find_calls<'c, 'a>(files: &'a FileSet, cluster: &'c Cluster<'a>) -> Vec<ServiceCall<'c, 'a>> {
-    let (mut calls, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut calls = Vec::new();
+    let mut seen = BTreeSet::new();
     let variables = Variables::from_files(files);
     let mut services: BTreeMap<(&str, &str), Object<'a>> = BTreeMap::new();
     for service in objects_of_kind(files, "Service") {

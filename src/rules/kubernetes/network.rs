@@ -161,7 +161,8 @@ fn matches_port(entry: &Node, port: DestinationPort<'_>) -> bool {
 
 /// An `ipBlock` always matches, because the files do not show pod addresses.
 pub(crate) fn peer_may_match(peer: &Node, policy: Object<'_>, cluster: &Cluster<'_>, pods: &Pods<'_>) -> bool {
-    let (namespace, selector) = (peer.get("namespaceSelector"), peer.get("podSelector"));
+    let namespace = peer.get("namespaceSelector");
+    let selector = peer.get("podSelector");
     if peer.get("ipBlock").is_some() {
         return true;
     }

@@ -200,7 +200,8 @@ fn is_filled_in_later(view: &View<'_>, violation: &ObjectViolation<'_>) -> bool 
 
 /// Whether AL101, K8001, K8111 or RT001 reports the fault.
 fn has_own_rule(object: Object<'_>, violation: &ObjectViolation<'_>) -> bool {
-    let (path, value) = (&violation.path, violation.node.scalar());
+    let path = &violation.path;
+    let value = violation.node.scalar();
     if object.kind() == "PrometheusRule" && path.starts_with("spec.groups") {
         // Prometheus takes a number for a text, but the API server does not.
         let is_pair = path.contains("].labels.") || path.contains("].annotations.");
@@ -244,7 +245,9 @@ fn nearest_choice<'a>(node: &Node, choices: &'a [Json]) -> Option<&'a str> {
 
 /// The messages quote no text from a value, because it may be a secret.
 fn describe_violation(object: Object<'_>, violation: &ObjectViolation<'_>) -> Diagnostic {
-    let (node, key, path) = (violation.node, last_key(violation).escape_debug(), violation.path.escape_debug());
+    let node = violation.node;
+    let key = last_key(violation).escape_debug();
+    let path = violation.path.escape_debug();
     let subject = format!("{} `{}`", object.kind(), object_label(object));
     let invalid = format!("{subject} has an invalid `{key}`");
     let explain = format!("look up the field with `kubectl explain {} --recursive`", object.kind().to_lowercase());

@@ -178,7 +178,9 @@ fn check_service(service: &Service, region: &Region, findings: &mut Vec<Diagnost
 }
 
 fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<Diagnostic>) {
-    let (at, name, spec) = (path!["postgres", cluster.name], &cluster.name, &cluster.spec);
+    let at = path!["postgres", cluster.name];
+    let name = &cluster.name;
+    let spec = &cluster.spec;
     if !spec.is_self_hosted() {
         return;
     }
@@ -233,7 +235,8 @@ fn check_postgres(cluster: &Postgres, plan: &RegionPlan<'_>, findings: &mut Vec<
 }
 
 fn check_redis(redis: &Redis, region: &Region, findings: &mut Vec<Diagnostic>) {
-    let (at, spec) = (path!["redis", redis.name], &redis.spec);
+    let at = path!["redis", redis.name];
+    let spec = &redis.spec;
     if !redis.is_self_hosted() || !redis.in_region(region) || matches!(spec.usage, Usage::Cache | Usage::Pubsub) {
         return;
     }

@@ -43,7 +43,8 @@ pub(crate) static RULE: Rule = Rule {
 };
 
 fn find_missing_pod_inputs(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (names, generated) = (files.cluster().names(), generated_names(files));
+    let names = files.cluster().names();
+    let generated = generated_names(files);
     for pods in files.cluster().all_pods() {
         for input in pod_inputs(pods) {
             let Some(name) = text_at(input.name, &[]).filter(|name| !is_templated(name)) else { continue };
@@ -119,7 +120,8 @@ fn check_input(
     input: &PodInput<'_>,
     name: &str,
 ) -> Option<Diagnostic> {
-    let (kind, shown) = (input.kind, name.escape_debug());
+    let kind = input.kind;
+    let shown = name.escape_debug();
     let namespace = if kind.ends_with("Class") { "default" } else { owner.namespace() };
     let named = names.find(kind, namespace, name);
     if named.is_empty() {

@@ -60,7 +60,8 @@ pub(crate) static RULE: Rule = Rule {
 fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for region in &blueprint.regions {
         let Some(nodes) = region.spec.nodes else { continue };
-        let (mut least, mut most) = (ResourceRequest::default(), ResourceRequest::default());
+        let mut least = ResourceRequest::default();
+        let mut most = ResourceRequest::default();
         for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
             let (min, max) = service.replicas(region);
             let pod = ResourceRequest::for_service(service, region);
@@ -101,7 +102,8 @@ fn find_insufficient_node_capacity(blueprint: &Blueprint, findings: &mut Vec<Dia
                 continue;
             }
             // Whole zones: what is bound to a lost zone goes with it.
-            let (left, bound) = (all / zones * (zones - 1), stores / zones * (zones - 1));
+            let left = all / zones * (zones - 1);
+            let bound = stores / zones * (zones - 1);
             if zones > 1 && least.saturating_add(bound) > left {
                 findings.push(
                     finding(format!("the pods of {} do not fit after the loss of one zone", region.name))

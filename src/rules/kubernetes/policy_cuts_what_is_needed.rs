@@ -110,7 +110,8 @@ pub(super) fn find_unmatched_policies(files: &View<'_>, findings: &mut Vec<Diagn
     let references = References::new(files);
     for policy in network_policies(files) {
         let Some(entry) = node_at(policy.node, &["spec"]).and_then(|spec| spec.entry("podSelector")) else { continue };
-        let (namespace, selector) = (policy.namespace(), Selector::Labels(&entry.value));
+        let namespace = policy.namespace();
+        let selector = Selector::Labels(&entry.value);
         // An empty one is for all pods, however many there are. So is hagen's default for its own pods.
         if selector.is_empty() || policy.name() == "namespace.allow-dns" {
             continue;
@@ -297,7 +298,8 @@ fn find_blocked_calls(
             (true, Some(closed)) => (closed.first().copied(), "into"),
             (true, None) => continue,
         };
-        let (Some(policy), Some((pods, number))) = (policy, call.callees.first()) else { continue };
+        let Some(policy) = policy else { continue };
+        let Some((pods, number)) = call.callees.first() else { continue };
         let blocked = if leaves { pods } else { caller };
         let mut found = RULE
             .finding(
@@ -335,7 +337,8 @@ fn is_ambient(cluster: &Cluster<'_>, pods: &Pods<'_>) -> bool {
 
 /// Reports a route to pods whose port is open to nobody who could be the ingress controller.
 fn find_blocked_routes(files: &View<'_>, policies: &NetworkPolicyIndex<'_>, findings: &mut Vec<Diagnostic>) {
-    let (cluster, mut reported) = (files.cluster(), BTreeSet::new());
+    let cluster = files.cluster();
+    let mut reported = BTreeSet::new();
     let check = |backend: Backend<'_>| {
         let service = *cluster.names().find("Service", backend.namespace, backend.name).first()?;
         let pods = *cluster.pods_behind(service, files.places()).first().filter(|pods| !is_ambient(cluster, pods))?;

@@ -58,7 +58,8 @@ const MESH_PORTS: [&str; 6] = ["15020", "15021", "15090", "4191", "http-envoy-pr
 
 fn check_target(files: &View<'_>, service: Object<'_>, port: &Node, behind: &[&Pods<'_>]) -> Option<Diagnostic> {
     let node = port.get("targetPort").filter(|node| !node.is_null()).or_else(|| port.get("port"))?;
-    let (wanted, first) = (text_at(node, &[])?, behind.first()?);
+    let wanted = text_at(node, &[])?;
+    let first = behind.first()?;
     let may_listen = |pods: &&Pods<'_>| {
         let is_probed = |own: &Node| PROBES.iter().any(|key| probe_port(own, key).is_some_and(|port| port.same(node)));
         pods.all_containers().any(|container| declares(container, wanted))

@@ -128,7 +128,8 @@ fn check_liveness_timeout(container_name: &str, container: &Node) -> Option<Diag
     if !needs_response || timings.timeout > 1 {
         return None;
     }
-    let (soonest, failures) = (timings.earliest_failure(), timings.failures);
+    let soonest = timings.earliest_failure();
+    let failures = timings.failures;
     if soonest >= HANG_SECS {
         return None;
     }

@@ -47,7 +47,8 @@ pub(crate) static RULE: Rule = Rule {
 fn find_shared_readiness_dependencies(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for service in blueprint.services.iter().filter(|service| service.on_kubernetes()) {
         for probed in probed_items(&service.spec.probes).filter(|probed| probed.purpose == ProbePurpose::Readiness) {
-            let (reference, readiness) = (probed.item, probed.probe);
+            let reference = probed.item;
+            let readiness = probed.probe;
             findings.push(
                 RULE.finding(
                     Place::Value(probed.field(&service.name)),

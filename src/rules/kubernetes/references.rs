@@ -121,12 +121,14 @@ impl<'v, 'a> References<'v, 'a> {
         selector: Selector<'_>,
         finding: impl FnOnce() -> Diagnostic,
     ) -> Option<Diagnostic> {
-        let (view, namespace) = (self.view, object.namespace());
+        let view = self.view;
+        let namespace = object.namespace();
         let picked = view.cluster().select_pods(namespace, selector);
         if matches!(picked, Picked::Pods(_)) || view.is_complete() && matches!(picked, Picked::Unknown) {
             return None;
         }
-        let (index, wanted) = (self.pods.get_or_init(|| PodIndex::new(view)), selector.requirements());
+        let index = self.pods.get_or_init(|| PodIndex::new(view));
+        let wanted = selector.requirements();
         let values: Vec<&str> = wanted.iter().flat_map(wanted_values).copied().collect();
         let operated = index.selects_operated(namespace, &wanted);
         if operated == Some(true) || values.iter().any(|value| is_templated(value)) {

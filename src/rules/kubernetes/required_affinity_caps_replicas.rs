@@ -52,7 +52,8 @@ fn find_replicas_capped_by_affinity(files: &View<'_>, findings: &mut Vec<Diagnos
     for workload in workloads(files) {
         let Some(key) = workload.zone_term().and_then(|term| node_at(term, &["topologyKey"])) else { continue };
         let Some(most) = workload.max_replicas().filter(|most| most.count > ZONES) else { continue };
-        let (count, beyond) = (most.count, most.count - ZONES);
+        let count = most.count;
+        let beyond = most.count - ZONES;
         findings.push(
             RULE.finding(
                 Place::Span(key.span),

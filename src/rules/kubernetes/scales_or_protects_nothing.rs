@@ -54,11 +54,14 @@ const PREMISES: &[Premise] =
     &[Premise::MissingObject, Premise::WholeObject, Premise::Labels, Premise::Fields(&["scaleTargetRef", "selector"])];
 
 fn find_missing_targets(files: &View<'_>, findings: &mut Vec<Diagnostic>) {
-    let (references, aliases) = (References::new(files), LazyCell::new(|| Aliases::from_files(files)));
+    let references = References::new(files);
+    let aliases = LazyCell::new(|| Aliases::from_files(files));
     let running: BTreeSet<_> = workloads(files).iter().map(|own| (own.object.kind(), own.object.name())).collect();
-    let (names, mut lent) = (files.cluster().names(), BTreeMap::new());
+    let names = files.cluster().names();
+    let mut lent = BTreeMap::new();
     let check_target = |owner: Object<'_>, kind: &str, reference: &Node| {
-        let (namespace, name) = (owner.namespace(), text_at(reference, &["name"])?);
+        let namespace = owner.namespace();
+        let name = text_at(reference, &["name"])?;
         let exists = |name| !names.find(kind, namespace, name).is_empty();
         if exists(name) || is_templated(name) || exists(aliases.strip_affixes(name)) || aliases.is_templated(kind, name)
         {
@@ -113,7 +116,8 @@ fn missing_target_finding(
     kind: &str,
     node: &Node,
 ) -> Option<Diagnostic> {
-    let (names, namespace) = (files.cluster().names(), owner.namespace());
+    let names = files.cluster().names();
+    let namespace = owner.namespace();
     let name = text_at(node, &[]).filter(|_| files.cluster().shows_pods(namespace))?;
     let other_kind =
         SCALABLE.into_iter().find(|own| *own != owner.kind() && !names.find(own, namespace, name).is_empty());
@@ -133,7 +137,8 @@ fn missing_target_finding(
 }
 
 fn check_budget(files: &View<'_>, references: &References<'_, '_>, budget: Object<'_>) -> Option<Diagnostic> {
-    let (namespace, name) = (budget.namespace(), budget.name().escape_debug());
+    let namespace = budget.namespace();
+    let name = budget.name().escape_debug();
     let Some(entry) = budget.node.get("spec")?.entry("selector") else {
         // A patch contains only the fields that it changes.
         let is_patch = files.cluster().names().find(budget.kind(), namespace, budget.name()).len() > 1

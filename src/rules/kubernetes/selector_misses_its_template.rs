@@ -64,7 +64,8 @@ fn find_bad_workload_selectors(files: &View<'_>, findings: &mut Vec<Diagnostic>)
 
 fn check_selector(object: Object<'_>, template: &Node) -> Option<Diagnostic> {
     let labels = string_map(node_at(template, &["metadata", "labels"]));
-    let (kind, name) = (object.kind(), object_label(object));
+    let kind = object.kind();
+    let name = object_label(object);
     let Some(selector) = node_at(object.node, &["spec", "selector"]).filter(|node| !node.is_null()) else {
         let written =
             labels.iter().next().map_or_else(|| format!("app: {name}"), |(key, value)| format!("{key}: {value}"));

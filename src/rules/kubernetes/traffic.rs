@@ -47,7 +47,8 @@ type NamespacedLabel<'a> = (&'a str, &'a str, &'a str);
 
 impl<'a> TrafficIndex<'a> {
     pub(crate) fn from_view(files: &'a View<'_>) -> Self {
-        let (mut services, mut routes) = (BTreeMap::<_, Vec<ServiceWithSelector<'_>>>::new(), Vec::new());
+        let mut services = BTreeMap::<_, Vec<ServiceWithSelector<'_>>>::new();
+        let mut routes = Vec::new();
         for object in all_objects(files) {
             let version = text_at(object.node, &["apiVersion"]).unwrap_or_default();
             match (object.kind(), version.split_once('/').map_or("", |(group, _)| group)) {
@@ -100,7 +101,8 @@ impl<'a> TrafficIndex<'a> {
         &'s self,
         workload: &'s ManifestWorkload<'_>,
     ) -> impl Iterator<Item = &'s RouteToService<'a>> + 's {
-        let (namespace, own) = (workload.object.namespace(), workload.object.name());
+        let namespace = workload.object.namespace();
+        let own = workload.object.name();
         let names = self.candidate_services(workload).into_iter().chain([own]);
         let numbers: BTreeSet<usize> =
             names.filter_map(|name| self.routes_by_service.get(&(namespace, name))).flatten().copied().collect();
@@ -260,7 +262,8 @@ fn collect_ingress_routes<'a>(object: Object<'a>, routes: &mut Vec<RouteToServic
     for backend in paths.filter_map(|path| path.get("backend")).chain(default) {
         let named = node_at(backend, &["service", "name"]).or_else(|| backend.get("serviceName"));
         let Some((node, name)) = named.and_then(|node| Some((node, &*node.scalar()?.text))) else { continue };
-        let (place, service) = (Place::Span(node.span), (object.namespace(), name));
+        let place = Place::Span(node.span);
+        let service = (object.namespace(), name);
         routes.push(RouteToService { object, place, is_sole_backend: true, timeout: timeout.clone(), service });
     }
 }
@@ -274,7 +277,8 @@ fn collect_gateway_routes<'a>(object: Object<'a>, routes: &mut Vec<RouteToServic
             let Some(node) = backend.get("name").filter(|_| !other) else { continue };
             let Some(name) = node.scalar() else { continue };
             let namespace = text_at(backend, &["namespace"]).unwrap_or(object.namespace());
-            let (place, service) = (Place::Span(node.span), (namespace, &*name.text));
+            let place = Place::Span(node.span);
+            let service = (namespace, &*name.text);
             routes.push(RouteToService { object, place, is_sole_backend: is_whole, timeout: timeout.clone(), service });
         }
     }

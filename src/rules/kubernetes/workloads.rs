@@ -19,7 +19,8 @@ pub(super) fn unpatched_workloads<'v, 'a>(
     view: &'v View<'a>,
     keys: &'v [&'v str],
 ) -> impl Iterator<Item = &'v ManifestWorkload<'a>> {
-    let (Workloads { all, patches, .. }, places) = (view.workloads(), view.places());
+    let Workloads { all, patches, .. } = view.workloads();
+    let places = view.places();
     all.iter().filter(move |workload| {
         let object = workload.object;
         let patched: BTreeSet<usize> =

@@ -60,7 +60,8 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
         }
         let rpo = strictest_target(blueprint, &*cluster, ObjectiveKind::Rpo, &FAILOVER);
         let Some(rpo) = rpo.filter(|rpo| rpo.time > Duration::from_secs(0)) else { continue };
-        let (ttl, guard) = (cluster.spec.failover.ttl, cluster.spec.failover.maximum_lag);
+        let ttl = cluster.spec.failover.ttl;
+        let guard = cluster.spec.failover.maximum_lag;
         let rate = cluster.spec.data.as_ref().and_then(|data| data.wal_per_hour).filter(|wal| wal.get() > 0);
         let derivation = figures::postgres_failover_loss(&cluster);
         let behind = derivation.worst_of("lag").millis();
@@ -94,7 +95,9 @@ fn find_asynchronous_loss_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Di
                 Some(fits) => format!("write `maximumLag: {}`, or `replication: synchronous`", Bytes::new(fits << 20)),
                 None => "write `replication: synchronous`, or an achievable objective".to_owned(),
             });
-        if let (Some(wal), "maximumLag") = (rate, field) {
+        if let Some(wal) = rate
+            && field == "maximumLag"
+        {
             finding = finding.also(Place::Value(at.key("data").key("walPerHour")), format!("{wal} an hour"));
         }
         findings.push(finding);

@@ -119,7 +119,9 @@ fn find_single_host_endpoints_in_files(files: &View<'_>, findings: &mut Vec<Diag
     let mut clusters: BTreeMap<&str, Vec<(&Node, &str)>> = BTreeMap::new();
     for tree in files.of(Kind::Patroni).filter(|tree| !follows_another_cluster(tree)) {
         let address = node_at(tree, &["postgresql", "connect_address"]);
-        if let (Some(scope), Some(address)) = (text_at(tree, &["scope"]), address) {
+        if let Some(scope) = text_at(tree, &["scope"])
+            && let Some(address) = address
+        {
             let text = address.scalar().map_or("", |scalar| &*scalar.text);
             clusters.entry(scope).or_default().push((address, text));
         }

@@ -99,7 +99,8 @@ fn check_client_address(
     address: WrittenAddress<'_>,
     servers: &[&Node],
 ) -> Option<Diagnostic> {
-    let (host, port) = (address.host?.escape_debug(), address.port?);
+    let host = address.host?.escape_debug();
+    let port = address.port?;
     let listen = servers.iter().find_map(|tree| tree.get(LISTENING).filter(|node| node.scalar().is_some()))?;
     let open = servers
         .iter()
@@ -150,7 +151,8 @@ fn check_name(list: &EtcdPeerList<'_>) -> Option<Diagnostic> {
 }
 
 fn check_agreement(list: &EtcdPeerList<'_>, first: &EtcdPeerList<'_>) -> Option<Diagnostic> {
-    let (own, other) = (list.config?, first.config?);
+    let own = list.config?;
+    let other = first.config?;
     // A member that joins later has a longer list, and other ports on the same hosts are another cluster.
     if [own, other].iter().any(|tree| text_at(tree, &["initial-cluster-state"]) == Some("existing"))
         || !list.peers.values().any(|peer| first.peers.values().any(|same| same == peer))

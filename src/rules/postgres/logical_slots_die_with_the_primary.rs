@@ -46,7 +46,8 @@ fn find_undeclared_logical_slots(files: &View<'_>, findings: &mut Vec<Diagnostic
     let subscribed = LazyCell::new(|| files.mentions(&SUBSCRIBERS));
     for tree in files.of(Kind::Patroni) {
         let level = PgServerConfig { tree, patroni: true }.setting("wal_level").filter(|level| level.text == "logical");
-        let (Some(level), Some(dcs)) = (level, bootstrap_dcs(tree)) else { continue };
+        let Some(level) = level else { continue };
+        let Some(dcs) = bootstrap_dcs(tree) else { continue };
         let slots = dcs.get("slots").and_then(Node::map).unwrap_or_default();
         if slots.iter().any(|slot| text_at(&slot.value, &["type"]) == Some("logical")) {
             continue;

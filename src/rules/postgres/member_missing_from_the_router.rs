@@ -91,7 +91,8 @@ fn check_members(
 }
 
 fn missing_finding(backend: &RouterBackend<'_>, member: &str, defined: Place) -> Diagnostic {
-    let (name, member) = (backend.section.name().escape_debug(), member.escape_debug());
+    let name = backend.section.name().escape_debug();
+    let member = member.escape_debug();
     RULE.finding(Place::Span(backend.section.entry.key_span), format!("`{name}` has no active server for `{member}`"))
         .also(defined, "a member of the cluster")
         .because("when Patroni promotes that member, no server here passes the check, and all writes stop")

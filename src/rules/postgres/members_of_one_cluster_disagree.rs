@@ -112,7 +112,8 @@ fn compare_members(first: &PatroniMemberFile<'_>, other: &PatroniMemberFile<'_>)
         }
         () => return None,
     };
-    let (known, name) = (first.name.escape_debug(), other.name.escape_debug());
+    let known = first.name.escape_debug();
+    let name = other.name.escape_debug();
     Some(
         RULE.finding(key_place(other.tree, &[here]), format!("`{known}` and `{name}` are in different clusters"))
             .label(format!("a different {what}"))

@@ -42,7 +42,10 @@ pub(crate) static RULE: Rule = Rule {
 fn find_volumes_too_small_for_wal(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for cluster in blueprint.postgres_on_kubernetes() {
         let spec = &cluster.spec;
-        let (Some(storage), Some(data)) = (&spec.storage, spec.data.as_ref().and_then(|data| data.size)) else {
+        let Some(storage) = &spec.storage else {
+            continue;
+        };
+        let Some(data) = spec.data.as_ref().and_then(|data| data.size) else {
             continue;
         };
         let written = parameter_value(cluster, "max_slot_wal_keep_size");

@@ -71,13 +71,15 @@ fn find_missing_leader_routing(files: &View<'_>, findings: &mut Vec<Diagnostic>)
             .fix("write `option httpchk OPTIONS /primary`"),
         );
     }
-    let (mut seen, chain) = (BTreeSet::new(), files.chain());
+    let mut seen = BTreeSet::new();
+    let chain = files.chain();
     let selectors =
         objects_of_kind(files, "Service").map(|service| string_map(node_at(service.node, &["spec", "selector"])));
     let has_role_service = selectors.flatten().any(|(label, _)| label.to_ascii_lowercase().ends_with("role"));
     // A backend whose servers a template fills in may be for any cluster.
     let unlinked = || chain.backends.iter().filter(|it| it.cluster.is_none() && it.serves_writers());
-    let (has_open_backend, has_unlinked_backend) = (unlinked().any(|it| !it.is_complete), unlinked().next().is_some());
+    let has_open_backend = unlinked().any(|it| !it.is_complete);
+    let has_unlinked_backend = unlinked().next().is_some();
     let discovered = LazyCell::new(|| discovered_names(files));
     for cluster in chain.patroni_clusters().filter(|cluster| !has_open_backend && !cluster.is_standby()) {
         let tree = cluster.config().tree;

@@ -175,7 +175,8 @@ fn check_minimum(entry: &Entry) -> Option<Diagnostic> {
 
 /// Whether the dynamic configuration or Patroni's default gives a member what it asks for in an ignored parameter.
 fn is_met(tree: &Node, entry: &Entry) -> bool {
-    let (name, Some(requested)) = (&*entry.key, entry.value.scalar().map(|value| &*value.text)) else { return false };
+    let name = &*entry.key;
+    let Some(requested) = entry.value.scalar().map(|value| &*value.text) else { return false };
     let shared = node_at(tree, &SHARED).and_then(|all| all.get(name)?.scalar()).map(|value| &*value.text);
     let actual = shared.or_else(|| FLOORS.into_iter().find(|(known, ..)| *known == name).map(|(.., default)| default));
     let number = |text: &str| text.parse::<u64>().ok();

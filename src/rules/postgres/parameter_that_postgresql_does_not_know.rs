@@ -114,8 +114,10 @@ fn find_unknown_parameters_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
 /// Whether so many edits make one word of the other. An edit changes, adds or drops a letter, or swaps two.
 fn is_within(word: &[u8], other: &[u8], edits: usize) -> bool {
     let same = word.iter().zip(other).take_while(|(a, b)| a == b).count();
-    let (word, other) = (&word[same..], &other[same..]);
-    let ([a, left @ ..], [b, right @ ..]) = (word, other) else { return word.len() + other.len() <= edits };
+    let word = &word[same..];
+    let other = &other[same..];
+    let [a, left @ ..] = word else { return other.len() <= edits };
+    let [b, right @ ..] = other else { return word.len() <= edits };
     let Some(edits) = edits.checked_sub(1) else { return false };
     let is_swapped = left.first() == Some(b) && right.first() == Some(a);
     [(left, right), (left, other), (word, right)].iter().any(|(word, other)| is_within(word, other, edits))

@@ -127,7 +127,8 @@ mod tests {
 
     #[test]
     fn explanation_matches_latency() {
-        let (minute, longer) = (Duration::from_secs(60), Duration::from_secs(90));
+        let minute = Duration::from_secs(60);
+        let longer = Duration::from_secs(90);
         assert_eq!(
             explain_latency(Duration::from_secs(30), minute, DELIVERY),
             "2 × 30 s + 60 s pending + 10 s group wait + 30 s delivery"

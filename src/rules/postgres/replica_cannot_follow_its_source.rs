@@ -93,7 +93,8 @@ fn check_limits(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Vec<Diagnos
             Some(written) => Some(written.with(written.value.parse().ok()?)),
             None => Some(Stated::new(default.filter(|_| store.runner != StoreRunner::Zalando)?, store.span, name)),
         };
-        let (own, needed) = (value(replica)?, value(primary)?);
+        let own = value(replica)?;
+        let needed = value(primary)?;
         (replica.is_standby && own.value < needed.value).then(|| {
             RULE.finding(own.place(), format!("`{}` has a lower `{name}` than its source", replica.name.escape_debug()))
                 .label(format!("{} here", own.value))
@@ -106,7 +107,8 @@ fn check_limits(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Vec<Diagnos
 }
 
 fn check_source(replica: &DataStore<'_>, primary: &DataStore<'_>) -> Option<Diagnostic> {
-    let (source, name) = (replica.source.as_ref()?, replica.name.escape_debug());
+    let source = replica.source.as_ref()?;
+    let name = replica.name.escape_debug();
     let warning = |title: String| RULE.finding_as(Level::Warning, source.place(), title);
     if !replica.is_standby {
         return Some(

@@ -37,7 +37,8 @@ fn find_missing_fences(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
         let has_standby = cluster.spec.cross_region.as_ref().is_some_and(|cross| !cross.to.is_empty());
         let is_undecided = blueprint.extensions().written_fence(&cluster.name).is_none();
         if has_standby && cluster.fence_obstacle().is_none() && is_undecided {
-            let (name, region) = (&cluster.name, &cluster.primary_region);
+            let name = &cluster.name;
+            let region = &cluster.primary_region;
             findings.push(
                 RULE.finding(
                     Place::Key(crate::path!["postgres", name, "crossRegion"]),

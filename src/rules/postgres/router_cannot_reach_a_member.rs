@@ -54,7 +54,8 @@ fn find_unreachable_members(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
             // A member without a file of its own probably has the ports of the others.
             let member = &chain.clusters[link.to].members[server.member.unwrap_or(0)];
             let fault = check_probe(backend, server, member).or_else(|| check_traffic(server, member))?;
-            let (section, name) = (backend.section.name().escape_debug(), server.name.escape_debug());
+            let section = backend.section.name().escape_debug();
+            let name = server.name.escape_debug();
             let mut finding = RULE
                 .finding(Place::Span(server.line.value.span), format!("`{section}` cannot use `{name}`"))
                 .label(fault.label)
@@ -89,7 +90,8 @@ fn check_probe(
     {
         return None;
     }
-    let (probed, api) = (server.check_port?, member.api_port.unwrap_or(PATRONI_PORT));
+    let probed = server.check_port?;
+    let api = member.api_port.unwrap_or(PATRONI_PORT);
     let mismatch = |label: String, fix: String, doubt| Some(RouteMismatch { label, fix, section: "restapi", doubt });
     let is_sql = probed == member.address.port.unwrap_or(POSTGRES_PORT);
     if probed != api && (is_sql || member.api_port.is_some()) {
@@ -112,7 +114,8 @@ fn check_probe(
 }
 
 fn check_traffic(server: &RoutedServer<'_>, member: &DatabaseMember<'_>) -> Option<RouteMismatch> {
-    let (used, served) = (server.address.port?, member.address.port?);
+    let used = server.address.port?;
+    let served = member.address.port?;
     (used != served && !server.may_be_pool).then(|| RouteMismatch {
         label: format!("connects to port {used}, but PostgreSQL listens at {served}"),
         fix: format!("write port {served} in the address"),

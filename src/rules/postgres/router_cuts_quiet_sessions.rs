@@ -56,7 +56,8 @@ fn find_short_session_timeouts(view: &View<'_>, findings: &mut Vec<Diagnostic>) 
         let mut times = used.into_iter().flatten().filter_map(|(at, text)| Some((at, haproxy_millis(text)?)));
         let short = times.find(|(_, millis)| (1..=30_000).contains(millis));
         let Some((at, millis)) = short.filter(|(at, _)| seen.insert((at.file, at.start))) else { continue };
-        let (name, time) = (section.name().escape_debug(), Duration::from_millis(millis));
+        let name = section.name().escape_debug();
+        let time = Duration::from_millis(millis);
         findings.push(
             RULE.finding(Place::Span(at), format!("`{name}` closes a session that is quiet for {time:#}"))
                 .because("a longer query fails, and an idle connection in a pool is dead when it is used")

@@ -56,7 +56,9 @@ fn find_slow_router_checks(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
         if !cluster.has_router() {
             continue;
         }
-        let (ttl, wait, interval) = (spec.failover.ttl, spec.failover.loop_wait, spec.router.interval);
+        let ttl = spec.failover.ttl;
+        let wait = spec.failover.loop_wait;
+        let interval = spec.router.interval;
         let budget = ttl.millis().saturating_sub(wait.millis());
         let needs = max_detection_time(interval.millis(), 2);
         if needs <= budget {
@@ -96,7 +98,8 @@ fn find_slow_router_checks_in_files(files: &View<'_>, findings: &mut Vec<Diagnos
         let Some(cluster) = backend.cluster.map(|link| &files.chain().clusters[link.to]) else { continue };
         let Some(dcs) = bootstrap_dcs(cluster.config().tree) else { continue };
         let Some((ttl, wait)) = seconds_or(dcs, "ttl", 30).zip(seconds_or(dcs, "loop_wait", 10)) else { continue };
-        let (section, budget) = (backend.section, ttl.saturating_sub(wait).saturating_mul(1000));
+        let section = backend.section;
+        let budget = ttl.saturating_sub(wait).saturating_mul(1000);
         let mut modes = cluster.members.iter().map(|member| text_at(member.config.tree, &["watchdog", "mode"]));
         let resets = modes.all(|mode| matches!(mode, Some("require" | "required")));
         let Some(HaproxyCheckTimings { inter, fast, fall, connect_timeout: reach, check_timeout: answer }) =

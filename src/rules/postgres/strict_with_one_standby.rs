@@ -94,7 +94,8 @@ fn check_patroni_cluster(view: &View<'_>, cluster: &DatabaseCluster<'_>) -> Opti
     let excluded = trees().filter(|tree| node_as_bool(node_at(tree, &["tags", "nosync"])) == Some(true)).count();
     // A file without a name gives its tags to every member.
     let excluded = if cluster.named_count() == 0 { excluded * size } else { excluded };
-    let (standbys, name) = (size.saturating_sub(excluded + 1), cluster.config().name().escape_debug());
+    let standbys = size.saturating_sub(excluded + 1);
+    let name = cluster.config().name().escape_debug();
     let mut finding = trees().filter(|tree| is_synchronous(tree)).filter_map(bootstrap_dcs).find_map(|dcs| {
         let strict = dcs.get("synchronous_mode_strict").filter(|strict| node_as_bool(Some(strict)) == Some(true));
         let wanted = int_at(dcs, &["synchronous_node_count"]).unwrap_or(1) as usize;
@@ -125,7 +126,8 @@ fn check_named_standbys(server: PgServerConfig<'_>) -> Option<Diagnostic> {
     let setting = server.setting("synchronous_standby_names").filter(|_| !is_synchronous(server.tree))?;
     let text = literal(setting.text).filter(|text| !text.contains('*'))?;
     let (count, names) = text.split_once('(').unwrap_or(("1", text));
-    let (wanted, named): (usize, usize) = (count.split_whitespace().last()?.parse().ok()?, names.split(',').count());
+    let wanted: usize = count.split_whitespace().last()?.parse().ok()?;
+    let named: usize = names.split(',').count();
     (wanted >= named).then(|| {
         RULE.finding(setting.place(), "writes stop whenever one standby is down")
             .label(format!("waits for {wanted} of {named}"))
@@ -136,9 +138,11 @@ fn check_named_standbys(server: PgServerConfig<'_>) -> Option<Diagnostic> {
 
 fn find_scarce_standbys_in_stores(view: &View<'_>, findings: &mut Vec<Diagnostic>) {
     check_stores(view, &["instances", "numberOfInstances", "synchronous", "patroni"], findings, |store| {
-        let (members, mode) = (store.members?, store.replication.filter(|_| store.object.is_some())?);
+        let members = store.members?;
+        let mode = store.replication.filter(|_| store.object.is_some())?;
         let StoreReplication::Synchronous { standbys: needed, strict: true } = mode.value else { return None };
-        let (standbys, name) = (members.value.checked_sub(1)?, store.name.escape_debug());
+        let standbys = members.value.checked_sub(1)?;
+        let name = store.name.escape_debug();
         let (level, title) = if needed > standbys {
             (Level::Error, format!("`{name}` never confirms a commit: it has too few standbys"))
         } else {

@@ -55,7 +55,8 @@ pub(crate) static RULE: Rule = Rule {
 fn find_missing_fork_headroom(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>) {
     for redis in blueprint.redis.iter().filter(|redis| redis.on_kubernetes() && may_fork(redis)) {
         let Some(resources) = &redis.spec.resources else { continue };
-        let (data, limit) = (redis.spec.memory, resources.memory);
+        let data = redis.spec.memory;
+        let limit = resources.memory;
         // data > 0.6 × limit, in whole numbers.
         if data.get().saturating_mul(5) <= limit.get().saturating_mul(3) {
             continue;
@@ -124,7 +125,8 @@ fn memory_limit(container: &Node) -> Option<(&str, Span)> {
 }
 
 fn check_headroom(at: Span, most: &str, (limit, limit_span): (&str, Span)) -> Option<Diagnostic> {
-    let (data, limit) = (redis_size(most)?, limit.parse::<Bytes>().ok()?.get());
+    let data = redis_size(most)?;
+    let limit = limit.parse::<Bytes>().ok()?.get();
     let title =
         if data >= limit { "Redis is killed before it evicts anything" } else { "Redis has no memory left for a fork" };
     (data.saturating_mul(5) > limit.saturating_mul(4)).then(|| {

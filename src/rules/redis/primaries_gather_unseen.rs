@@ -57,7 +57,8 @@ fn find_unmonitored_primary_imbalance(blueprint: &Blueprint, findings: &mut Vec<
                 continue;
             }
             let Some(first) = losses.iter().find(|loss| !loss.next_stops.is_empty()) else { continue };
-            let (lost, next) = (&first.zone, &first.next_stops[0]);
+            let lost = &first.zone;
+            let next = &first.next_stops[0];
             let at = path!["redis", redis.name];
             let title = format!(
                 "after a failover from zone `{lost}`, the loss of `{next}` stops `{}`, and no alert warns you",

@@ -56,7 +56,8 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
             continue;
         }
         for region in blueprint.regions.iter().filter(|region| redis.in_region(region)) {
-            let (zones, nodes) = (&region.spec.zones, redis.nodes(region));
+            let zones = &region.spec.zones;
+            let nodes = redis.nodes(region);
             if zones.len() < 2 {
                 continue;
             }
@@ -70,7 +71,8 @@ fn find_single_zone_shards(blueprint: &Blueprint, findings: &mut Vec<Diagnostic>
 /// Reports durable data without a replica.
 fn check_unreplicated(redis: &Redis) -> Option<Diagnostic> {
     let kept = durable_contents(redis)?;
-    let (at, shards) = (path!["redis", redis.name], redis.spec.shards());
+    let at = path!["redis", redis.name];
+    let shards = redis.spec.shards();
     Some(
         RULE.finding(
             Place::Value(at.key("replicasPerShard")),

@@ -49,8 +49,10 @@ fn find_snapshot_gaps_above_rpo(blueprint: &Blueprint, findings: &mut Vec<Diagno
     let system = figures::unplanned_system(blueprint);
     for redis in system.redis().filter(|redis| redis.is_self_hosted()) {
         let loss = figures::snapshot_age(&redis).filter(|_| redis.spec.backup.is_some());
-        let (Some(kept), Some(loss)) = (durable_contents(&redis), loss) else { continue };
-        let (item, gap) = (target_item(&redis), loss.worst_of("snapshot"));
+        let Some(kept) = durable_contents(&redis) else { continue };
+        let Some(loss) = loss else { continue };
+        let item = target_item(&redis);
+        let gap = loss.worst_of("snapshot");
         let rpo = |scenario| targets::rpo(blueprint, &item, Some(scenario));
         let damaged = rpo(Scenario::DataCorruption).is_some_and(|rpo| loss.exceeds_by("snapshot", rpo.value));
         let Some(rpo) =

@@ -62,7 +62,8 @@ fn find_zones_with_too_many_primaries(blueprint: &Blueprint, findings: &mut Vec<
 
 fn majority_finding(redis: &Redis, worst: &ZoneLoss, (region, zones): (&str, usize)) -> Diagnostic {
     let at = path!["redis", redis.name];
-    let (shards, left) = (redis.spec.shards(), worst.primaries_left);
+    let shards = redis.spec.shards();
+    let left = worst.primaries_left;
     let place = if redis.on_kubernetes() { Place::Value(at.key("shards")) } else { Place::Key(at.key("hosts")) };
     RULE.finding(place, format!("the loss of zone `{}` stops `{}`", worst.zone, redis.name))
         .label(format!("{} of {shards} primaries are in that zone", worst.primaries_lost))

@@ -84,7 +84,9 @@ fn longest_timeouts(blueprint: &Blueprint) -> LongestTimeoutByService<'_> {
         *known = known.take().zip(wait).map(|(known, wait)| if wait.0 > known.0 { wait } else { known });
     };
     for service in &blueprint.services {
-        if let (true, Some(route)) = (service.is_public(), &service.spec.route) {
+        if service.is_public()
+            && let Some(route) = &service.spec.route
+        {
             let at = path!["services", service.name, "route", "timeout"];
             add(service.name.as_str(), Some((route.timeout, at, service.name.as_str())));
         }

@@ -52,7 +52,8 @@ fn find_switches_in_what_fails(blueprint: &Blueprint, findings: &mut Vec<Diagnos
         }
     }
     for (name, switch) in &blueprint.spec.switches {
-        let (at, mut items) = (path!["switches", name], covered.remove(name.as_str()).unwrap_or_default());
+        let at = path!["switches", name];
+        let mut items = covered.remove(name.as_str()).unwrap_or_default();
         items.extend(
             switch
                 .during
@@ -80,7 +81,8 @@ fn find_switches_in_what_fails(blueprint: &Blueprint, findings: &mut Vec<Diagnos
 
 /// An item and everything that it cannot work without.
 fn with_hard_needs<'a>(blueprint: &'a Blueprint, item: Option<&'a str>) -> BTreeSet<&'a str> {
-    let (mut all, mut open) = (BTreeSet::from_iter(item), Vec::from_iter(item));
+    let mut all = BTreeSet::from_iter(item);
+    let mut open = Vec::from_iter(item);
     while let Some(item) = open.pop() {
         let Some(service) = ItemRef::service_name(item).and_then(|name| blueprint.service(name)) else { continue };
         let hard = service.needs.iter().filter(|need| need.spec.is_hard() && !blueprint.is_optional(need));

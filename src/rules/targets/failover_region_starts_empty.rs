@@ -44,7 +44,8 @@ fn find_undersized_failover_regions(blueprint: &Blueprint, findings: &mut Vec<Di
         let at = path!["regions", region.name, "warm"];
         if region.warm() == Percent::whole(0) {
             if let Some(first) = on_kubernetes().next() {
-                let (own, strategy) = (&first.spec, strategy(first).as_str());
+                let own = &first.spec;
+                let strategy = strategy(first).as_str();
                 let field = strategy::field_path(
                     &blueprint.spec,
                     &path!["services", first.name],

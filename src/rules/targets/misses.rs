@@ -129,7 +129,9 @@ impl<'a> Miss<'a> {
 
     fn merge(&mut self, other: Self) {
         if (other.certainty, other.worst.figure.derivation.time) > (self.certainty, self.worst.figure.derivation.time) {
-            (self.certainty, self.worst, self.cause) = (other.certainty, other.worst, other.cause);
+            self.certainty = other.certainty;
+            self.worst = other.worst;
+            self.cause = other.cause;
         }
         self.missing.extend(other.missing);
         self.items.extend(other.items);
@@ -139,7 +141,8 @@ impl<'a> Miss<'a> {
 
     /// Describes the worst figure in a clause.
     pub(crate) fn describe_figure(&self) -> String {
-        let (TargetedFigure { scenario, name, .. }, time) = (self.worst, self.worst.figure.derivation.time);
+        let TargetedFigure { scenario, name, .. } = self.worst;
+        let time = self.worst.figure.derivation.time;
         let amount = match time.bound {
             Bound::Known => format!("may reach {}", time.worst),
             Bound::Unknown => format!("may exceed {}", time.worst),
@@ -158,7 +161,8 @@ impl<'a> Miss<'a> {
     }
 
     pub(crate) fn suggest_fix(&self) -> String {
-        let (scenario, time) = (self.worst.scenario, self.worst.figure.derivation.time);
+        let scenario = self.worst.scenario;
+        let time = self.worst.figure.derivation.time;
         let remediations = self.remediations.clone().unwrap_or_default();
         if let Some(change) = remediations.smallest {
             return format!(
@@ -225,7 +229,8 @@ pub(crate) fn find_misses<'a>(
     assessment: &'a Assessment,
     reported: &ReportedCauses<'_>,
 ) -> Vec<Miss<'a>> {
-    let (mut misses, mut places) = (Vec::<Miss<'a>>::new(), BTreeMap::<_, usize>::new());
+    let mut misses = Vec::<Miss<'a>>::new();
+    let mut places = BTreeMap::<_, usize>::new();
     for miss in targeted_figures(assessment).filter_map(|judged| Miss::new(judged, reported)) {
         let at = *places.entry((&miss.worst.target.at, miss.cause_key())).or_insert(misses.len());
         match misses.get_mut(at) {

@@ -62,7 +62,9 @@ fn find_rtos_above_error_budget(blueprint: &Blueprint, findings: &mut Vec<Diagno
         |rto: Option<Duration>, scenarios: &BTreeMap<Scenario, Target>, at: &Path, with: &AvailabilityField| {
             let region = scenarios.get(&Scenario::RegionLoss).and_then(|target| target.rto);
             for (rto, place) in [(rto, at.key("rto")), (region, at.key("scenarios").key("region-loss").key("rto"))] {
-                if let (Some(rto), Some((availability, availability_path))) = (rto, with) {
+                if let Some(rto) = rto
+                    && let Some((availability, availability_path)) = with
+                {
                     findings.extend(check_rto(rto, place, *availability, availability_path, window));
                 }
             }

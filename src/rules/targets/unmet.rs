@@ -18,7 +18,8 @@ pub(super) struct UnmetNeed<'a> {
 
 impl UnmetNeed<'_> {
     pub(super) fn finding(&self, rule: &Rule, title: String) -> Diagnostic {
-        let (items, scenarios) = (format_names(&self.items), format_names(&self.scenarios));
+        let items = format_names(&self.items);
+        let scenarios = format_names(&self.scenarios);
         let steps = format!("see `hagen assess --explain {}`", self.first.scenario.id);
         rule.finding(Place::Value(self.need.at.clone()), title)
             .also(Place::Value(self.first.target.at.clone()), self.first.describe_target())

@@ -29,7 +29,8 @@ pub(crate) fn haproxy_sections(files: &FileSet) -> Vec<HaproxySection<'_>> {
 }
 
 pub(crate) fn sections_of(tree: &Node) -> Vec<HaproxySection<'_>> {
-    let (mut sections, mut all_defaults) = (Vec::new(), Vec::<&Entry>::new());
+    let mut sections = Vec::new();
+    let mut all_defaults = Vec::<&Entry>::new();
     for entry in tree.map().unwrap_or_default() {
         match entry.key.split_whitespace().next() {
             Some("defaults") => all_defaults.push(entry),

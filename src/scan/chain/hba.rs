@@ -40,7 +40,8 @@ fn covers_address(range: &str, address: Option<IpAddr>) -> Option<bool> {
         return Some(true);
     }
     let (network, length) = range.split_once('/')?;
-    let (network, length): (IpAddr, u32) = (network.parse().ok()?, length.parse().ok()?);
+    let network: IpAddr = network.parse().ok()?;
+    let length: u32 = length.parse().ok()?;
     match (network, address) {
         (_, None) => network.is_loopback().then_some(false),
         (IpAddr::V4(network), Some(IpAddr::V4(own))) => {

@@ -149,8 +149,10 @@ fn is_in_disabled_task(text: &str, offset: usize) -> bool {
 }
 
 fn read_cron_job(object: Object<'_>) -> Option<RecurringBackup<'_>> {
-    let (schedule, pod) = (node_at(object.node, &["spec", "schedule"])?, object.template()?);
-    let (mut commands, mut calls) = (Vec::new(), Vec::new());
+    let schedule = node_at(object.node, &["spec", "schedule"])?;
+    let pod = object.template()?;
+    let mut commands = Vec::new();
+    let mut calls = Vec::new();
     for container in ["initContainers", "containers"].into_iter().flat_map(|key| list_at(pod, &["spec", key])) {
         let nodes = ["command", "args"].into_iter().flat_map(|key| list_at(container, &[key]));
         let words: Vec<&str> = nodes.filter_map(|node| text_at(node, &[])).collect();
@@ -188,7 +190,8 @@ fn follow_commands<'a>(files: &'a FileSet, jobs: &mut [RecurringBackup<'a>]) -> 
     let embedded = embedded.filter(|(name, _, text)| name.ends_with(".sh") || text.starts_with("#!"));
     // Scripts are often installed without their `.sh` or `.j2`.
     let stem = |path: &'a str| basename(path.trim_matches(['"', '\'', ';'])).split('.').next().unwrap_or_default();
-    let (mut index, mut scripts) = (CandidateIndex::new(files), Vec::new());
+    let mut index = CandidateIndex::new(files);
+    let mut scripts = Vec::new();
     for (name, span, text) in whole.chain(embedded).take_while(|_| !jobs.is_empty()) {
         index.insert(stem(name), span, scripts.len());
         scripts.push((BackrestCall::find_all(text), has_dump(text), span.file));

@@ -67,7 +67,8 @@ pub(super) fn read_clusters<'a>(files: &'a FileSet, etcd: &EtcdEnsembles<'a>) ->
     let hba_files: Vec<&Node> = files.of(Kind::PgHba).collect();
     let mut hba_index = CandidateIndex::new(files);
     hba_files.iter().enumerate().for_each(|(at, tree)| hba_index.insert((), tree.span, at));
-    let (mut clusters, mut known) = (Vec::<DatabaseCluster<'a>>::new(), BTreeMap::new());
+    let mut clusters = Vec::<DatabaseCluster<'a>>::new();
+    let mut known = BTreeMap::new();
     for config in server_configs(files) {
         let hba_file = hba_index.unique((), config.tree.span).map(|at| hba_files[at]);
         let member = DatabaseMember { hba_file, ..read_member(config) };
@@ -144,7 +145,8 @@ fn read_member(config: PgServerConfig<'_>) -> DatabaseMember<'_> {
 /// The address at which others reach PostgreSQL or the API. The environment may give one that the file omits.
 fn section_address<'a>(tree: &'a Node, section: &str, default_port: u16) -> WrittenAddress<'a> {
     let read = |key| text_at(tree, &[section, key]).map(|text| WrittenAddress::parse(text, default_port));
-    let (connect, listen) = (read("connect_address").unwrap_or_default(), read("listen").unwrap_or_default());
+    let connect = read("connect_address").unwrap_or_default();
+    let listen = read("listen").unwrap_or_default();
     let listening = listen.host.filter(|host| !host.contains(','));
     WrittenAddress { host: connect.host.or(listening), port: connect.port.or(listen.port) }
 }

@@ -88,7 +88,8 @@ fn index_targets<'a>(
     let mut index = CandidateIndex::new(files);
     for (at, cluster) in clusters.iter().enumerate() {
         for member in &cluster.members {
-            let (span, port) = (member.config.tree.span, member.address.port.or(Some(POSTGRES_PORT)));
+            let span = member.config.tree.span;
+            let port = member.address.port.or(Some(POSTGRES_PORT));
             for host in member.address.host.into_iter().chain(member.name) {
                 index.insert(PoolClue::Server(WrittenAddress { host: Some(host), port }), span, at);
             }
@@ -115,10 +116,12 @@ fn read_database<'a>(
 ) -> Option<BouncerDatabase<'a>> {
     let host = literal(connection_option(entry, "host")?.split(',').next()?);
     let port = connection_option(entry, "port").map_or(Some(POSTGRES_PORT), |port| port.parse().ok());
-    let (address, from) = (WrittenAddress { host, port }, entry.key_span);
+    let address = WrittenAddress { host, port };
+    let from = entry.key_span;
     let router = |host: Option<&'a str>, is_proven| {
         let found = index.nearest(PoolClue::Bind(WrittenAddress { host, port }), from);
-        let (to, cluster) = (*found.first()?, |at: usize| backends[at].cluster.map(|link| link.to));
+        let to = *found.first()?;
+        let cluster = |at: usize| backends[at].cluster.map(|link| link.to);
         let agree = found.iter().all(|other| cluster(*other) == cluster(to));
         agree.then_some(BouncerTarget::Backend(ChainLink { to, is_proven }))
     };

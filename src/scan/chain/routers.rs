@@ -89,7 +89,8 @@ pub(super) fn read_backends<'a>(files: &'a FileSet, clusters: &mut [DatabaseClus
     let pool_ports: BTreeSet<u16> = ports.chain([PGBOUNCER_PORT]).collect();
     let mut backends = Vec::new();
     for tree in files.of(Kind::Haproxy) {
-        let (first, frontends) = (backends.len(), frontends_by_backend(tree));
+        let first = backends.len();
+        let frontends = frontends_by_backend(tree);
         for section in sections_of(tree) {
             let own = frontends.get(section.name()).map(Vec::as_slice).unwrap_or_default();
             let mut backend = read_backend(tree, section, own, &pool_ports);
@@ -309,7 +310,8 @@ fn presume_writers(backends: &mut [RouterBackend<'_>]) {
     let mut served: BTreeSet<_> = backends.iter().filter(|backend| backend.serves_writers()).map(cluster).collect();
     for backend in backends.iter_mut().filter(|backend| backend.clients == IntendedClients::Unstated) {
         if served.insert(cluster(backend)) {
-            (backend.clients, backend.is_presumed) = (IntendedClients::Writers, true);
+            backend.clients = IntendedClients::Writers;
+            backend.is_presumed = true;
         }
     }
 }

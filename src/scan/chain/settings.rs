@@ -35,7 +35,8 @@ pub(crate) fn key_place(tree: &Node, path: &[&str]) -> Place {
     let mut node = tree;
     for name in path {
         let Some(entry) = node.entry(name) else { break };
-        (node, span) = (&entry.value, entry.key_span);
+        node = &entry.value;
+        span = entry.key_span;
     }
     Place::Span(span)
 }

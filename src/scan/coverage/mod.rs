@@ -55,7 +55,8 @@ pub(crate) fn find_gaps(files: &FileSet) -> Vec<CoverageGap> {
 }
 
 fn object_gaps<'a>(object: Object<'a>, kustomize: &Kustomize<'a>) -> Vec<CoverageGap> {
-    let (node, kind) = (object.node, object.kind());
+    let node = object.node;
+    let kind = object.kind();
     let group = text_at(node, &["apiVersion"]).and_then(|api| api.split_once('/')).map_or("", |(group, _)| group);
     let gap = |reason, subject: &str| vec![CoverageGap::new(reason, node.get("kind").unwrap_or(node).span, subject)];
     match (group, kind) {
@@ -154,7 +155,8 @@ pub(crate) fn is_configuration_name(name: &str) -> bool {
 
 /// The gap of a file that no reader took. Prose and source code have none.
 fn file_gap(source: &Source, index: u32) -> Option<CoverageGap> {
-    let (name, text) = (source.name.as_str(), source.text.as_str());
+    let name = source.name.as_str();
+    let text = source.text.as_str();
     let ends = |ends: &[&str]| ends.iter().any(|end| name.ends_with(end));
     let has_line = |start: &str| text.lines().any(|line| line.starts_with(start));
     let is_piped = name == "-";

@@ -39,7 +39,8 @@ pub(crate) fn value_bounds(expression: &Expression, recorded: &BTreeMap<&str, Va
         | Expression::Call("avg_over_time" | "last_over_time" | "max_over_time" | "min_over_time", _) => last(),
         Expression::Binary("/", part, whole) if is_part_of(part, whole) => (0.0, 1.0),
         Expression::Binary(operator @ ("+" | "-" | "*" | "/"), left, right) => {
-            let ((a, b), (c, d)) = (value_bounds(left, recorded), value_bounds(right, recorded));
+            let (a, b) = value_bounds(left, recorded);
+            let (c, d) = value_bounds(right, recorded);
             match *operator {
                 _ if ![a, b, c, d].into_iter().all(f64::is_finite) => UNBOUNDED,
                 "+" => (a + c, b + d),

@@ -72,9 +72,13 @@ fn find_extension(text: &str) -> Option<Rejection> {
 /// Whether Go accepts a regular expression that Rust accepts inside a group.
 fn is_go_pattern(pattern: &str) -> bool {
     const MAX_REPEAT: u32 = 1000;
-    let (mut chars, mut depth, mut is_in_class, mut was_repeat) = (pattern.chars(), 0, false, false);
+    let mut chars = pattern.chars();
+    let mut depth = 0;
+    let mut is_in_class = false;
+    let mut was_repeat = false;
     while let Some(c) = chars.next() {
-        let (rest, follows_repeat) = (chars.as_str(), std::mem::take(&mut was_repeat));
+        let rest = chars.as_str();
+        let follows_repeat = std::mem::take(&mut was_repeat);
         match c {
             '\\' => match chars.next() {
                 Some('u' | 'U') => return false,

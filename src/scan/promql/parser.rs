@@ -51,7 +51,8 @@ fn without_long_patterns(text: &str) -> (String, Vec<&str>) {
     if text.contains(['\\', '\'', '`', '#']) || text.contains(STAND_IN) {
         return (String::new(), Vec::new());
     }
-    let (mut parts, mut patterns) = (Vec::<Cow<'_, str>>::new(), Vec::new());
+    let mut parts = Vec::<Cow<'_, str>>::new();
+    let mut patterns = Vec::new();
     for (at, part) in text.split('"').enumerate() {
         if at % 2 == 1 && part.len() > LONG && parts.last().is_some_and(|before| before.ends_with("=~")) {
             parts.push(format!("{STAND_IN}{}", patterns.len()).into());
@@ -101,7 +102,8 @@ fn check_limits(text: &str) -> Result<(), String> {
     }
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     let mut operators = words.filter(|word| ["and", "or", "unless", "atan2"].contains(word)).count();
-    let (mut depth, mut deepest) = (0usize, 0usize);
+    let mut depth = 0usize;
+    let mut deepest = 0usize;
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
         match byte {
@@ -274,7 +276,8 @@ fn mask_names(text: &str, shape: &mut String) {
         shape.push_str(text);
         return;
     }
-    let (mut class, mut run) = (false, false);
+    let mut class = false;
+    let mut run = false;
     for c in text.chars() {
         let plain = !class && (c.is_ascii_alphanumeric() || c == '-' || c == '_');
         if !plain {

@@ -30,7 +30,8 @@ pub(crate) struct HostedZones<'a> {
 impl<'a> HostedZones<'a> {
     pub(crate) fn read(files: &'a FileSet) -> Self {
         let apexes = resources::read_zone_names(files);
-        let (mut groups, mut places) = (Vec::<Vec<ZoneRecord<'a>>>::new(), BTreeMap::new());
+        let mut groups = Vec::<Vec<ZoneRecord<'a>>>::new();
+        let mut places = BTreeMap::new();
         let mut groups_by_host: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for record in api::read_records(files).chain(resources::read_records(files, &apexes)) {
             let at = *places.entry((record.zone, record.host.clone(), record.kind.value)).or_insert(groups.len());

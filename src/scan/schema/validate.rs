@@ -255,7 +255,8 @@ impl<'t, T: SchemaInput> SchemaValidator<'t, T> {
         if !schema.any_of.is_empty() && !schema.any_of.iter().any(holds) {
             self.report(node, Breach::Constraint("the value matches none of the allowed forms".to_owned()));
         }
-        let (forms, fitting) = (schema.one_of.len(), schema.one_of.iter().filter(|part| holds(part)).count());
+        let forms = schema.one_of.len();
+        let fitting = schema.one_of.iter().filter(|part| holds(part)).count();
         if forms > 0 && fitting != 1 {
             let message = format!("the value must match exactly one of {forms} forms, but matches {fitting}");
             self.report(node, Breach::Constraint(message));

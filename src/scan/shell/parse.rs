@@ -264,7 +264,8 @@ impl<'a> Parser<'a> {
 
     /// `if … then … elif … else … fi`
     fn parse_if(&mut self) -> Option<Option<CompoundCommand>> {
-        let (mut conditions, mut bodies) = (Vec::new(), Vec::new());
+        let mut conditions = Vec::new();
+        let mut bodies = Vec::new();
         self.position += 2;
         loop {
             conditions.push(self.parse_list()?);

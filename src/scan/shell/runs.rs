@@ -131,7 +131,8 @@ impl<'a> CommandVisitor<'a> {
 
     fn step_contains(&self, step: &AndOrList, needle: &str) -> bool {
         let parts = || step.pipelines.iter().flat_map(|(_, pipeline)| &pipeline.parts);
-        let (Some(first), Some(last)) = (parts().next(), parts().last()) else { return false };
+        let Some(first) = parts().next() else { return false };
+        let Some(last) = parts().last() else { return false };
         self.text.get(first.start..last.end).is_some_and(|text| text.contains(needle))
     }
 
@@ -225,7 +226,9 @@ impl<'a> CommandVisitor<'a> {
         }
         let EnclosingScope { on_failure, branch, in_loop, in_function } = scope;
         let PipelinePart { redirects, start, end, .. } = part;
-        let (start, end, options) = (*start, *end, self.options);
+        let start = *start;
+        let end = *end;
+        let options = self.options;
         self.found.push(ScriptCommand {
             words,
             assigned,

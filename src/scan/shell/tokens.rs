@@ -22,7 +22,8 @@ pub(crate) fn tokenize(text: &str) -> Result<Vec<&'static str>, (usize, TokenErr
 /// A script without its comments and empty lines, but with its shebang. `None` if it cannot be tokenized.
 pub(crate) fn strip_comments(text: &str) -> Option<String> {
     let log = log_tokens(text);
-    let (mut code, mut from) = (String::new(), 0);
+    let mut code = String::new();
+    let mut from = 0;
     for comment in log.comments.iter().filter(|comment| comment.start > 0 || !text.starts_with("#!")) {
         code.push_str(text.get(from..comment.start)?.trim_end_matches([' ', '\t']));
         from = comment.end;
@@ -81,7 +82,8 @@ impl Parser<'_> {
     /// Logs tokens up to the end of the scope.
     pub(crate) fn scan_tokens(&mut self, scope: Scope) -> Option<()> {
         // The patterns of a `case` end with unmatched parentheses.
-        let (mut parentheses, mut in_case) = (0usize, false);
+        let mut parentheses = 0usize;
+        let mut in_case = false;
         loop {
             self.skip_blanks();
             let rest = self.rest();

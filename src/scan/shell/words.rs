@@ -31,7 +31,9 @@ impl Parser<'_> {
 
     /// Parses a simple command. Inside `[[ … ]]`, operators are words.
     pub(crate) fn parse_command(&mut self, start: usize) -> Option<PipelinePart> {
-        let (mut assigned, mut words, mut redirects) = (Vec::new(), Vec::<ScriptWord>::new(), Vec::new());
+        let mut assigned = Vec::new();
+        let mut words = Vec::<ScriptWord>::new();
+        let mut redirects = Vec::new();
         loop {
             self.skip_blanks();
             let tests =

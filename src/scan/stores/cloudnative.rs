@@ -22,7 +22,8 @@ pub(super) const OBJECT_STORE: ResourceKind = ("barmancloud.cnpg.io", "ObjectSto
 
 pub(super) fn read_clusters(files: &FileSet) -> Vec<DataStore<'_>> {
     let by_cluster = |kind| ResourceIndex::new(files, resources(files, kind), "spec.cluster.name");
-    let (poolers, schedules) = (by_cluster(POOLER), by_cluster(SCHEDULE));
+    let poolers = by_cluster(POOLER);
+    let schedules = by_cluster(SCHEDULE);
     let whole = resources(files, OBJECT_STORE).filter(|it| field(it.node, "spec.configuration").is_some());
     let buckets = ResourceIndex::new(files, whole, "metadata.name");
     let read = |cluster| {
@@ -63,7 +64,8 @@ fn read_cluster(cluster: Object<'_>) -> DataStore<'_> {
         let storage = field(node, path)?;
         stated_text(storage, "size").or_else(|| stated_text(storage, "pvcTemplate.resources.requests.storage"))
     };
-    let (data, wal) = (size("spec.storage"), size("spec.walStorage"));
+    let data = size("spec.storage");
+    let wal = size("spec.walStorage");
     let volume = StoreVolume::Persistent { size: data.map(|it| it.value), wal_size: wal.map(|it| it.value) };
     store.volume = wal.or(data).map(|at| at.with(volume));
     store.memory = stated_text(node, "spec.resources.limits.memory");

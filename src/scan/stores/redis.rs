@@ -33,7 +33,8 @@ pub(super) fn read_spotahome(files: &FileSet) -> Vec<DataStore<'_>> {
 }
 
 fn read_failover(object: Object<'_>) -> DataStore<'_> {
-    let (node, name) = (object.node, object.name());
+    let node = object.node;
+    let name = object.name();
     let mut store = new_redis(object, StoreRunner::Spotahome, "spec.auth.secretPath");
     // The operator takes 0 for unset.
     let count = |path| count_or(node, path, 3).map(|count| if count.value == 0 { count.with(3) } else { count });
@@ -138,7 +139,8 @@ pub(super) fn read_container_kit(files: &FileSet) -> Vec<DataStore<'_>> {
 }
 
 fn read_servers(object: Object<'_>) -> DataStore<'_> {
-    let (node, name) = (object.node, object.name());
+    let node = object.node;
+    let name = object.name();
     let mut store = new_redis(object, StoreRunner::OtContainerKit, "spec.kubernetesConfig.redisSecret");
     store.is_partial = field(node, "spec.kubernetesConfig.image").is_none();
     store.memory = stated_text(node, "spec.redisLeader.resources.limits.memory")

@@ -37,7 +37,8 @@ impl TerraformOutputs {
     pub(super) fn take(sources: &mut Arc<Vec<Source>>, picked: &mut Vec<usize>) -> Self {
         let mut outputs = Self::default();
         picked.retain(|at| {
-            let (source, start) = (&sources[*at], Span { file: *at as u32, start: 0, end: 0 });
+            let source = &sources[*at];
+            let start = Span { file: *at as u32, start: 0, end: 0 };
             let mut shown = String::new();
             match parse_output(&source.text, start.file) {
                 Ok(None) => return true,

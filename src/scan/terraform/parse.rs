@@ -16,7 +16,8 @@ const MAX_MODULE_DEPTH: usize = 32;
 /// Returns `None` if the output lacks a field that Terraform always writes.
 pub(super) fn parse_resources(output: JsonSlice<'_>, form: ShownForm) -> Option<Vec<ShownResource>> {
     let top = output.members();
-    let (mut resources, mut changed) = (Vec::new(), BTreeSet::new());
+    let mut resources = Vec::new();
+    let mut changed = BTreeSet::new();
     for written in top.get("resource_changes").items().map(JsonSlice::members).filter(is_current) {
         let change = written.get("change").members();
         if change.get("after").is_object() {
@@ -62,7 +63,8 @@ fn parse_resource(
     marks: [JsonSlice<'_>; 2],
     omits_unknown: bool,
 ) -> Option<ShownResource> {
-    let (address, kind) = (written.get("address"), written.get("type").scalar()?);
+    let address = written.get("address");
+    let kind = written.get("type").scalar()?;
     let mut resource = ShownResource { address: address.scalar()?, kind, span: address.span, attributes: Vec::new() };
     for paths in [read_attributes(&resource.kind), hosting_attributes(&resource.kind)].into_iter().flatten() {
         let marks = marks.map(|marks| marks.parse::<Value>().unwrap_or_default());
@@ -81,13 +83,15 @@ struct AttributeReader<'a> {
 impl AttributeReader<'_> {
     fn read_block(&mut self, block: &str, values: JsonSlice<'_>, marks: [&Value; 2]) {
         let is_marked = |marks: [&Value; 2]| marks.contains(&&Value::Bool(true));
-        let (members, is_hidden) = (values.members(), is_marked(marks));
+        let members = values.members();
+        let is_hidden = is_marked(marks);
         for path in self.paths.split(' ') {
             let (parent, name) = path.rsplit_once('.').unwrap_or(("", path));
             if parent != block {
                 continue;
             }
-            let (entry, marks) = (members.entry(name), marks.map(|marks| &marks[name]));
+            let entry = members.entry(name);
+            let marks = marks.map(|marks| &marks[name]);
             let key_span = entry.map_or(self.resource.span, |(key, _)| key.span);
             let attribute = |span, value| ShownAttribute { path, key_span, span, value };
             if is_hidden || is_marked(marks) || entry.is_none() && self.omits_unknown && is_decisive(path) {

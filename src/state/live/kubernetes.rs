@@ -37,7 +37,8 @@ pub(crate) async fn query_clusters(
         .buffered(MAX_CONCURRENT_REQUESTS)
         .collect()
         .await;
-    let (mut dumps, mut errors) = (Vec::new(), Vec::new());
+    let mut dumps = Vec::new();
+    let mut errors = Vec::new();
     for (dump, problems) in results {
         dumps.extend(dump);
         errors.extend(problems);
@@ -108,12 +109,10 @@ impl ClusterReader {
     async fn read_cluster(&self, cluster: &Cluster) -> Result<(Dump, Vec<SourceError>), SourceError> {
         let (kinds, mut problems) = self.discover_kinds(cluster).await?;
         let mut objects: BTreeMap<ObjectId, Value> = BTreeMap::new();
-        let (mut unlisted, mut untried, mut failed, mut hidden) = (
-            FailureSummary::default(),
-            FailureSummary::default(),
-            FailureSummary::default(),
-            FailureSummary::default(),
-        );
+        let mut unlisted = FailureSummary::default();
+        let mut untried = FailureSummary::default();
+        let mut failed = FailureSummary::default();
+        let mut hidden = FailureSummary::default();
         for known in kinds.values().flatten() {
             // Anybody's autoscaler may work against a rendered workload.
             let is_autoscaler = matches!(&*known.resource.kind, "HorizontalPodAutoscaler" | "ScaledObject");
@@ -207,7 +206,8 @@ impl ClusterReader {
             cluster.objects.iter().map(|object| (text(object, "apiVersion"), text(object, "kind"))).collect();
         let others = cluster.kinds.iter().filter(|kind| !wanted.contains(*kind)).cloned();
         let all: BTreeSet<(String, String)> = wanted.iter().cloned().chain(others).collect();
-        let (mut kinds, mut problems) = (BTreeMap::new(), Vec::new());
+        let mut kinds = BTreeMap::new();
+        let mut problems = Vec::new();
         for (version, kind) in all {
             let (group, number) = version.split_once('/').unwrap_or(("", &version));
             let gvk = GroupVersionKind::gvk(group, number, &kind);

@@ -35,7 +35,9 @@ pub(super) async fn log_in(user: &mut AuthInfo, timeout: Duration) -> anyhow::Re
         serde_json::from_slice(&output.stdout).or_else(|_| serde_yaml::from_slice(&output.stdout)).unwrap_or_default();
     let field = |name: &str| answer["status"][name].as_str().filter(|text| !text.is_empty());
     user.token = field("token").map(Into::into);
-    if let (Some(certificate), Some(key)) = (field("clientCertificateData"), field("clientKeyData")) {
+    if let Some(certificate) = field("clientCertificateData")
+        && let Some(key) = field("clientKeyData")
+    {
         let encode = |pem: &str| BASE64.encode(format!("{pem}\n").as_bytes());
         user.client_certificate_data = Some(encode(certificate));
         user.client_key_data = Some(encode(key).into());

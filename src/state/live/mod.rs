@@ -27,7 +27,8 @@ pub fn query(wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>
 
 /// Like `query`, with another field manager for the dry runs.
 pub fn query_as(manager: &str, wanted: &Wanted, options: QueryOptions) -> (State, Vec<SourceError>) {
-    let (mut state, mut errors) = (State::default(), Vec::new());
+    let mut state = State::default();
+    let mut errors = Vec::new();
     let started = run_to_end(async {
         let (dumps, problems) = kubernetes::query_clusters(&wanted.clusters, options, manager).await;
         state.deployed.extend(dumps.into_iter().map(Deployed::Kubernetes));

@@ -51,7 +51,8 @@ impl ProxyChoice {
 
     /// Names the proxy for an error message, without its login.
     pub(super) fn description(&self) -> String {
-        let (host, port) = (self.url.host().unwrap_or_default(), self.url.port_u16().unwrap_or_default());
+        let host = self.url.host().unwrap_or_default();
+        let port = self.url.port_u16().unwrap_or_default();
         format!("through the proxy {host}:{port} from {}", self.setting)
     }
 }
@@ -76,7 +77,8 @@ impl ProxyConvention {
         let (name, default_port) =
             if url.scheme == Some("https") { ("HTTPS_PROXY", "443") } else { ("HTTP_PROXY", "80") };
         let (host, port) = url.host_and_port();
-        let (host, port) = (host.trim_matches(['[', ']']), port.unwrap_or(default_port));
+        let host = host.trim_matches(['[', ']']);
+        let port = port.unwrap_or(default_port);
         let exceptions = variable("NO_PROXY").unwrap_or_default().0.to_ascii_lowercase();
         if self.is_local(host) || exceptions.split(',').any(|entry| self.covers_host(entry.trim(), host, port)) {
             return Ok(None);

@@ -126,7 +126,8 @@ fn fetch_info(stream: Box<dyn ReadWrite>, address: &str) -> anyhow::Result<Redis
         _ => None,
     });
     let settings: BTreeMap<String, String> = pairs.collect();
-    let (mut nodes, mut standalone) = (None, None);
+    let mut nodes = None;
+    let mut standalone = None;
     if settings.get("cluster-enabled").is_some_and(|value| value == "yes") {
         send_command(&mut stream, &["CLUSTER", "NODES"])?;
         let text = read_reply(&mut stream)?.into_iter().next().unwrap_or_default();
@@ -156,7 +157,8 @@ fn read_reply(stream: &mut impl BufRead) -> anyhow::Result<Vec<String>> {
         "$" => Ok(vec![read_bulk_string(stream, rest)?]),
         "*" => {
             let count = parse_length(rest)?;
-            let (mut texts, mut total) = (Vec::new(), 0);
+            let mut texts = Vec::new();
+            let mut total = 0;
             for _ in 0..count {
                 let head = read_line(stream)?;
                 let rest = head.strip_prefix('$').context("its reply is not a list of strings")?;

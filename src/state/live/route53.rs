@@ -22,7 +22,8 @@ pub(crate) async fn query_zone(zone: &Zone, options: QueryOptions) -> (Vec<Deplo
         Ok(config) => Client::new(&config),
         Err(why) => return (Vec::new(), vec![SourceError::new("route53", why, HINT)]),
     };
-    let (mut deployed, mut errors) = (Vec::new(), Vec::new());
+    let mut deployed = Vec::new();
+    let mut errors = Vec::new();
     if let Some(id) = &zone.id {
         let source = format!("route53/{id}");
         match list_records(&client, id).await {

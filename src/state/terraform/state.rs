@@ -91,7 +91,8 @@ struct WrittenModule {
 
 impl WrittenState {
     pub(super) fn into_resources(self) -> Vec<StateResource> {
-        let (mut modules, mut all) = (Vec::from_iter(self.values.map(|values| values.root_module)), Vec::new());
+        let mut modules = Vec::from_iter(self.values.map(|values| values.root_module));
+        let mut all = Vec::new();
         while let Some(module) = modules.pop() {
             all.extend(module.resources.into_iter().filter(|resource| resource.is_managed));
             modules.extend(module.child_modules);

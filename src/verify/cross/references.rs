@@ -210,7 +210,8 @@ fn are_certificate_keys(keys: &[&Node]) -> bool {
 fn check_binding(world: &RegionObjects<'_, '_>, binding: Object<'_>, found: &mut Vec<FileFault>) {
     if let Some(role) = binding.node.get("roleRef") {
         let part = |key: &str| text_at(role, &[key]).unwrap_or_default();
-        let (kind, name) = (part("kind"), part("name"));
+        let kind = part("kind");
+        let name = part("name");
         let namespace = if kind == "Role" { binding.namespace() } else { WHOLE_CLUSTER };
         let builtin = kind == "ClusterRole"
             && (name.starts_with("system:") || ["view", "edit", "admin", "cluster-admin"].contains(&name));

@@ -138,7 +138,8 @@ impl Sample {
         let mut cells = Vec::new();
         for scenario in list(&self.assessment["scenarios"]) {
             for row in list(&scenario["rows"]) {
-                let (scenario, of) = (scenario["id"].as_str().unwrap(), row["of"].as_str().unwrap_or_default());
+                let scenario = scenario["id"].as_str().unwrap();
+                let of = row["of"].as_str().unwrap_or_default();
                 cells.extend(list(&row["items"]).iter().map(|item| Cell {
                     scenario,
                     of,
@@ -168,7 +169,8 @@ impl Samples {
     }
 
     fn add_seed(&mut self, seed: u64) {
-        let (dice, first) = (&mut Dice(seed), self.sound.len());
+        let dice = &mut Dice(seed);
+        let first = self.sound.len();
         let platforms: Vec<&String> = PLATFORMS.platforms.keys().collect();
         for platform in &platforms {
             self.sound.push(Draft::generate(seed, platform, dice).assess());

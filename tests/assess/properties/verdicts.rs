@@ -165,7 +165,8 @@ fn removing_a_protection_never_improves_a_verdict() {
             if !after.keys().any(|other| other[..2] == key[..2]) {
                 continue;
             }
-            let (old, new) = (severity(before), after.get(&key).map(|figure| severity(figure)).unwrap_or_default());
+            let old = severity(before);
+            let new = after.get(&key).map(|figure| severity(figure)).unwrap_or_default();
             let describe = || format!("{} goes from {old:?} to {new:?}", key.join(" "));
             if is_missed(before) {
                 tally.record("verdict", weaker, after.get(&key).is_some_and(|figure| is_missed(figure)), describe);

@@ -130,7 +130,8 @@ fn copies_that_may_lack_data_are_not_judged() {
         cron_job("empty", "pg_dump -h db --section=pre-data shop >/out/a", ""),
         cron_job("whole", &DUMP.replace("-h", "--exclude-database rdsadmin -h"), ""),
     ]);
-    let (backups, unread) = (&blueprint["stores"]["db"]["backups"], blueprint["assessment"]["unread"].to_string());
+    let backups = &blueprint["stores"]["db"]["backups"];
+    let unread = blueprint["assessment"]["unread"].to_string();
     for (name, reason) in [("most", "its dump"), ("audit", "its dump"), ("some", "its upload"), ("live", "a copy")] {
         assert!(backups[name].is_null());
         assert!(unread.contains(&format!("{name} is not counted as a backup: {reason}")), "{unread}");

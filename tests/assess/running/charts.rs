@@ -98,7 +98,8 @@ fn postgres_replicates_only_on_evidence() {
 #[test]
 fn redis_settings_come_from_files_flags_and_scripts() {
     let redis = |command: &str| format!("{REDIS}, command: [{command}]");
-    let (node, sentinel) = (redis("sh, /conf/start.sh"), redis("redis-sentinel, /conf/sentinel.conf"));
+    let node = redis("sh, /conf/start.sh");
+    let sentinel = redis("redis-sentinel, /conf/sentinel.conf");
     let cluster = with_variables(&redis("redis-server, --cluster-enabled, 'yes'"), "REDIS_CLUSTER_REPLICAS=1");
     let stores = import_stores(&[
         config_map(&json!({

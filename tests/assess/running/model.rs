@@ -27,9 +27,11 @@ fn places(zones: &str) -> String {
 
 /// StatefulSets by name, each with the zones of its pods.
 fn with_pods(sets: &[(&str, &str)], rest: &str) -> Shell {
-    let (mut services, mut claims) = (String::new(), String::new());
+    let mut services = String::new();
+    let mut claims = String::new();
     for (name, zones) in sets {
-        let (count, places) = (zones.len(), places(zones).replace("node: n", &format!("node: {name}")));
+        let count = zones.len();
+        let places = places(zones).replace("node: n", &format!("node: {name}"));
         services += &format!(
             "  {name}: {{port: 5432, selector: {{app: {name}}}, replicas: {{min: {count}}}, adopted: {{{places}, \
              kind: StatefulSet, image: 'example.com/db:1', service: {{}}, \

@@ -46,7 +46,8 @@ impl Cluster {
     }
 
     fn claim(mut self, name: &str, key: &str, value: &str) -> Self {
-        let (volume, term) = (format!("pv-{name}"), json!({"key": key, "operator": "In", "values": [value]}));
+        let volume = format!("pv-{name}");
+        let term = json!({"key": key, "operator": "In", "values": [value]});
         self.0.push(json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name},
             "spec": {"accessModes": ["ReadWriteOnce"], "volumeName": volume}}));
         self.0.push(json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": volume},

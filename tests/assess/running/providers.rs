@@ -68,7 +68,8 @@ fn replicas_are_standbys_members_or_stores_with_callers() {
 
 #[test]
 fn aurora_follows_its_current_writers() {
-    let (old, new) = ("arn:aws:rds:us-east-1:1:cluster:old", "arn:aws:rds:eu-west-1:1:cluster:db");
+    let old = "arn:aws:rds:us-east-1:1:cluster:old";
+    let new = "arn:aws:rds:eu-west-1:1:cluster:db";
     let member = |zone, writer| json!({"cluster_identifier": "db", "availability_zone": zone, "writer": writer});
     let members = [old, new].map(|arn| json!({"db_cluster_arn": arn, "is_writer": arn == new}));
     let all = [

@@ -59,7 +59,8 @@ fn a_store_is_not_blamed_for_the_pod_of_its_replica() {
 #[test]
 fn the_json_fits_its_schema() {
     let shell = with_dump(CHART);
-    let (all, schema) = (assess_dump(&shell, TARGETS), shell.run("schema --assessment").out);
+    let all = assess_dump(&shell, TARGETS);
+    let schema = shell.run("schema --assessment").out;
     jsonschema::validator_for(&serde_json::from_str(&schema).unwrap()).unwrap().validate(&all).unwrap();
     assert_eq!(all["running"]["stores"][0]["backups"], "none found");
     assert_eq!(all["running"]["dependencies"][0]["evidence"]["name"], "web");

@@ -97,7 +97,8 @@ fn an_overlay_adds_targets_and_a_flag_wins() {
 
 #[test]
 fn a_source_without_an_answer_is_an_error_with_the_next_step() {
-    let (yaml, json) = (to_yaml(&[deployment("web")]), to_list(&[deployment("web")]).to_string());
+    let yaml = to_yaml(&[deployment("web")]);
+    let json = to_list(&[deployment("web")]).to_string();
     for (text, message) in [
         (yaml.trim_end().trim_end_matches("kind: List"), "truncated"),
         (&json[..json.len() / 2], "truncated"),
@@ -139,7 +140,9 @@ fn workloads_that_cannot_be_rendered_are_assessed() {
 
 #[test]
 fn the_rest_is_not_judged_unless_it_has_ended() {
-    let (mut elsewhere, mut finished, mut hook) = (deployment("api"), pod("finished"), pod("hook"));
+    let mut elsewhere = deployment("api");
+    let mut finished = pod("finished");
+    let mut hook = pod("hook");
     elsewhere["metadata"]["namespace"] = "staging".into();
     finished["status"]["phase"] = "Succeeded".into();
     hook["metadata"]["annotations"]["helm.sh/hook"] = "test".into();
@@ -224,7 +227,8 @@ fn answer_request(path: &str) -> (u16, Value) {
 
 /// Starts that server, writes its `kubeconfig`, and returns the log of requests.
 fn start_api_server(shell: &Shell) -> Arc<Mutex<Vec<String>>> {
-    let (listener, log) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(Vec::new())));
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let log = Arc::new(Mutex::new(Vec::new()));
     let config = json!({
         "current-context": "a",
         "clusters": [{"name": "a", "cluster": {"server": format!("http://{}", listener.local_addr().unwrap())}}],

@@ -33,7 +33,8 @@ impl Deployment {
             return Err(String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned());
         }
         let tree = Tree::read("out", &directory.path().join("out")).unwrap();
-        let (mut objects, mut manifests) = (BTreeMap::<String, Vec<Value>>::new(), BTreeMap::new());
+        let mut objects = BTreeMap::<String, Vec<Value>>::new();
+        let mut manifests = BTreeMap::new();
         for (file, text) in tree.files.values().filter(|(file, _)| file.kind == ArtifactKind::Kubernetes.name()) {
             let Some(region) = file.region.clone() else { continue };
             let documents = serde_yaml::Deserializer::from_str(text).map(|it| Value::deserialize(it).unwrap());
@@ -88,9 +89,11 @@ impl Deployment {
             }
             let mut of_dump = report_changes(loaded, &comparison)?;
             of_dump.retain(is_shown);
-            let (tree_risk, dump_risk) = (summarise_risk(&of_tree), summarise_risk(&of_dump));
+            let tree_risk = summarise_risk(&of_tree);
+            let dump_risk = summarise_risk(&of_dump);
             if tree_risk != dump_risk {
-                let (tree, dump) = (describe_worst(&of_tree), describe_worst(&of_dump));
+                let tree = describe_worst(&of_tree);
+                let dump = describe_worst(&of_dump);
                 return Err(format!("in {region} the tree gives {tree_risk}{tree}\n  but the dump {dump_risk}{dump}"));
             }
         }
@@ -139,7 +142,8 @@ fn highest_risk(changes: &[ReportedChange]) -> Risk {
 
 /// The result in the words of the tables.
 fn summarise_risk(changes: &[ReportedChange]) -> String {
-    let (risk, is_rated) = (highest_risk(changes), changes.iter().all(|change| change.risk.is_some()));
+    let risk = highest_risk(changes);
+    let is_rated = changes.iter().all(|change| change.risk.is_some());
     if risk <= Risk::Reload {
         if is_rated { "harmless" } else { "unrated" }.to_owned()
     } else if is_rated || risk == Risk::DataLoss {

@@ -23,14 +23,16 @@ fn every_field_has_a_row() {
 #[test]
 fn every_edit_has_its_risk() {
     let filter = Regex::new(&std::env::var("HAGEN_FIELDS").unwrap_or_default()).unwrap();
-    let (bases, mut cases) = (Bases::read(), table::read_cases());
+    let bases = Bases::read();
+    let mut cases = table::read_cases();
     cases.retain(|case| filter.is_match(&case.label()));
     assert!(!cases.is_empty(), "HAGEN_FIELDS matches no case");
     let mut by_base: BTreeMap<&str, Vec<&Case>> = BTreeMap::new();
     for case in &cases {
         by_base.entry(&case.base).or_default().push(case);
     }
-    let (queue, failures) = (Mutex::new(by_base.into_iter()), Mutex::new(BTreeSet::new()));
+    let queue = Mutex::new(by_base.into_iter());
+    let failures = Mutex::new(BTreeSet::new());
     let next = || queue.lock().unwrap().next();
     // Threads of its own: on rayon's pool, these long jobs would hold up the renders of all other tests.
     std::thread::scope(|scope| {

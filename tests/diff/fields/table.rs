@@ -101,7 +101,8 @@ impl Case {
     pub(super) fn apply(&self, base: &Value) -> Result<Value, String> {
         let mut edited = base.clone();
         self.edit.iter().for_each(|assignment| merge_patch(&mut edited, &assignment.to_patch()));
-        let (own, default) = (&self.edit[0], schema::default_value(&self.field));
+        let own = &self.edit[0];
+        let default = schema::default_value(&self.field);
         if own.value_in(base).unwrap_or(default) == own.value_in(&edited).unwrap_or(default) {
             return Err("the edit does not change its field".to_owned());
         }
@@ -111,7 +112,8 @@ impl Case {
 
 pub(super) fn read_cases() -> Vec<Case> {
     let names = std::fs::read_dir(DIRECTORY).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let (mut cases, mut errors) = (Vec::new(), Vec::new());
+    let mut cases = Vec::new();
+    let mut errors = Vec::new();
     for name in names.filter(|name| name.ends_with(".txt")) {
         let text = read_text(&name);
         let mut heading = ("", "");

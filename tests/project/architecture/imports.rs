@@ -40,7 +40,8 @@ fn resolve(paths: &BTreeMap<Module, Vec<String>>, from: &Module, path: &str, hop
 }
 
 fn reaches(edges: &BTreeMap<Module, BTreeSet<Module>>, from: &Module, goal: &Module) -> bool {
-    let (mut seen, mut ahead) = (BTreeSet::new(), vec![from]);
+    let mut seen = BTreeSet::new();
+    let mut ahead = vec![from];
     while let Some(module) = ahead.pop() {
         ahead.extend(edges.get(module).into_iter().flatten().filter(|next| seen.insert(*next)));
     }
@@ -50,7 +51,8 @@ fn reaches(edges: &BTreeMap<Module, BTreeSet<Module>>, from: &Module, goal: &Mod
 /// Every import that lies on a circle, given each source file's path and code.
 pub fn find_cycles<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Vec<String> {
     let group = Regex::new(r"([\w:]*)\{([^{}]*)\}").unwrap();
-    let (mut imports, mut named) = (BTreeMap::new(), Vec::new());
+    let mut imports = BTreeMap::new();
+    let mut named = Vec::new();
     for (file, code) in files {
         let file = file.trim_end_matches(".rs").trim_end_matches("/mod").replace('-', "_");
         let module: Module = file.split('/').map(str::to_owned).collect();

@@ -123,8 +123,8 @@ pub(crate) fn region_effects(
 /// Nothing else runs in a reserve region, so its loss takes only the stores that are declared there.
 pub(crate) fn reserve_region_cases(system: &System<'_>) -> Vec<FaultCase> {
     let blueprint = system.blueprint;
-    let (at, time) =
-        (path!["operations", "decision", "regionFailover"], blueprint.spec.operations.decision.region_failover);
+    let at = path!["operations", "decision", "regionFailover"];
+    let time = blueprint.spec.operations.decision.region_failover;
     keep_nonempty(blueprint.spec.reserve_regions.iter().map(|(name, spec)| {
         let region = Region { name: name.clone(), spec: spec.clone() };
         let decide = Term::from_field("decide", "people decide to abandon the region", &at, time, DECLARED).by_people();

@@ -59,7 +59,8 @@ fn after_restart(store: &StorePart<'_>, effect: Effect) -> Effect {
 
 /// `pods` is the effect on the pods of its first service, if it has one.
 pub(super) fn store_effect(store: &StorePart<'_>, hit: Hit<'_>, pods: Option<&Effect>) -> Effect {
-    let (name, members) = (store.name(), MemberGroup::members(store));
+    let name = store.name();
+    let members = MemberGroup::members(store);
     let mut effect = match pods {
         _ if store.stopped => {
             let need = Standby.lost(&store.field_path("stopped"), format!("{name} is already stopped"), "start it");
@@ -136,7 +137,8 @@ impl StoreFault<'_> {
     }
 
     fn member_effect(&self) -> Effect {
-        let (store, members) = (self.store, &self.members);
+        let store = self.store;
+        let members = &self.members;
         if members.lost == 0 {
             let spared =
                 || Effect::new(Term::zero_time("its members run elsewhere", DECLARED)).with_loss(intact_data());
@@ -193,7 +195,8 @@ impl StoreFault<'_> {
     }
 
     fn with_survivors(&self) -> Effect {
-        let (store, members) = (self.store, &self.members);
+        let store = self.store;
+        let members = &self.members;
         let is_known = store.replicates();
         if !is_known
             && store.unread.is_empty()
@@ -229,7 +232,8 @@ impl StoreFault<'_> {
 
     /// The reason why the members that are left take no writes, and whether known places make that certain.
     fn blocker(&self, loses_primary: bool) -> Option<(Requirement, bool)> {
-        let (store, members) = (self.store, &self.members);
+        let store = self.store;
+        let members = &self.members;
         let minority = |voters: &GroupLoss| {
             let reason = format!("{}, and the rest are not a majority", voters.clause);
             (!voters.keeps_majority).then(|| Standby.lost(&voters.at, reason, "run three of them, one in each zone"))
@@ -258,7 +262,8 @@ impl StoreFault<'_> {
     }
 
     fn shard_doubt(&self) -> Option<Requirement> {
-        let (shards, members) = (self.group.shards, &self.members);
+        let shards = self.group.shards;
+        let members = &self.members;
         let votes = self.store.needs_majority() || self.store.run_by == Some(RunBy::RedisCluster);
         let risk = match members.lost {
             _ if shards == 1 => return None,
@@ -271,7 +276,8 @@ impl StoreFault<'_> {
     }
 
     fn election_doubts(&self) -> Vec<Requirement> {
-        let (store, members) = (self.store, &self.members);
+        let store = self.store;
+        let members = &self.members;
         let refusal = self.may_refuse_promotion().then(|| {
             let reason = format!("{}, and Patroni promotes only a synchronous standby", members.clause);
             Standby.unknown(&members.at, reason, SPREAD_FIX)
@@ -307,7 +313,8 @@ impl StoreFault<'_> {
 
     /// The return of the lost members with their data. `None` if the fault takes their volumes.
     fn restart(&self) -> Option<Effect> {
-        let (store, hit) = (self.store, self.hit.hit);
+        let store = self.store;
+        let hit = self.hit.hit;
         if let Some(effect) = self.pod_return() {
             let keeps_volumes = match &effect.loss {
                 Some(loss) => loss.time.worst.0 == 0,
@@ -338,7 +345,8 @@ impl StoreFault<'_> {
 
     /// Until a new process runs in place of a lost member.
     fn replacement_time(&self) -> Derivation {
-        let (store, clause) = (self.store, &self.members.clause);
+        let store = self.store;
+        let clause = &self.members.clause;
         let by_people = |what: &str| {
             let step = store.constant_term(constant::INTERVENTION);
             self.responded().then(step.with_description(format!("{clause}, and people {what}")))
@@ -374,7 +382,8 @@ impl StoreFault<'_> {
             Ok(copy) => (Some(copy.work.requiring([copy.need.clone()])), copy.loss.requiring([copy.need])),
             Err(missing) => (None, unrestorable(need.clone()).requiring([missing])),
         };
-        let (zones, replacement) = (&store.region.spec.zones, store.vendor().map(|it| it.offer().replacement));
+        let zones = &store.region.spec.zones;
+        let replacement = store.vendor().map(|it| it.offer().replacement);
         let has_zone =
             replacement.is_some() || zones.is_empty() || zones.iter().any(|zone| !lost_zones.contains(&zone.as_str()));
         let outage = if store.cache && has_zone {

@@ -32,7 +32,10 @@ impl<'a> StoreHit<'a> {
     pub(super) fn choices(store: &'a StorePart<'_>, members: &'a MemberGroup<'_>, hit: Hit<'a>) -> Vec<Self> {
         let places = members.places.iter().chain(store.helpers.values().flat_map(|helper| &helper.places));
         let mut named = Vec::from_iter(BTreeSet::from_iter(places.filter_map(|place| place.node.as_deref())));
-        let (Hit::Nodes(count), false) = (hit, named.is_empty()) else { return vec![Self { hit, nodes: Vec::new() }] };
+        let Hit::Nodes(count) = hit else { return vec![Self { hit, nodes: Vec::new() }] };
+        if named.is_empty() {
+            return vec![Self { hit, nodes: Vec::new() }];
+        }
         let held = |node: &str| members.places.iter().filter(|place| place.node.as_deref() == Some(node)).count();
         named.sort_by_cached_key(|node| Reverse(held(node)));
         let with_fullest = |first: &&'a str| {
@@ -164,7 +167,8 @@ impl<'a> MemberGroup<'a> {
     /// Under a placement in which the fault takes no more than `limit`, as far as the known places allow that.
     pub(super) fn after_at_most(&self, store: &StorePart<'_>, hit: &StoreHit<'_>, limit: usize) -> GroupLoss {
         let placed = Vec::from_iter(self.places.iter().filter_map(|place| hit.takes(place)));
-        let (known, open) = (placed.iter().filter(|is_lost| **is_lost).count(), self.running - placed.len());
+        let known = placed.iter().filter(|is_lost| **is_lost).count();
+        let open = self.running - placed.len();
         let (most, doubt) = match hit.hit {
             Hit::Primaries(count) => (count, None),
             _ if open == 0 => (known, None),
@@ -172,7 +176,9 @@ impl<'a> MemberGroup<'a> {
             _ => (self.most_pods(store, hit.hit), None),
         };
         let lost = most.min(limit).clamp(known, known + open);
-        let (left, is_exact, noun) = (self.running - lost, lost == known, self.noun);
+        let left = self.running - lost;
+        let is_exact = lost == known;
+        let noun = self.noun;
         let ready = if self.running < self.size { "ready " } else { "" };
         let share = describe_share(lost as u64, self.running as u64, &format!("{ready}{noun}"));
         let at = match self.workloads.first() {
@@ -217,7 +223,8 @@ impl<'a> MemberGroup<'a> {
             (_, _, Some(SpreadRule::Required | SpreadRule::Preferred)) => over_zones,
             (_, nodes, _) => nodes,
         };
-        let (at, domain) = (self.spread_field(hit), hit.domain());
+        let at = self.spread_field(hit);
+        let domain = hit.domain();
         let subject = format!("the {}s of {}", self.noun, store.name());
         match rule {
             Some(SpreadRule::Required) => (even, None),
@@ -247,7 +254,8 @@ pub(super) fn helper_losses(store: &StorePart<'_>, role: HelperRole, hit: &Store
     let helpers = store.helpers.iter().filter(|(_, it)| it.role == role && !matches!(hit.hit, Hit::Primaries(_)));
     helpers
         .map(|(name, helper)| {
-            let (at, size) = (store.field_path("helpers").key(name), helper.members.unwrap_or(1) as usize);
+            let at = store.field_path("helpers").key(name);
+            let size = helper.members.unwrap_or(1) as usize;
             // Pods without data return by themselves, so their worst placement still has a known time.
             let usual = (role != HelperRole::Sentinels).then_some(SpreadRule::Unconstrained);
             let spread = StoreSpread { nodes: helper.spread.nodes.or(usual), zones: helper.spread.zones.or(usual) };

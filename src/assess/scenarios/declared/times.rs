@@ -76,7 +76,9 @@ fn redis_failover(store: &StorePart<'_>, usual: Duration, sentinel_retry: Option
 
 /// Until another member takes writes.
 pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Derivation {
-    let (name, at, stated) = (store.name(), store.field_path("failover.time"), store.failover.time);
+    let name = store.name();
+    let at = store.field_path("failover.time");
+    let stated = store.failover.time;
     if store.failover_mode() == Some(FailoverMode::Manual) {
         let what = format!("people promote a replica, because {name} has no automatic failover");
         let promote = stated_or(store.constant_term(constant::INTERVENTION).with_description(what), &at, stated);
@@ -98,7 +100,8 @@ pub(super) fn failover_time(store: &StorePart<'_>, hit: &StoreHit<'_>) -> Deriva
             }
         }
         Some(RunBy::Repmgr) => {
-            let (at, time) = (store.field_path("failover.detection"), store.failover.detection);
+            let at = store.field_path("failover.detection");
+            let time = store.failover.detection;
             Term::from_field("detection", "repmgr declares the primary failed", &at, time, DECLARED)
                 .then(store.constant_term(constant::REPMGR_TAKEOVER))
         }

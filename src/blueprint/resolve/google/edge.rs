@@ -32,7 +32,8 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_google_balancer(&mut self, services: &[Service]) {
-        let (spec, ingress) = (self.spec, path!["edge", "ingress"]);
+        let spec = self.spec;
+        let ingress = path!["edge", "ingress"];
         let mut public = services.iter().filter(|service| service.is_public());
         if spec.edge.ingress != raw::Ingress::GoogleGlobal {
             let unrouted = public
@@ -74,16 +75,20 @@ impl Resolver<'_> {
             );
         }
         for region in self.regions.clone().iter().filter(|region| (1..100).contains(&region.traffic_percent())) {
-            let (at, why) = (path!["regions", &region.name, "traffic"], "it sends each client to the nearest region");
+            let at = path!["regions", &region.name, "traffic"];
+            let why = "it sends each client to the nearest region";
             self.report_google_limit(at, "the global load balancer has no shares", why, "write `0%` or `100%`");
         }
     }
 
     fn check_google_routes<'s>(&mut self, services: impl Iterator<Item = &'s Service>) {
-        let (mut routes, mut hosts) = (BTreeMap::new(), BTreeSet::new());
+        let mut routes = BTreeMap::new();
+        let mut hosts = BTreeSet::new();
         for service in services {
-            let (Some(route), Some(host)) = (&service.spec.route, service.host.as_deref()) else { continue };
-            let (at, prefix) = (path!["services", &service.name, "route"], route.path.as_str().trim_end_matches('/'));
+            let Some(route) = &service.spec.route else { continue };
+            let Some(host) = service.host.as_deref() else { continue };
+            let at = path!["services", &service.name, "route"];
+            let prefix = route.path.as_str().trim_end_matches('/');
             if hosts.insert(host) && (hosts.len() > CERTIFICATES || host.len() > 63 || host.contains('_')) {
                 let why =
                     "each host has a certificate; a proxy takes 15, for names of at most 63 characters without `_`";
@@ -125,7 +130,8 @@ impl Resolver<'_> {
         let balanced = services.iter().filter(|service| spec.balances_globally(&service.spec));
         let hosts: BTreeSet<&str> = balanced.filter_map(|service| service.host.as_deref()).collect();
         for (label, record) in &dns.records {
-            let (at, host) = (path!["dns", "records", label], names::record_host(label, dns.zone.as_str()));
+            let at = path!["dns", "records", label];
+            let host = names::record_host(label, dns.zone.as_str());
             let why = "the record has one address, and the load balancer behind it chooses the region";
             if record.routing != raw::Routing::Simple {
                 self.report_google_limit(
@@ -195,7 +201,8 @@ impl Resolver<'_> {
         ];
         self.reject_ineffective_fields(&path!["operations"], &written, why);
         if monitoring.interval.millis() == 0 || !monitoring.interval.millis().is_multiple_of(30_000) {
-            let (at, title) = (path!["monitoring", "interval"], "Cloud Monitoring refuses this interval");
+            let at = path!["monitoring", "interval"];
+            let title = "Cloud Monitoring refuses this interval";
             self.report_google_limit(at, title, "it evaluates at multiples of 30 s", "write `30s` or `1m`");
         }
     }

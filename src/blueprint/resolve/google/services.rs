@@ -52,7 +52,8 @@ impl Resolver<'_> {
     }
 
     pub(super) fn check_cloud_run(&mut self, service: &Service) {
-        let (at, spec) = (path!["services", &service.name], &service.spec);
+        let at = path!["services", &service.name];
+        let spec = &service.spec;
         if spec.image.is_none() {
             self.report_missing(
                 &at,
@@ -125,7 +126,8 @@ impl Resolver<'_> {
             );
         };
         if !(least..=most).contains(&memory.get()) {
-            let (least, most) = (Bytes::new(least), Bytes::new(most));
+            let least = Bytes::new(least);
+            let most = Bytes::new(most);
             self.report_google_limit(
                 field("memory", resources.limits.memory.is_some()),
                 format!("Cloud Run has no instance with {count} CPU and {memory}"),

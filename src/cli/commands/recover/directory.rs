@@ -9,7 +9,8 @@ use crate::recover::saved::{PLAN, SavedPlan};
 use crate::write;
 
 pub(crate) fn read_plan(directory: &Path) -> Result<SavedPlan, Failure> {
-    let (file, hint) = (directory.join(PLAN), "`hagen recover plan` writes it");
+    let file = directory.join(PLAN);
+    let hint = "`hagen recover plan` writes it";
     let bytes = std::fs::read(&file).map_err(|error| Failure::from_io("read", &file, &error).hint(hint))?;
     SavedPlan::parse(&bytes).map_err(|why| Failure::new(format!("{} is not a plan: {why}", file.display())).hint(hint))
 }

@@ -59,7 +59,8 @@ fn refusal_reason(args: &Run, root: &Path, saved: &SavedPlan) -> Option<String> 
 }
 
 pub(crate) fn run(args: &Run, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let (root, named) = (paths::normalize(&args.directory), args.directory.display().to_string());
+    let root = paths::normalize(&args.directory);
+    let named = args.directory.display().to_string();
     let output = Mutex::new(output);
     let print = |text: &str| {
         output.lock().unwrap_or_else(PoisonError::into_inner).print_result(&format!("{}\n", sanitize_message(text)))
@@ -150,7 +151,8 @@ fn describe_refusal(refusal: AnswerRefusal, id: &str) -> Failure {
 pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut Console) -> Result<ExitStatus, Failure> {
     let saved = directory::read_plan(&args.directory)?;
     let step = find_step(&saved.procedure.steps.iter().collect::<Vec<_>>(), &args.step)?;
-    let (id, because) = (&step.id, args.because.trim());
+    let id = &step.id;
+    let because = args.because.trim();
     if because.is_empty() || because.len() > MAX_REASON_BYTES {
         return Err(Failure::new(format!("--because needs 1 to {MAX_REASON_BYTES} bytes"))
             .hint("give the reason in one sentence"));
@@ -188,7 +190,8 @@ pub(crate) fn record_decision(args: &Decide, event: JournalEvent, output: &mut C
 /// Ends the attempt. It changes nothing but the journal.
 pub(crate) fn abort(directory: &Path, output: &mut Console) -> Result<ExitStatus, Failure> {
     let saved = directory::read_plan(directory)?;
-    let (book, lock) = (JournalStore::new(&saved, &paths::normalize(directory)), directory.join(RUNNING));
+    let book = JournalStore::new(&saved, &paths::normalize(directory));
+    let lock = directory.join(RUNNING);
     // A run that is under way could promote between this look at the journal and the commands that go back.
     let guard = Os.lock(&lock).map_err(|error| Failure::from_io("lock", &lock, &error))?;
     let busy = |who: &str| Failure::new(format!("the recovery is being run by {who}")).hint("stop that run first");

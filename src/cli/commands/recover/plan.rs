@@ -43,7 +43,8 @@ struct PlanSources {
 impl PlanSources {
     fn read(args: &Args) -> Result<Self, Failure> {
         if !args.again {
-            let (texts, corrections) = (inputs::read(&args.blueprint.files)?, inputs::read(&args.with)?);
+            let texts = inputs::read(&args.blueprint.files)?;
+            let corrections = inputs::read(&args.with)?;
             let environment = args.blueprint.environment.clone();
             return Ok(Self { texts, corrections, templates: args.templates.clone(), environment, former: None });
         }
@@ -91,7 +92,9 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         Some(former) => former.procedure.intent.clone(),
         None => intent::from_args(args, blueprint)?,
     };
-    if let (Some(new), Some(name)) = (&mut intent.new, &args.balancer) {
+    if let Some(new) = &mut intent.new
+        && let Some(name) = &args.balancer
+    {
         new.balancer = Some(name.trim().trim_end_matches('.').to_lowercase());
     }
     let mut overlays = stages::build_overlays(&loaded, &intent).map_err(Failure::new)?;
@@ -115,8 +118,8 @@ pub(crate) fn run(args: &Args, output: &mut Console) -> Result<ExitStatus, Failu
         intent::refuse_restore_time(&blueprint)?;
         blueprints.insert(stage.0, blueprint);
     }
-    let (inputs, corrections) =
-        (copy_names("input", &plan_sources.texts), copy_names("with", &plan_sources.corrections));
+    let inputs = copy_names("input", &plan_sources.texts);
+    let corrections = copy_names("with", &plan_sources.corrections);
     let arguments = |stage| {
         let mut words = [inputs.clone(), saved::overlay_paths(stage, &corrections)].concat();
         words.extend(plan_sources.environment.iter().map(|name| format!("--environment={name}")));
@@ -228,7 +231,8 @@ fn save_plan(
     stages: &BTreeMap<RecoveryStage, Blueprint>,
 ) -> Result<(), Failure> {
     let put = |name: &str, text: &str| {
-        let (file, next) = (root.join(name), root.join(".next"));
+        let file = root.join(name);
+        let next = root.join(".next");
         let made = std::fs::create_dir_all(file.parent().unwrap_or(root)).and_then(|()| std::fs::write(&next, text));
         made.and_then(|()| std::fs::rename(&next, &file)).map_err(|error| Failure::from_io("write", &file, &error))
     };
@@ -300,8 +304,8 @@ fn print_summary(root: &Path, procedure: &Procedure, overlays: &Overlays, output
         output.note(&format!("warning: {line}"));
     }
     let named = root.display().to_string();
-    let (steps, people) =
-        (procedure.steps_of(false).count(), procedure.steps_of(false).filter(|step| step.people.is_some()).count());
+    let steps = procedure.steps_of(false).count();
+    let people = procedure.steps_of(false).filter(|step| step.people.is_some()).count();
     output.note(&format!("{named}: {steps} steps, {people} of them manual; its README.md lists them"));
     let only_copies = procedure.steps.iter().all(|step| step.phase == Phase::Copy);
     if only_copies {

@@ -53,7 +53,8 @@ pub(super) fn dry_run(
 ) -> Result<ExitStatus, Failure> {
     let blueprint = load_blueprint(store, None)?;
     let copies = copy_probes(&blueprint, &store.saved.procedure);
-    let (mut problems, mut heading) = (0, None);
+    let mut problems = 0;
+    let mut heading = None;
     print("clusters, credentials and standbys");
     Rehearsal { store, blueprint: &blueprint, copies: &copies, kind: RehearsalKind::DryRun }.run(
         steps,
@@ -89,7 +90,8 @@ fn dry_run_word(result: &ReadyResult) -> &'static str {
 }
 
 pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Failure> {
-    let (root, asked_at) = (paths::normalize(&args.directory), clock::seconds());
+    let root = paths::normalize(&args.directory);
+    let asked_at = clock::seconds();
     let saved = directory::read_plan(&args.directory)?;
     if saved.procedure.intent.restore.is_some() {
         return Err(Failure::new("only a restored copy shows whether a restore works")
@@ -111,7 +113,8 @@ pub(crate) fn run(args: &Ready, output: &mut Console) -> Result<ExitStatus, Fail
 
 fn collect_results(args: &Ready, root: &Path, store: &JournalStore<'_>) -> Result<Vec<ReadyResult>, Failure> {
     const CURRENT: &str = "the plan is current and unused";
-    let (saved, procedure) = (store.saved, &store.saved.procedure);
+    let saved = store.saved;
+    let procedure = &store.saved.procedure;
     // The plan's scripts would run, so nothing is asked of one that was edited.
     if let Some(why) = stale::changed_part(root, saved) {
         return Ok(vec![ReadyTopic::Plan.judge(CURRENT, CheckResult::No(why))]);
@@ -147,7 +150,8 @@ fn compare_region(
     region: &Region,
     copies: &[CopyProbe],
 ) -> Result<Vec<ReadyResult>, Failure> {
-    let (procedure, name) = (&store.saved.procedure, &region.name);
+    let procedure = &store.saved.procedure;
+    let name = &region.name;
     let survives = procedure.intent.lost.as_ref() != Some(name);
     let survivor = procedure.intent.to.as_ref().and_then(|to| blueprint.region(to));
     let uncopied = blueprint.postgres.iter().filter(|cluster| survivor.and_then(|to| cluster.role(to)).is_none());

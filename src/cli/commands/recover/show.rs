@@ -20,7 +20,8 @@ pub(crate) fn print_status(args: &args::Status, output: &mut Console) -> Result<
     let redraws = args.watch && args.format == "human" && std::io::stdout().is_terminal();
     let mut last = Value::Null;
     loop {
-        let (saved, now) = (directory::read_plan(&args.directory)?, clock::now_millis());
+        let saved = directory::read_plan(&args.directory)?;
+        let now = clock::now_millis();
         let (entries, runner) = live::shared_entries(&args.directory, &saved).unwrap_or_else(|why| {
             (directory::read_entries(&args.directory), Some(format!("this is the local journal only: {why}")))
         });

@@ -21,7 +21,8 @@ fn redundancy_advice(group: &ServerGroup<'_>) -> String {
 
 /// Completes the origins. A field that is unknown gets no advice, so that the report asks for its value.
 pub(super) fn add_origins(group: &mut ServerGroup<'_>) {
-    let (writer, redundancy) = (group.writer, redundancy_advice(group));
+    let writer = group.writer;
+    let redundancy = redundancy_advice(group);
     let at = |field: &str| Origin::new(&writer.workload.kind, &writer.workload.name, field);
 
     let mut all = vec![

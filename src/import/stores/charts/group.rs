@@ -38,7 +38,8 @@ fn followed_hosts(server: &StoreServer<'_>) -> Vec<String> {
     }
     let is_follower = mode.is_some() || server.is_sentinel || server.variable(&["PARTNER_NODES"]).is_some();
     let stated = server.variable(&["MASTER_HOST", "PRIMARY_HOST"]).filter(|_| is_follower);
-    let (mut hosts, settings) = (Vec::from_iter(stated.map(str::to_owned)), ServerSettings::new(server.views()));
+    let mut hosts = Vec::from_iter(stated.map(str::to_owned));
+    let settings = ServerSettings::new(server.views());
     match server.engine.family {
         EngineFamily::Redis if server.is_sentinel => {
             hosts.extend(settings.find_all(&["monitor"]).iter().map(|found| found.word(1).to_owned()));
@@ -74,7 +75,8 @@ pub(super) fn group_servers<'a>(
     index: &HostIndex<'_>,
 ) -> (BTreeMap<usize, ServerGroup<'a>>, Vec<&'a StoreServer<'a>>) {
     let followed = Vec::from_iter(servers.iter().map(followed_hosts));
-    let (mut scopes, mut leaders) = (BTreeMap::new(), Vec::new());
+    let mut scopes = BTreeMap::new();
+    let mut leaders = Vec::new();
     for (at, server) in servers.iter().enumerate() {
         let scope = server.main.variable("PATRONI_SCOPE").or(server.main.variable("SCOPE"));
         let peer = scope.filter(|_| runs_patroni(server)).map(|scope| *scopes.entry(scope).or_insert(at));
@@ -82,7 +84,8 @@ pub(super) fn group_servers<'a>(
         let named = named.filter(|other| servers[*other].engine.family == server.engine.family);
         leaders.push(peer.or(named.min_by_key(|other| !followed[*other].is_empty())));
     }
-    let (mut groups, mut strays) = (BTreeMap::new(), Vec::new());
+    let mut groups = BTreeMap::new();
+    let mut strays = Vec::new();
     for (at, server) in servers.iter().enumerate() {
         // Servers that follow each other in a circle have no writer, so each stands alone.
         let mut chain = std::iter::successors(Some(at), |at| leaders[*at]).take(servers.len());
@@ -123,7 +126,8 @@ impl<'a> ServerGroup<'a> {
 
     /// Writes the fields that are the same for every engine.
     fn describe(&mut self, follows_own_pod: bool) {
-        let (writer, pods) = (self.writer, self.pods());
+        let writer = self.writer;
+        let pods = self.pods();
         let is_read = matches!(writer.engine.family, EngineFamily::Postgres | EngineFamily::Redis);
         self.spec.engine = Some(writer.engine.name.clone());
         self.spec.services = self.members().map(|it| Name::new(it.service)).collect();

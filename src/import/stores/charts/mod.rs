@@ -33,7 +33,8 @@ pub(in crate::import) fn import_workload_stores(objects: &NamespaceObjects<'_>, 
         index.add_workload(server.workload, at);
     }
     let (groups, strays) = group_servers(&servers, &index);
-    let (created, pods) = (created_clusters(objects, draft, &index), LazyCell::new(|| PodsByLabel::new(objects)));
+    let created = created_clusters(objects, draft, &index);
+    let pods = LazyCell::new(|| PodsByLabel::new(objects));
     for (at, mut group) in groups {
         match group.writer.engine.family {
             EngineFamily::Postgres => postgres::read_postgres(&mut group),
@@ -89,7 +90,8 @@ fn add_sentinels<'a>(objects: &NamespaceObjects<'a>, pods: &PodsByLabel<'a>, gro
     let beside = group.members().filter(|server| server.sentinel.is_some());
     let all = Vec::from_iter(group.sentinels.iter().copied().chain(beside).filter(|server| server.pods() > 0));
     let Some(first) = all.first().map(|server| server.workload) else { return };
-    let (mut places, mut members) = (Vec::new(), 0);
+    let mut places = Vec::new();
+    let mut members = 0;
     for server in &all {
         let ready = pods.ready_places(objects, objects.find(&server.workload.kind, &server.workload.name));
         if ready.as_ref().is_some_and(|ready| ready.len() < server.pods() as usize) {

@@ -79,14 +79,16 @@ pub(super) fn cluster_replicas(settings: &ServerSettings<'_>) -> Option<u32> {
 fn read_cluster(group: &mut ServerGroup<'_>, settings: &ServerSettings<'_>, created_replicas: Option<u32>) {
     let pods = group.pods();
     let stated = group.writer.variable(&["CLUSTER_REPLICAS"]).and_then(|count| count.parse().ok());
-    (group.spec.replication, group.spec.failover.mode) = (None, None);
+    group.spec.replication = None;
+    group.spec.failover.mode = None;
     let Some(replicas) = cluster_replicas(settings).or(stated).or(created_replicas).filter(|count| *count < pods)
     else {
         group.spec.unread.push("the sources do not show how many replicas each shard has".to_owned());
         return;
     };
     group.spec.run_by = Some(RunBy::RedisCluster);
-    (group.spec.members, group.spec.shards) = (Some(replicas + 1), Some(pods / (replicas + 1)));
+    group.spec.members = Some(replicas + 1);
+    group.spec.shards = Some(pods / (replicas + 1));
     group.spec.replication = Some(if replicas == 0 { ReplicationMode::None } else { ReplicationMode::Async });
     if let Some(found) = settings.find(&["cluster-node-timeout"]) {
         group.spec.failover.detection = found.number(0).map(|millis| Duration::from_millis(millis.into()));
@@ -119,7 +121,8 @@ fn read_sentinels(group: &mut ServerGroup<'_>) {
                 millis.map(|millis| Duration::from_millis(millis.into()))
             },
         );
-    (group.spec.failover.detection, group.spec.failover.retry) = (detection, retry);
+    group.spec.failover.detection = detection;
+    group.spec.failover.retry = retry;
     group.spec.run_by = Some(RunBy::Sentinel);
     group.spec.replication = Some(ReplicationMode::Async);
     group.spec.failover.mode = Some(FailoverMode::Automatic);

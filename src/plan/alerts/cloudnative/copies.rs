@@ -39,7 +39,8 @@ pub(crate) fn replication_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 
 /// The lag at which an alert fires, and why.
 fn lag_threshold(cluster: &MonitoredCnpg<'_>, alert: &str, scenario: Scenario) -> (Duration, String) {
-    let (context, spec) = (&cluster.context, &cluster.spec.spec);
+    let context = &cluster.context;
+    let spec = &cluster.spec.spec;
     let rpo = context.blueprint.targets(&spec.objectives, spec.tier.as_ref(), Some(scenario)).rpo;
     let (derived, why) = lag_limit(context, alert, rpo, LAG_HOLD);
     (context.time_threshold(alert, derived), context.threshold_reason(alert, why))
@@ -67,7 +68,8 @@ fn standbys_missing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 pub(in crate::plan::alerts) fn allowed_lag(cluster: &MonitoredCnpg<'_>) -> (Severity, Duration, String) {
     const NAME: &str = "ReplicationLag";
     if cluster.spec.spec.replication.is_synchronous() {
-        let (context, why) = (&cluster.context, "30 s: commits wait for a standby, so its lag only delays a failover");
+        let context = &cluster.context;
+        let why = "30 s: commits wait for a standby, so its lag only delays a failover";
         return (
             Severity::Warning,
             context.time_threshold(NAME, Duration::from_secs(30)),
@@ -200,7 +202,8 @@ fn cut_off_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 
 /// The alerts about the archive and the backups, and remarks on what is left out.
 pub(crate) fn backup_alerts(context: &AlertContext<'_>) -> (Vec<AlertRule>, Vec<String>) {
-    let (mut all, mut remarks) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut remarks = Vec::new();
     for cluster in cnpg_clusters(context) {
         let Some(backup) = &cluster.spec.spec.backup else { continue };
         all.extend([
@@ -250,7 +253,8 @@ fn archive_failing_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 fn archive_stopped_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
     const STATUS: &str = "cnpg_collector_pg_wal_archive_status";
     const COUNT: &str = "cnpg_pg_stat_archiver_archived_count";
-    let (scope, window) = (&cluster.scope, cluster.context.rate_window());
+    let scope = &cluster.scope;
+    let window = cluster.context.rate_window();
     let ready = scope.select(STATUS, &["value=\"ready\""]);
     let with = |waiting: u64, rate: u64| {
         vec![
@@ -277,8 +281,8 @@ fn archive_stopped_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
 
 fn backup_overdue_alert(cluster: &MonitoredCnpg<'_>, backup: &PostgresBackup) -> AlertRule {
     const NAME: &str = "PostgresFullBackupOverdue";
-    let (limit, series) =
-        (overdue_after(&cluster.context, NAME, &backup.full), cluster.scope.series(LAST_BACKUP, 0, &[]));
+    let limit = overdue_after(&cluster.context, NAME, &backup.full);
+    let series = cluster.scope.series(LAST_BACKUP, 0, &[]);
     let why = format!("1.5 x {:#}, the longest time between two runs of `{}`", longest_gap(&backup.full), backup.full);
     let metric = cluster.metric(LAST_BACKUP);
     cluster

@@ -25,7 +25,8 @@ pub(crate) fn member_alerts(context: &AlertContext<'_>) -> Vec<AlertRule> {
 }
 
 fn leader_alert(cluster: &MonitoredCnpg<'_>) -> AlertRule {
-    let (roles, follows) = (cluster.metric(IN_RECOVERY), cluster.metric(REPLICA_MODE));
+    let roles = cluster.metric(IN_RECOVERY);
+    let follows = cluster.metric(REPLICA_MODE);
     cluster
         .alert(
             alert_timing::CNPG_LEADER_MISSING.name,
@@ -138,9 +139,11 @@ fn pool_alerts(cluster: &MonitoredCnpg<'_>) -> Vec<AlertRule> {
     // The operator defines `cnpg_pgbouncer_up`, but never exports it.
     const FAILS: &str = "cnpg_pgbouncer_last_collection_error";
     const WAIT: &str = "cnpg_pgbouncer_pools_maxwait";
-    let (context, name) = (&cluster.context, &cluster.spec.name);
+    let context = &cluster.context;
+    let name = &cluster.spec.name;
     let scope = context.pool_scope(cluster.spec);
-    let (pools, running) = (scope.instance_count(), format!("(count({} == 0) or vector(0))", scope.metric(FAILS)));
+    let pools = scope.instance_count();
+    let running = format!("(count({} == 0) or vector(0))", scope.metric(FAILS));
     let up = |count: usize| {
         (0..pools).map(|at| constant_series(scope.series(FAILS, at, &[]), u8::from(at >= count))).collect()
     };

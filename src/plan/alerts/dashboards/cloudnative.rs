@@ -9,7 +9,8 @@ use crate::plan::alerts::{backup, compliance, replay};
 
 /// Whether the cluster is ready for a failover or a restore.
 pub(super) fn readiness_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
-    let (context, mut panels) = (&cluster.context, member_panels(cluster));
+    let context = &cluster.context;
+    let mut panels = member_panels(cluster);
     panels.extend(region::placement_panels(
         context,
         &cluster.metric(UP),
@@ -46,8 +47,8 @@ fn in_writer_region(cluster: &MonitoredCnpg<'_>, mut panel: Panel) -> Panel {
 }
 
 fn member_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
-    let (declared, primaries) =
-        (cluster.scope.instance_count(), format!("sum({} == bool 0)", cluster.metric(IN_RECOVERY)));
+    let declared = cluster.scope.instance_count();
+    let primaries = format!("sum({} == bool 0)", cluster.metric(IN_RECOVERY));
     let leaders = Panel::new("Leaders (of 1)", primaries, PanelUnit::Number, Goal::Exactly(1))
         .description("The members that take writes.")
         .runbook("PostgresLeaderMissing");
@@ -63,7 +64,8 @@ fn member_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
 }
 
 fn standby_panels(cluster: &MonitoredCnpg<'_>) -> Vec<Panel> {
-    let (spec, local) = (&cluster.spec.spec, cluster.scope.instance_count().saturating_sub(1));
+    let spec = &cluster.spec.spec;
+    let local = cluster.scope.instance_count().saturating_sub(1);
     if local == 0 {
         return Vec::new();
     }

@@ -31,8 +31,10 @@ pub(crate) fn region_dashboards<'a>(context: &AlertContext<'a>) -> Vec<Dashboard
     if !context.monitoring.dashboards {
         return Vec::new();
     }
-    let (blueprint, measured) = (context.blueprint, services::measured_services(context));
-    let (mut stores, mut objectives) = (Vec::new(), Vec::new());
+    let blueprint = context.blueprint;
+    let measured = services::measured_services(context);
+    let mut stores = Vec::new();
+    let mut objectives = Vec::new();
     objectives.extend((!measured.is_empty()).then(|| services::budget_row(context, measured.len())));
     objectives.extend(region::drill_row(context));
     let managed = || vec![Panel::unmeasured("Readiness", "hagen does not run this store. Use its manager's console.")];

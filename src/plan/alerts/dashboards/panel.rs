@@ -74,7 +74,8 @@ pub(crate) struct Panel {
 impl Panel {
     /// A tile.
     pub(crate) fn new(title: impl Into<String>, expr: String, unit: PanelUnit, goal: Goal) -> Self {
-        let (title, description) = (title.into(), String::new());
+        let title = title.into();
+        let description = String::new();
         Self { title, description, expr, unit, goal, by: None, alert: None, graph: false, other_role: None }
     }
 

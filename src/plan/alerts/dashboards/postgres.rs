@@ -9,7 +9,8 @@ use crate::plan::alerts::{backup, compliance, replication};
 
 /// Whether the cluster is ready for a failover or a restore.
 pub(crate) fn readiness_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
-    let (context, spec) = (&cluster.context, cluster.spec);
+    let context = &cluster.context;
+    let spec = cluster.spec;
     let members = spec.members(context.region);
     let zones = if spec.on_kubernetes() {
         region::zone_names(context)
@@ -92,8 +93,10 @@ fn last_replayed(cluster: &MonitoredPatroni<'_>) -> Panel {
 }
 
 fn streaming_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
-    let (standbys, local) = (replication::expected_standbys(cluster) as usize, cluster.members - 1);
-    let (rows, up) = (replication::streaming_selector(cluster), cluster.exporter.metric("pg_up"));
+    let standbys = replication::expected_standbys(cluster) as usize;
+    let local = cluster.members - 1;
+    let rows = replication::streaming_selector(cluster);
+    let up = cluster.exporter.metric("pg_up");
     let all = Panel::count("Standbys streaming", format!("count({rows}) or 0 * count({up})"), standbys, 1)
         .description("Each standby region counts as one.")
         .runbook("PostgresStandbysMissing");
@@ -108,7 +111,8 @@ fn streaming_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
 }
 
 fn lag_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
-    let (mut panels, standby) = (Vec::new(), cluster.role == PostgresRole::Standby);
+    let mut panels = Vec::new();
+    let standby = cluster.role == PostgresRole::Standby;
     let [streams, leader] = ["patroni_postgres_streaming", "patroni_standby_leader"].map(|m| cluster.patroni.metric(m));
     if standby {
         let tile = Panel::yes_no("Follows the primary region", format!("max({streams} * {leader})"))
@@ -133,7 +137,8 @@ fn lag_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
         panels.extend([tile.history_graph(), tile]);
     }
     if cluster.members > 1 {
-        let (most, kept) = (cluster.spec.spec.failover.maximum_lag, replication::retained_wal(cluster));
+        let most = cluster.spec.spec.failover.maximum_lag;
+        let kept = replication::retained_wal(cluster);
         let goal = Goal::AtMost(most.get() as f64, most.get() as f64);
         let panel = |expr| {
             Panel::new(format!("WAL behind (max {most})"), expr, PanelUnit::Bytes, goal)
@@ -165,7 +170,8 @@ fn backup_panels(cluster: &MonitoredPatroni<'_>) -> Vec<Panel> {
     let Some(spec) = &cluster.spec.spec.backup else {
         return vec![Panel::unmeasured(BACKUP, "The blueprint declares no backup of this cluster.")];
     };
-    let (jobs, pushes) = (backup::pushgateway_scope(context, &cluster.spec.name), backup::has_pushgateway(context));
+    let jobs = backup::pushgateway_scope(context, &cluster.spec.name);
+    let pushes = backup::has_pushgateway(context);
     let [since, answers, stanza, repo] = [
         "pgbackrest_backup_since_last_completion_seconds",
         "pgbackrest_exporter_status",

@@ -13,7 +13,8 @@ pub(crate) fn objective_panels(
     objectives: &[compliance::RpoObjective],
     where_written: impl Fn(Panel) -> Panel,
 ) -> Vec<Panel> {
-    let (mut panels, window) = (Vec::new(), context.monitoring.slo.window);
+    let mut panels = Vec::new();
+    let window = context.monitoring.slo.window;
     for objective in objectives {
         let met = format!("min({})", objective.scope().metric(compliance::RATIO));
         let met = Panel::new(format!("{} within RPO", objective_title(objective)), met, PanelUnit::Ratio, Goal::None)

@@ -10,12 +10,14 @@ use crate::plan::alerts::redis::allowed_lag;
 
 /// Whether the store is ready for a failover or a restore.
 pub(crate) fn readiness_panels(context: &AlertContext<'_>, store: &Redis) -> Vec<Panel> {
-    let (scope, nodes, shards) =
-        (context.redis_scope(store), store.nodes(context.region), store.spec.shards() as usize);
+    let scope = context.redis_scope(store);
+    let nodes = store.nodes(context.region);
+    let shards = store.spec.shards() as usize;
     if nodes.is_empty() {
         return Vec::new();
     }
-    let (up, primary) = (scope.metric("redis_up"), scope.select("redis_instance_info", &["role=\"master\""]));
+    let up = scope.metric("redis_up");
+    let primary = scope.select("redis_instance_info", &["role=\"master\""]);
     let primaries = format!("count({primary}) or 0 * count({up})");
     let mut panels = vec![
         Panel::new(format!("Primaries (of {shards})"), primaries, PanelUnit::Number, Goal::Exactly(shards))
@@ -61,7 +63,9 @@ fn quorum_panel(context: &AlertContext<'_>, store: &Redis) -> Panel {
 }
 
 fn snapshot_panel(context: &AlertContext<'_>, store: &Redis) -> Option<Panel> {
-    let (title, alert, backup) = ("Last good snapshot", "RedisSnapshotOverdue", store.spec.backup.as_ref()?);
+    let title = "Last good snapshot";
+    let alert = "RedisSnapshotOverdue";
+    let backup = store.spec.backup.as_ref()?;
     if !has_pushgateway(context) {
         return Some(Panel::unmeasured(title, NO_GATEWAY));
     }

@@ -49,7 +49,8 @@ pub(crate) fn budget_row(context: &AlertContext<'_>, count: usize) -> PanelRow {
         Panel { title: format!("{}, worst services", panel.title), expr: format!("{pick}(6, {})", panel.expr), ..panel }
             .by_label("service")
     };
-    let (left, burn) = (worst("bottomk", budget_panel(context)), worst("topk", burn_rate(context)));
+    let left = worst("bottomk", budget_panel(context));
+    let burn = worst("topk", burn_rate(context));
     let counted = Panel::count("Services with requests", format!("count({})", error_ratio(context)), count, 1)
         .description("The tiles beside this one name up to six services without counted requests, as NO DATA.")
         .runbook("ServiceMetricsAbsent");

@@ -33,7 +33,8 @@ impl<'a> LatencyHistogram<'a> {
             Some(own) => (own.as_str(), 1000, &[][..]),
             None => ("istio_request_duration_milliseconds", 1, super::request_counter(context, service)?.reporters),
         };
-        let (metric, bound) = (format!("{histogram}_bucket"), exact_decimal(latency.within.millis(), unit));
+        let metric = format!("{histogram}_bucket");
+        let bound = exact_decimal(latency.within.millis(), unit);
         Some(Self { latency, metric, bound, reporters })
     }
 
@@ -100,7 +101,8 @@ fn burn_rate_alert(
     batch: &ServiceBatch,
     (burn, name): (&Burn, &'static str),
 ) -> AlertRule {
-    let (Latency { within, share, .. }, counter) = (measure.latency, measure.counter(context));
+    let Latency { within, share, .. } = measure.latency;
+    let counter = measure.counter(context);
     let parts = burn.threshold(share);
     let threshold = exact_decimal(parts, WHOLE);
     let over = |window: &str| format!("{RATIO}{window}{{{}}} > {threshold}", record_matchers(context, batch));

@@ -52,7 +52,8 @@ pub(super) fn read_objects(directory: &Path) -> anyhow::Result<NamedObjects> {
         let bytes = Os.read(&file).map_err(|error| anyhow!("cannot read {}: {error}", file.display()))?;
         parse_objects(&file.display().to_string(), &String::from_utf8_lossy(&bytes)).map_err(anyhow::Error::msg)
     };
-    let (index, mut objects) = (read("kustomization.yaml")?, NamedObjects::new());
+    let index = read("kustomization.yaml")?;
+    let mut objects = NamedObjects::new();
     for file in index.iter().flat_map(|index| array_or_empty(&index["resources"])).filter_map(Value::as_str) {
         for object in read(file)? {
             ensure!(object["metadata"]["name"].is_string(), "{file} has an object without a name");
@@ -127,7 +128,10 @@ impl ObjectChange {
         let mut merged = merge.merge(&self.old, &self.new, live);
         let replicas = |object: &Value| object["spec"]["replicas"].as_u64();
         // An autoscaler ignores a workload at zero, and a removed count would fall back to one pod.
-        if let (Some(least), Some(_), None) = (self.least_replicas, replicas(&self.old), replicas(&self.new)) {
+        if let Some(least) = self.least_replicas
+            && replicas(&self.old).is_some()
+            && replicas(&self.new).is_none()
+        {
             merged["spec"]["replicas"] = replicas(live).filter(|count| *count > 0).unwrap_or(least).into();
             merge.overwritten.remove("spec.replicas");
         }

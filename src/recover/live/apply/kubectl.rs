@@ -53,7 +53,8 @@ impl ApplyTarget<'_> {
 
     /// The commands that turn the live objects into these. They fail for an object that has changed since it was read.
     pub(super) fn write_commands(&self, wanted: &[Value], live: &NamedObjects) -> Vec<CommandCall> {
-        let (mut created, mut replaced) = (Vec::new(), Vec::new());
+        let mut created = Vec::new();
+        let mut replaced = Vec::new();
         let mut patched: BTreeMap<(&str, String), Vec<String>> = BTreeMap::new();
         for object in wanted {
             let name = object_name(object);
@@ -92,7 +93,8 @@ impl ApplyTarget<'_> {
         }
         let (manager, is_server_side) =
             ways.into_iter().max_by_key(|(_, count)| *count).map_or((self.manager, true), |(way, _)| way);
-        let (side, manager) = (format!("--server-side={is_server_side}"), format!("--field-manager={manager}"));
+        let side = format!("--server-side={is_server_side}");
+        let manager = format!("--field-manager={manager}");
         self.batches(&["apply", NO_SCHEMA, &side, &manager], objects)
     }
 }
@@ -106,7 +108,8 @@ pub(super) fn run_all(calls: &[CommandCall]) -> (NamedObjects, Option<anyhow::Er
     let executor = CommandExecutor { directory: ".".into(), home: ".".into(), host: Arc::new(Os) };
     let run = |call: &CommandCall| executor.run(call);
     let outputs: Vec<_> = calls.chunks(PARALLEL).flat_map(|calls| executor.parallel_map(calls, run)).collect();
-    let (mut objects, mut failure) = (NamedObjects::new(), None);
+    let mut objects = NamedObjects::new();
+    let mut failure = None;
     for mut ran in outputs {
         // Live objects may hold secrets, so they never become a message.
         let text = std::mem::take(&mut ran.stdout);

@@ -48,7 +48,8 @@ impl<'a> StageApply<'a> {
         changes.retain(|change| trees.skipped_kinds.iter().all(|kind| change.new["kind"] != *kind));
         ensure!(!changes.is_empty(), "no object of {} matches --selector", trees.to.display());
         for change in changes.iter_mut().filter(|_| trees.keeps_epoch) {
-            (change.old, change.new) = (without_epoch(&change.old), without_epoch(&change.new));
+            change.old = without_epoch(&change.old);
+            change.new = without_epoch(&change.new);
         }
         let live = target.read(&Vec::from_iter(changes.iter().map(|change| &change.new)))?;
         if trees.only_missing {
@@ -137,7 +138,8 @@ impl<'a> StageApply<'a> {
     }
 
     fn write(&mut self, flags: &[&str], edit: impl Fn(&Self, &ObjectChange) -> Option<Value>) -> anyhow::Result<()> {
-        let (mut open, mut tries): (Vec<&ObjectChange>, _) = (self.changes.iter().collect(), 0);
+        let mut open: Vec<&ObjectChange> = self.changes.iter().collect();
+        let mut tries = 0;
         loop {
             self.refuse_later_epochs()?;
             let wanted: Vec<Value> = open.iter().filter_map(|change| edit(self, change)).collect();

@@ -28,7 +28,9 @@ pub(super) struct Handover {
 
 pub(super) fn hand_over(old: &Value, new: &Value, live: &Value, preferred: &str) -> Option<Handover> {
     let applier = find_applier(live, preferred)?;
-    let (mut heir, mut entries, mut is_needed) = (applier.clone(), Vec::new(), false);
+    let mut heir = applier.clone();
+    let mut entries = Vec::new();
+    let mut is_needed = false;
     let mut is_changed = false;
     for entry in array_or_empty(&live["metadata"]["managedFields"]).iter().filter(|entry| *entry != applier) {
         let mut rest = entry.clone();

@@ -115,7 +115,8 @@ pub(crate) struct WitnessLook<'a> {
 impl WitnessLook<'_> {
     /// Adds this look to the earlier ones. Returns whether anything came from the lost region.
     pub(crate) fn add_to(&self, observed: &mut Observations) -> bool {
-        let (at, first) = (self.at, *observed.first_look.get_or_insert(self.at));
+        let at = self.at;
+        let first = *observed.first_look.get_or_insert(self.at);
         let answering = self.probes.iter().filter(|(_, reach)| *reach == Reach::Answers);
         let mut signs: Vec<_> =
             answering.map(|(check, _)| (SignOfLife::Answers((*check).to_owned()), "it answers".to_owned())).collect();
@@ -155,7 +156,8 @@ impl WitnessLook<'_> {
 /// Notes how far a standby has replayed. Describes a commit from after the first look; older ones may be a backlog.
 fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Option<String> {
     let latest = |time: fn(&MemberStatus) -> Option<f64>| copy.members.iter().filter_map(time).map(to_millis).max();
-    let (committed, position) = (latest(|member| member.committed), copy.position()?);
+    let committed = latest(|member| member.committed);
+    let position = copy.position()?;
     let clock = latest(|member| member.clock).unwrap_or(at);
     let first = StandbyHistory { first_look: clock, position, committed, ..StandbyHistory::default() };
     let standby = history.standbys.entry(copy.region.to_owned()).or_insert(first);
@@ -165,7 +167,8 @@ fn add_replay(history: &mut DatabaseHistory, copy: &CopyLook<'_>, at: u64) -> Op
     }
     standby.position = position;
     let committed = committed.filter(|time| Some(*time) != standby.committed)?;
-    (standby.committed, history.advanced) = (Some(committed), Some(at));
+    standby.committed = Some(committed);
+    history.advanced = Some(at);
     if committed <= standby.first_look + SKEW {
         return None;
     }

@@ -170,7 +170,8 @@ impl Evidence<'_> {
 
     /// Compares a standby's last commit with the last moment at which the old primary may have written.
     fn lag(&self, look: &DatabaseLook<'_>, region: &str, position: u64) -> Option<Objection> {
-        let (rpo, history) = (look.database.rpo? * 1000, self.history(look)?);
+        let rpo = look.database.rpo? * 1000;
+        let history = self.history(look)?;
         let standby = history.standbys.get(region)?;
         let bytes = history.written.map(|(written, _)| written.saturating_sub(position));
         let since_commit = |end: u64| standby.last_commit().map(|commit| end.saturating_sub(commit));
@@ -246,7 +247,8 @@ fn missing_copy(look: &DatabaseLook<'_>, copy: &CopyLook<'_>) -> Option<Objectio
         return None;
     }
     let lacking = if is_standby { "no standby leader answers" } else { "no primary answers" };
-    let (name, why) = (title(look, copy.region), copy.failure.clone().unwrap_or_else(|| lacking.to_owned()));
+    let name = title(look, copy.region);
+    let why = copy.failure.clone().unwrap_or_else(|| lacking.to_owned());
     Some(match copy.is_successor {
         true => Objection::NoSuccessor { copy: name, why },
         false => Objection::Blind { check: format!("{name} is a standby that receives no WAL"), why },

@@ -13,7 +13,8 @@ pub(crate) fn judge_stores(blueprint: &Blueprint, intent: &Intent) -> Vec<ReadyR
         )
     };
     let judge = |change: &StoreMove<'_>| {
-        let (item, StoreMove { from, to, .. }) = (change.item(), change);
+        let item = change.item();
+        let StoreMove { from, to, .. } = change;
         Some(match &change.method {
             StoreMethod::Stay | StoreMethod::StartEmpty | StoreMethod::Copy => return None,
             StoreMethod::Promote(_) => {

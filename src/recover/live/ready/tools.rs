@@ -63,7 +63,8 @@ fn needed_commands(call: &CommandCall) -> Vec<Vec<&str>> {
 fn judge_kubectl(region: &str, answer: anyhow::Result<String>) -> Vec<ReadyResult> {
     let versions: Value = answer.as_ref().ok().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
     let minor = |side: &str| versions[side]["gitVersion"].as_str()?.split('.').nth(1)?.parse::<u32>().ok();
-    let (client, server) = (minor("clientVersion"), minor("serverVersion"));
+    let client = minor("clientVersion");
+    let server = minor("serverVersion");
     let seen = match (client, answer) {
         (_, Err(why)) => CheckResult::Unknown(why.to_string()),
         (None, Ok(_)) => CheckResult::Unknown("`kubectl version` prints no version".to_owned()),

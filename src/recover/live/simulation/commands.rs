@@ -81,7 +81,8 @@ impl ClusterRequest<'_> {
 
     fn read(&self, words: &[&str]) -> String {
         let region = &self.world.regions[self.region];
-        let (state, epoch) = (&region.databases[self.database], region.epoch);
+        let state = &region.databases[self.database];
+        let epoch = region.epoch;
         let has = |text: &str| words.iter().any(|word| word.contains(text));
         match words {
             [kind @ ("lease" | "configmap"), ..] => region.objects.get(*kind).cloned().unwrap_or_default().1,
@@ -144,11 +145,13 @@ impl ClusterRequest<'_> {
 
     fn member_status(&mut self, is_leader: bool) -> String {
         self.oracle.record_standby(self.world, self.sender, self.region, self.database);
-        let (state, now) = (&self.world.regions[self.region].databases[self.database], self.world.now);
+        let state = &self.world.regions[self.region].databases[self.database];
+        let now = self.world.now;
         let host = state.upstream.filter(|_| is_leader).map(|at| format!("\"{}\"", self.world.host(at, self.database)));
         let upstream = host.as_deref().unwrap_or("null");
         let source = if now < state.heard + UNHEARD { upstream } else { "null" };
-        let (writes, committed) = (is_leader && state.upstream.is_none(), state.committed);
+        let writes = is_leader && state.upstream.is_none();
+        let committed = state.committed;
         format!(
             "{{\"writes\":{writes},\"system\":\"7\",\"position\":{committed},\"committed\":{committed},\
              \"clock\":{now},\"source\":{source},\"upstream\":{upstream}}}\n"
@@ -156,7 +159,8 @@ impl ClusterRequest<'_> {
     }
 
     fn note(&mut self, verb: &str) {
-        let (person, region) = (self.sender.person, &self.world.regions[self.region].site.region);
+        let person = self.sender.person;
+        let region = &self.world.regions[self.region].site.region;
         let text = format!("person {person} {verb} {} in {region}", NAMES[self.database]);
         self.world.note(text);
     }
@@ -166,7 +170,9 @@ impl ClusterRequest<'_> {
         let mut state = self.world.regions[self.region].databases[self.database].clone();
         if primary != self.region {
             self.note("demotes");
-            (state.upstream, state.promoted, state.heard) = (Some(primary), None, 0);
+            state.upstream = Some(primary);
+            state.promoted = None;
+            state.heard = 0;
         } else if state.upstream.is_some() && state.promoted.is_none() {
             self.note("promotes");
             self.oracle.judge_promotion(self.world, self.sender, self.region, self.database);

@@ -130,11 +130,13 @@ impl SimulatedOperator<'_> {
     /// Follows hagen's advice until the recovery is done or has become pointless. Where hagen names no other command,
     /// it says to run the same one again.
     pub(super) fn recover(&mut self) {
-        let (mut calm_runs, mut take_over) = (0, false);
+        let mut calm_runs = 0;
+        let mut take_over = false;
         while calm_runs < PATIENCE {
             let (is_calm, wait, lifetime, pause) = {
                 let state = &mut *self.simulation.lock();
-                let (is_calm, random) = (state.world.now >= state.calm, &mut state.random);
+                let is_calm = state.world.now >= state.calm;
+                let random = &mut state.random;
                 let wait = (!is_calm && random.one_in(10)).then(|| 20 + random.below(120));
                 (is_calm, wait, (!is_calm && random.one_in(3)).then(|| random.below(500)), random.below(70_000))
             };
@@ -192,7 +194,8 @@ impl SimulatedOperator<'_> {
     fn fence_by_hand(&self) {
         self.count("fenced by hand");
         let world = &mut self.simulation.lock().world;
-        let (now, region) = (world.now, &mut world.regions[self.goal.lost.unwrap()]);
+        let now = world.now;
+        let region = &mut world.regions[self.goal.lost.unwrap()];
         region.changed = now;
         region.databases.iter_mut().for_each(|database| database.fenced = Some(0));
     }
@@ -208,7 +211,8 @@ impl SimulatedOperator<'_> {
             self.fence_by_hand();
         }
         self.start(HUNG, u64::MAX, |store| {
-            let (step, _) = (store.saved.procedure.step(words[0]).unwrap(), store.sync());
+            let step = store.saved.procedure.step(words[0]).unwrap();
+            let _ = store.sync();
             match approval::prepare_answer(store, step, JournalEvent::Approved, "sure", evidence) {
                 Ok(entry) => {
                     self.note(&format!("approves {}: {:?}", words[0], entry.checks));

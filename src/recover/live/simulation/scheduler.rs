@@ -57,7 +57,8 @@ impl Scheduler {
             *taken += millis;
             return;
         }
-        let (due, task) = (agenda.now + millis, agenda.running);
+        let due = agenda.now + millis;
+        let task = agenda.running;
         agenda.waiting.insert((due, task));
         agenda.start_next();
         await_turn(agenda, task);
@@ -66,7 +67,8 @@ impl Scheduler {
     /// All branches see the world of this moment, and the slowest decides how long they take. So their answers are as
     /// stale as they can be.
     pub(super) fn overlap(&self, count: usize, branch: &dyn Fn(usize)) {
-        let (outer, mut longest) = (self.lock().branch, 0);
+        let outer = self.lock().branch;
+        let mut longest = 0;
         for index in 0..count {
             self.lock().branch = Some(0);
             branch(index);
@@ -87,7 +89,9 @@ impl Scheduler {
         let result = std::thread::scope(|scope| {
             for index in 0..count {
                 let mut agenda = self.lock();
-                let (now, id, results) = (agenda.now, agenda.signals.len(), &results);
+                let now = agenda.now;
+                let id = agenda.signals.len();
+                let results = &results;
                 agenda.signals.push(Arc::default());
                 agenda.waiting.insert((now, id));
                 scope.spawn(move || {

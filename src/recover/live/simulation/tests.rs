@@ -106,7 +106,8 @@ fn repair(region: usize) -> Vec<WorldEvent> {
 }
 
 fn random_fault(random: &mut SeededRandom, region: usize) -> Vec<WorldEvent> {
-    let (cut, link) = (|person| WorldEvent::Route(region, person, Route::Cut), WorldEvent::Link(region, false));
+    let cut = |person| WorldEvent::Route(region, person, Route::Cut);
+    let link = WorldEvent::Link(region, false);
     match random.below(12) {
         0..=4 => vec![WorldEvent::Power(region, false)],
         5 => vec![cut(0), cut(1), link, WorldEvent::Archive(region, false)],
@@ -126,7 +127,9 @@ fn add_faults(world: &mut World, random: &mut SeededRandom, is_outage: bool) {
         if random.one_in(8) {
             let database = random.index(world.hosts.len());
             let standby = &mut world.regions[FAILOVER.to].databases[database];
-            (standby.is_stalled, standby.committed, standby.heard) = (true, START - 7200, 0);
+            standby.is_stalled = true;
+            standby.committed = START - 7200;
+            standby.heard = 0;
         }
         world.advance(START + random.below(120));
         if random.one_in(2) {
@@ -138,7 +141,8 @@ fn add_faults(world: &mut World, random: &mut SeededRandom, is_outage: bool) {
         }
     }
     for _ in 0..random.below(3) {
-        let (region, at) = (random.index(world.regions.len()), random.below(STORM / 2));
+        let region = random.index(world.regions.len());
+        let at = random.below(STORM / 2);
         world.schedule(at, random_fault(random, region));
         world.schedule(at + 1 + random.below(STORM / 2), repair(region));
     }
@@ -148,7 +152,8 @@ fn add_faults(world: &mut World, random: &mut SeededRandom, is_outage: bool) {
 }
 
 fn lone_operator<'a>(simulation: &'a Arc<Simulation>, plans: &'a Plans) -> SimulatedOperator<'a> {
-    let (goal, temper) = (FAILOVER, Temper::Diligent);
+    let goal = FAILOVER;
+    let temper = Temper::Diligent;
     SimulatedOperator {
         simulation,
         plans,
@@ -177,9 +182,11 @@ fn run_schedule(seed: u64) -> Arc<Simulation> {
     let mut world = healthy_world(plans, START);
     add_faults(&mut world, &mut random, goal == FAILOVER && !is_drill);
     let tempers = [(); 2].map(|()| [Temper::Cautious, Temper::Diligent, Temper::Careless][random.index(3)]);
-    let (delay, calm) = (random.below(2) * random.below(STORM * 500), world.now + STORM);
+    let delay = random.below(2) * random.below(STORM * 500);
+    let calm = world.now + STORM;
     let simulation = Simulation::new(world, random, calm);
-    let (temper, is_alone) = (tempers[0], second.is_none());
+    let temper = tempers[0];
+    let is_alone = second.is_none();
     let first = SimulatedOperator { goal, temper, is_alone, is_drill, ..lone_operator(&simulation, plans) };
     let join = |_| {
         simulation.scheduler.wait(delay);
@@ -228,8 +235,10 @@ fn judge_schedules(first: u64, count: u64) -> BTreeMap<u64, Oracle> {
 #[test]
 fn no_schedule_promotes_against_evidence_stops_the_only_primary_or_leaves_people_stuck() {
     let setting = |name, default: u64| std::env::var(name).map_or(default, |text| text.parse().unwrap());
-    let (first, count) = (setting("HAGEN_SEED", 0), setting("HAGEN_SCHEDULES", SCHEDULES));
-    let (mut outcomes, mut violations) = (BTreeMap::<_, u64>::new(), BTreeMap::<_, Vec<u64>>::new());
+    let first = setting("HAGEN_SEED", 0);
+    let count = setting("HAGEN_SCHEDULES", SCHEDULES);
+    let mut outcomes = BTreeMap::<_, u64>::new();
+    let mut violations = BTreeMap::<_, Vec<u64>>::new();
     for (seed, oracle) in judge_schedules(first, count) {
         oracle.outcomes.iter().for_each(|outcome| *outcomes.entry(*outcome).or_default() += 1);
         if let Some(violation) = oracle.violations.first() {
@@ -299,9 +308,11 @@ fn a_plan_of_0_2_0_goes_on_wherever_its_journal_ends() {
         let root = env!("CARGO_MANIFEST_DIR");
         std::fs::read_to_string(format!("{root}/tests/released/recoveries/0.2.0/{name}")).unwrap()
     };
-    let (plans, whole) = ([(FAILOVER, SavedPlan::parse(read("plan.json").as_bytes()).unwrap())].into(), read(JOURNAL));
+    let plans = [(FAILOVER, SavedPlan::parse(read("plan.json").as_bytes()).unwrap())].into();
+    let whole = read(JOURNAL);
     for (end, _) in whole.match_indices('\n') {
-        let (text, entries) = (&whole[..=end], journal::parse_entries(&whole[..=end]));
+        let text = &whole[..=end];
+        let entries = journal::parse_entries(&whole[..=end]);
         assert_eq!(entries.len(), text.lines().count());
         let simulation = after_power_cut(&plans, entries.last().unwrap().at / 1000 + 1);
         let mut operator = lone_operator(&simulation, &plans);

@@ -170,7 +170,8 @@ impl World {
             None => state.committed = self.now,
             Some(_) if state.promoted.is_some_and(|at| at <= self.now) => state.upstream = None,
             Some(source) if self.runs(source, database) && !state.is_stalled => {
-                let (here, there) = (&self.regions[region], &self.regions[source]);
+                let here = &self.regions[region];
+                let there = &self.regions[source];
                 if here.is_linked && there.is_linked {
                     state.heard = self.now;
                 }

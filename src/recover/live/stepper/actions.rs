@@ -102,7 +102,8 @@ impl Stepper<'_> {
     }
 
     pub(super) fn run_actions(&self, step: &RecoveryStep) -> Result<(), Halt> {
-        let (store, executor) = (self.book, &self.book.executor);
+        let store = self.book;
+        let executor = &self.book.executor;
         self.clear_to_act(step)?;
         if !store.read_journal().has_event(&step.id, JournalEvent::Acts) {
             let values = self.proposal(step).map(|_| self.evidence_values()).unwrap_or_default();

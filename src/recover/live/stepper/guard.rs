@@ -123,7 +123,8 @@ impl<'a> Stepper<'a> {
     /// Asks all witnesses, and keeps what they show. The lost region gets at least so many seconds to answer.
     pub(crate) fn take_look(&self, least_seconds: u64) -> anyhow::Result<WitnessLook<'a>> {
         let look = ask_witnesses(self.book, least_seconds);
-        let (now, journal) = (self.book.host().monotonic_time(), self.book.read_journal());
+        let now = self.book.host().monotonic_time();
+        let journal = self.book.read_journal();
         let record = {
             let Vigil { observed, last_look, silence } = &mut self.lock_state().vigil;
             let observed = observed.get_or_insert_with(|| Observations::from_journal(&journal));
@@ -152,7 +153,8 @@ impl<'a> Stepper<'a> {
 
     pub(crate) fn rule(&self, proposal: Proposal, look: &WitnessLook<'_>) -> Ruling {
         let journal = self.book.read_journal();
-        let (vigil, nothing) = (&self.lock_state().vigil, Observations::default());
+        let vigil = &self.lock_state().vigil;
+        let nothing = Observations::default();
         let held = vigil.silence.map_or(0, |(began, last)| last.saturating_sub(began).as_millis() as u64);
         let evidence = self.evidence(look, vigil.observed.as_ref().unwrap_or(&nothing), &journal);
         decide(proposal, &Evidence { held, ..evidence })
@@ -198,7 +200,8 @@ impl<'a> Stepper<'a> {
             _ => self.book.saved.procedure.witness_step().map_or(0, |step| step.limit).max(2 * LINGER / 1000),
         };
         let began = host.monotonic_time();
-        let (mut last_report, mut failures) = (began, 0);
+        let mut last_report = began;
+        let mut failures = 0;
         loop {
             let ruling = self.rule(proposal, &self.take_look(0)?);
             self.check_not_ousted()?;
@@ -227,7 +230,8 @@ impl<'a> Stepper<'a> {
                     self.record_state(step, JournalEvent::Waits, &text, &[])?;
                 }
                 self.print_status(step, "waits", &text);
-                (last_report, self.lock_state().seen) = (host.monotonic_time(), text);
+                last_report = host.monotonic_time();
+                self.lock_state().seen = text;
                 if let Err(why) = end_hung_receivers(self.book) {
                     self.print_status(step, "note", &format!("a standby may not be reading its archive: {why}"));
                 }
@@ -263,9 +267,11 @@ impl<'a> Stepper<'a> {
     /// Whether the region has never shown life, and was silent a moment ago. Then a fence need not wait for the silence
     /// again while clients wait: the watcher and every promotion look anew.
     pub(super) fn was_just_silent(&self) -> bool {
-        let (now, is_drill) = (self.book.host().now_millis(), self.book.read_journal().is_drill());
+        let now = self.book.host().now_millis();
+        let is_drill = self.book.read_journal().is_drill();
         let state = self.lock_state();
-        let (Some(look), Some(observed)) = (&state.vigil.last_look, &state.vigil.observed) else { return false };
+        let Some(look) = &state.vigil.last_look else { return false };
+        let Some(observed) = &state.vigil.observed else { return false };
         !is_drill
             && now.abs_diff(look.at) < FRESH
             && observed.silent_since.is_some()
@@ -277,7 +283,8 @@ impl<'a> Stepper<'a> {
     pub(super) fn fence_database(&self, step: &RecoveryStep, index: usize) -> Result<(), Halt> {
         let recent = self.was_just_silent().then(|| self.lock_state().vigil.last_look.clone()).flatten();
         let look = recent.map_or_else(|| self.take_look(0), Ok)?;
-        let (trust, journal) = (Proposal::TrustFence(index), self.book.read_journal());
+        let trust = Proposal::TrustFence(index);
+        let journal = self.book.read_journal();
         let (Ruling::Stop(objections) | Ruling::Wait(objections)) = self.rule(trust, &look) else {
             let has_acted = journal.has_event(&step.id, JournalEvent::Acts);
             return self.finish_step(step, if has_acted { JournalEvent::Done } else { JournalEvent::Found });

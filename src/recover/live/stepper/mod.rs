@@ -378,7 +378,9 @@ impl<'a> Stepper<'a> {
             other => other,
         })?;
         let faults = self.failing_checks(step, &mut after.to_vec());
-        if let (Some(StepAction::Publish(stage)), false) = (step.actions.first(), faults.0.is_empty()) {
+        if let Some(StepAction::Publish(stage)) = step.actions.first()
+            && !faults.0.is_empty()
+        {
             let advice = self.publish_stage(*stage).unwrap_or_else(|why| why.to_string());
             return Err(Halt::Waits(advice, faults.overrulable_checks()));
         }
@@ -407,7 +409,9 @@ impl<'a> Stepper<'a> {
     /// Waits until the checks hold, and says what it waits for.
     fn await_result(&self, step: &RecoveryStep, mut checks: Vec<&StepCheck>) -> Result<(), Halt> {
         let host = self.book.host();
-        let (began, mut last_report, mut since) = (host.monotonic_time(), host.monotonic_time(), None);
+        let began = host.monotonic_time();
+        let mut last_report = host.monotonic_time();
+        let mut since = None;
         // The hold time does not extend the deadline by which the checks must first pass.
         let limit = step.limit.saturating_sub(2 * step.hold);
         loop {
@@ -438,7 +442,8 @@ impl<'a> Stepper<'a> {
                 }
                 self.record_state(step, JournalEvent::Waits, &faults.text(), &faults.overrulable_checks())?;
                 self.print_status(step, "waits", &text);
-                (self.lock_state().seen, last_report) = (without_output(&text), host.monotonic_time());
+                self.lock_state().seen = without_output(&text);
+                last_report = host.monotonic_time();
             }
             host.sleep(Duration::from_secs((host.elapsed(began).as_secs() / 20).clamp(1, 10)));
         }

@@ -47,9 +47,10 @@ fn join_endpoints(addresses: &[String], port: u16) -> String {
 }
 
 pub(crate) fn client_addresses(site: &PatroniHostSite<'_>) -> ClientAddresses {
-    let (cluster, spec) = (site.cluster, &site.cluster.spec);
-    let (routers, port) =
-        (router_addresses(site, site.region), if cluster.has_pool() { spec.pool.port } else { spec.router.port });
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
+    let routers = router_addresses(site, site.region);
+    let port = if cluster.has_pool() { spec.pool.port } else { spec.router.port };
     let with = |role| site.blueprint.regions.iter().filter(move |region| cluster.role(region) == Some(role));
     let everywhere = with(PostgresRole::Standby).next().map(|_| {
         let regions = with(PostgresRole::Primary).chain(with(PostgresRole::Standby));

@@ -49,12 +49,18 @@ pub(crate) fn nonlocal_bind_sysctl(site: &PatroniHostSite<'_>, host: &PatroniHos
 /// The files of a router in a region that has a virtual address.
 pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost) {
     let site = out.site;
-    let (Some(address), Some(router), Some(setting)) =
-        (site.virtual_address(), &host.router, nonlocal_bind_sysctl(site, host))
-    else {
+    let Some(address) = site.virtual_address() else {
         return;
     };
-    let (spec, routers, has_pool) = (&site.cluster.spec, site.cluster.routers(site.region), site.cluster.has_pool());
+    let Some(router) = &host.router else {
+        return;
+    };
+    let Some(setting) = nonlocal_bind_sysctl(site, host) else {
+        return;
+    };
+    let spec = &site.cluster.spec;
+    let routers = site.cluster.routers(site.region);
+    let has_pool = site.cluster.has_pool();
     let rank = routers.iter().position(|other| other.name == host.name).unwrap_or_default();
     let checked = std::iter::once(Program::Haproxy).chain(has_pool.then_some(Program::Pgbouncer));
     let context = Keepalived {
@@ -78,7 +84,8 @@ pub(crate) fn render_files(out: &mut HostOutput<'_, '_, '_>, host: &PatroniHost)
         pool_port: has_pool.then_some(spec.pool.port),
         setting,
     };
-    let ([configuration, helper, check], unit) = (FILES, format!("{}.service", context.unit));
+    let [configuration, helper, check] = FILES;
+    let unit = format!("{}.service", context.unit);
     for (file, kind, template) in [
         (configuration, ArtifactKind::Text, "patroni/hosts/keepalived.conf.tera"),
         (helper, ArtifactKind::Shell, "patroni/hosts/keepalived.sh.tera"),

@@ -27,7 +27,8 @@ impl HostOutput<'_, '_, '_> {
 
     /// A file of the cluster.
     pub(crate) fn push(&mut self, file: &str, kind: ArtifactKind, template: &'static str, context: &impl Serialize) {
-        let (cluster, region) = (&self.site.cluster.name, self.site.region);
+        let cluster = &self.site.cluster.name;
+        let region = self.site.region;
         let path = format!("{}/{file}", self.site.output_dir());
         self.jobs.push(
             File { path, kind, region: Some(region), template, origins: vec![path!["postgres", cluster]] },

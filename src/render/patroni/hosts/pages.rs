@@ -495,7 +495,8 @@ pub(super) fn certificate_names(site: &PatroniHostSite<'_>) -> Vec<String> {
 /// The listening ports, grouped by client. Ports may differ between hosts, so all are listed.
 fn firewall_rules(site: &PatroniHostSite<'_>) -> Vec<FirewallRule> {
     let spec = &site.cluster.spec;
-    let (members, etcd) = (site.members.iter().map(|m| m.ports), site.etcd.iter().map(|m| m.ports));
+    let members = site.members.iter().map(|m| m.ports);
+    let etcd = site.etcd.iter().map(|m| m.ports);
     let mut between: Vec<u16> = members.clone().flat_map(|ports| [ports.postgres, ports.rest]).collect();
     between.extend(etcd.clone().flat_map(|ports| [ports.client, ports.peer]));
     between.extend(backup::reads_standby(site).then_some(spec.ports.backup));
@@ -535,7 +536,8 @@ fn etcdctl_command(site: &PatroniHostSite<'_>) -> String {
 
 fn host_row(host: &PatroniHost) -> PatroniHostRow {
     let files = |timed| host.units.iter().filter(|unit| unit.program.is_timed() == timed).map(Unit::file).collect();
-    let (units, timers) = (files(false), files(true));
+    let units = files(false);
+    let timers = files(true);
     PatroniHostRow {
         name: host.name.clone(),
         address: host.address.clone(),

@@ -196,10 +196,13 @@ fn promote_context(site: &PatroniHostSite<'_>, member: &Member) -> Promote {
 /// The manual steps after a promotion, starting with those that restore writes. This region's pools already accept
 /// writes.
 fn post_promotion_steps(site: &PatroniHostSite<'_>) -> Vec<String> {
-    let (cluster, region) = (site.cluster, &site.region.name);
+    let cluster = site.cluster;
+    let region = &site.region.name;
     let old = &cluster.primary_region;
     let mut all = Vec::new();
-    if let (Some(from), Some(to)) = (cluster.endpoint(old), cluster.endpoint(region)) {
+    if let Some(from) = cluster.endpoint(old)
+        && let Some(to) = cluster.endpoint(region)
+    {
         let instruction = if cluster.virtual_address(old).is_some_and(|address| address.to_string() == from) {
             format!("give the services {to} instead of {from}, which stays in {old}")
         } else {

@@ -65,7 +65,8 @@ fn host_setup(site: &PatroniHostSite<'_>, host: &PatroniHost) -> HostSetup {
 
 /// A running member must keep its data directory and its major version.
 fn same_data_guard(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Option<UnitAction> {
-    let (member, unit) = (host.member.as_ref()?, host.units.iter().find(|unit| unit.program == Program::Patroni)?);
+    let member = host.member.as_ref()?;
+    let unit = host.units.iter().find(|unit| unit.program == Program::Patroni)?;
     let arguments =
         [join_path(&host.config, "patroni.yml"), member.data.clone(), site.cluster.spec.version.to_string()];
     Some(UnitAction::new(InstallStage::Patroni, "same_data", unit).with_args(arguments))
@@ -154,7 +155,8 @@ const BACKUP_EXPORTER: &str = "pgbackrest_exporter";
 const POOL_EXPORTER: &str = "pgbouncer_exporter";
 
 fn secret_files(site: &PatroniHostSite<'_>, host: &PatroniHost) -> Vec<SecretFile> {
-    let (account, credentials) = (site.cluster.spec.account.as_str(), &site.cluster.credentials);
+    let account = site.cluster.spec.account.as_str();
+    let credentials = &site.cluster.credentials;
     let line = |form, name: &str, reference: &SecretRef| SecretLine {
         form,
         name: name.to_owned(),
@@ -230,7 +232,8 @@ fn unit_actions(site: &PatroniHostSite<'_>, host: &PatroniHost, unit: &Unit) -> 
     let single = match (unit.program, &host.member) {
         (Program::Etcd, _) => {
             let Some(member) = &host.etcd else { return Vec::new() };
-            let (tls, all) = (etcd_tls(site), site.etcd.iter().map(|node| etcd_url(site, node, node.ports.client)));
+            let tls = etcd_tls(site);
+            let all = site.etcd.iter().map(|node| etcd_url(site, node, node.ports.client));
             let all = all.collect::<Vec<_>>().join(",");
             let [client, peer] = [member.ports.client, member.ports.peer].map(|port| etcd_url(site, member, port));
             return vec![

@@ -41,7 +41,8 @@ pub(crate) struct PatroniHostSite<'a> {
 impl<'a> PatroniHostSite<'a> {
     pub(crate) fn new(blueprint: &'a Blueprint, cluster: &'a Postgres, region_plan: &RegionPlan<'a>) -> Self {
         let region = region_plan.region;
-        let (members, etcd) = (cluster.members(region), cluster.etcd(region));
+        let members = cluster.members(region);
+        let etcd = cluster.etcd(region);
         let mut hosts: BTreeMap<String, PatroniHost> = BTreeMap::new();
         let shared = &cluster.spec.directories;
         let new = |name: &str, address: &str| PatroniHost {
@@ -63,12 +64,16 @@ impl<'a> PatroniHostSite<'a> {
         }
         for router in &cluster.routers(region) {
             let host = hosts.entry(router.name.clone()).or_insert_with(|| new(&router.name, &router.address));
-            (host.config, host.run, host.log) = (router.config.clone(), router.run.clone(), router.log.clone());
+            host.config = router.config.clone();
+            host.run = router.run.clone();
+            host.log = router.log.clone();
             host.router = Some(router.clone());
         }
         for member in &members {
             let host = hosts.entry(member.name.clone()).or_insert_with(|| new(&member.name, &member.address));
-            (host.config, host.run, host.log) = (member.config.clone(), member.run.clone(), member.log.clone());
+            host.config = member.config.clone();
+            host.run = member.run.clone();
+            host.log = member.log.clone();
             host.member = Some(member.clone());
         }
         for component in region_plan.components_of(&path!["postgres", &cluster.name]) {

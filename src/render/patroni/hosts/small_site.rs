@@ -26,7 +26,8 @@ pub(crate) struct SmallSite {
 
 /// The facts of a region with etcd on one or two machines.
 pub(crate) fn small_site(site: &PatroniHostSite<'_>) -> Option<SmallSite> {
-    let (cluster, spec) = (site.cluster, &site.cluster.spec);
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
     let used: BTreeSet<&String> = site.etcd.iter().map(|member| &member.address).collect();
     if used.is_empty() || used.len() > 2 {
         return None;

@@ -110,7 +110,8 @@ fn host_row(host: &PatroniHost) -> MaintenanceHost<'_> {
 }
 
 fn build_page<'a>(site: &'a PatroniHostSite<'a>, assessed: &Assessed<'_>) -> PatroniMaintenancePage<'a> {
-    let (cluster, spec) = (site.cluster, &site.cluster.spec);
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
     let with = |has: fn(&PatroniHost) -> bool| site.hosts.iter().filter(move |host| has(host));
     let named = |has: fn(&PatroniHost) -> bool| with(has).map(|host| host.name.as_str()).collect();
     let regions = |role: PostgresRole| {

@@ -68,7 +68,9 @@ struct Cron {
 /// The file of the backups, where there are any.
 pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let spec = &site.cluster.spec;
-    let (Some(backup), Some(image), Some(storage)) = (&spec.backup, &spec.image, &spec.storage) else { return };
+    let Some(backup) = &spec.backup else { return };
+    let Some(image) = &spec.image else { return };
+    let Some(storage) = &spec.storage else { return };
     let name = names::postgres_backups(&site.cluster.name);
     let mut pod_labels = site.labels(PatroniPart::Backup);
     pod_labels.extend(identity_labels(site));

@@ -34,7 +34,10 @@ struct EtcdObjects {
 /// Renders nothing if Patroni uses the Kubernetes API as its DCS.
 pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let consensus = &site.cluster.spec.consensus;
-    let (true, Some(image)) = (site.has_etcd(), &consensus.image) else { return };
+    if !site.has_etcd() {
+        return;
+    }
+    let Some(image) = &consensus.image else { return };
     let etcd = names::postgres_etcd(&site.cluster.name);
     let ports = consensus.ports;
     let default = raw::Storage { size: Bytes::new(4 << 30), class: None };
@@ -72,7 +75,8 @@ pub(super) fn etcd_flags(site: &PatroniPodSite<'_>) -> Vec<String> {
 }
 
 fn etcd_command(site: &PatroniPodSite<'_>, etcd: &str) -> Vec<String> {
-    let (scheme, ports) = (site.scheme(), site.cluster.spec.consensus.ports);
+    let scheme = site.scheme();
+    let ports = site.cluster.spec.consensus.ports;
     let own = site.pod_host("$(POD_NAME)", etcd);
     let members = site.etcd_pods();
     let initial: Vec<String> =

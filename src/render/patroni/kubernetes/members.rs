@@ -121,7 +121,8 @@ struct Sidecar {
 /// The file of the members.
 pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let spec = &site.cluster.spec;
-    let (Some(image), Some(storage)) = (&spec.image, &spec.storage) else { return };
+    let Some(image) = &spec.image else { return };
+    let Some(storage) = &spec.storage else { return };
     let sidecars = sidecar_containers(site, jobs, image);
     let mut metrics = vec![("patroni", spec.tls.is_some())];
     metrics.extend(sidecars.iter().filter(|s| s.port_name != "pgbackrest-tls").map(|s| (s.port_name, false)));
@@ -297,7 +298,8 @@ pub(super) fn member_name_region<'a>(site: &PatroniPodSite<'a>) -> Option<&'a st
 
 /// Patroni's environment: the member's name and address, and all passwords.
 fn patroni_env(site: &PatroniPodSite<'_>) -> Vec<Value> {
-    let (c, spec) = (&site.cluster.credentials, &site.cluster.spec);
+    let c = &site.cluster.credentials;
+    let spec = &site.cluster.spec;
     let own = site.pod_host("$(POD_NAME)", &names::postgres_members(&site.cluster.name));
     let mut env = vec![
         env_from_field("POD_NAME", "metadata.name"),

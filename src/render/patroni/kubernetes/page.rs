@@ -212,7 +212,10 @@ fn alert_section(alert: &str) -> &'static str {
 }
 
 fn build_page(site: &PatroniPodSite<'_>) -> PatroniPodsPage {
-    let (cluster, spec, region, object) = (site.cluster, &site.cluster.spec, site.region, &site.object);
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
+    let region = site.region;
+    let object = &site.object;
     let standby = site.role == PostgresRole::Standby;
     let members = cluster.member_count(region);
     let selector = |part| selector_string(site, part);
@@ -341,7 +344,8 @@ fn scenario_rpos(site: &PatroniPodSite<'_>) -> Vec<DataLossRow> {
 
 /// The field that the RPO is written in: the first of those that count.
 fn rpo_field(site: &PatroniPodSite<'_>) -> String {
-    let (spec, objectives) = (&site.cluster.spec, &site.blueprint.spec.objectives);
+    let spec = &site.cluster.spec;
+    let objectives = &site.blueprint.spec.objectives;
     let tier = spec.tier.as_ref().filter(|tier| objectives.tiers.get(*tier).is_some_and(|t| t.rpo.is_some()));
     match (spec.objectives.rpo, tier) {
         (Some(_), _) => format!("postgres.{}.objectives.rpo", site.cluster.name),

@@ -73,7 +73,10 @@ struct StopScript {
 /// The file of the pool, where there is one.
 pub(super) fn render_file(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
     let spec = &site.cluster.spec;
-    let (true, Some(image)) = (site.cluster.has_pool(), &spec.pool.image) else { return };
+    if !site.cluster.has_pool() {
+        return;
+    }
+    let Some(image) = &spec.pool.image else { return };
     let pool = names::postgres_pool(&site.cluster.name);
     let config = jobs.render_fragment("patroni/kubernetes/pgbouncer.ini.tera", &pgbouncer_context(site));
     let finish = longest_call(site).secs() + 5;

@@ -103,7 +103,8 @@ fn inspection_job_name(site: &PatroniPodSite<'_>) -> String {
 }
 
 fn script_context(site: &PatroniPodSite<'_>) -> PodRecoverScript {
-    let (cluster, spec) = (site.cluster, &site.cluster.spec);
+    let cluster = site.cluster;
+    let spec = &site.cluster.spec;
     let member = |(pod, _): (String, String)| RecoverScriptMember {
         name: names::patroni_member(&pod, member_name_region(site)),
         pod,
@@ -191,7 +192,8 @@ fn downstream_steps(site: &PatroniPodSite<'_>) -> Vec<String> {
 }
 
 fn render_inspection_job(site: &PatroniPodSite<'_>, jobs: &mut Jobs<'_>) {
-    let (Some(image), Some(storage)) = (&site.cluster.spec.image, &site.cluster.spec.storage) else { return };
+    let Some(image) = &site.cluster.spec.image else { return };
+    let Some(storage) = &site.cluster.spec.storage else { return };
     let account = names::postgres_backups(&site.cluster.name);
     let mut pod_labels = site.labels(PatroniPart::Backup);
     pod_labels.extend(backup::identity_labels(site));

@@ -82,7 +82,9 @@ pub(super) fn render_pages(blueprint: &Blueprint, jobs: &mut Jobs<'_>) {
     let Some(monitoring) = blueprint.spec.cloud_monitoring() else { return };
     let mut all: BTreeMap<&str, GoogleAlertPage> = BTreeMap::new();
     for policy in alerts::alert_policies(blueprint) {
-        let (kind, severity, hold) = (policy.kind, policy.severity, policy.hold.to_string());
+        let kind = policy.kind;
+        let severity = policy.severity;
+        let hold = policy.hold.to_string();
         let new = GoogleAlertPage {
             name: kind.name,
             when: kind.when,

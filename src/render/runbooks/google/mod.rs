@@ -145,8 +145,8 @@ pub(super) fn guide_links(blueprint: &Blueprint) -> Vec<Guide> {
     }
     for Redis { name, spec, .. } in blueprint.memorystore_instances() {
         let scenarios = [of::PRIMARY, of::CORRUPTION, of::OVERLOAD, of::ZONE, of::BACKUPS];
-        let (scenarios, symptom) =
-            (&scenarios[..4 + usize::from(spec.backup.is_some())], format!("Calls to redis.{name} fail or time out."));
+        let scenarios = &scenarios[..4 + usize::from(spec.backup.is_some())];
+        let symptom = format!("Calls to redis.{name} fail or time out.");
         all.push(guide(format!("memorystore-{name}.md"), format!("{name} on Memorystore"), Some(&symptom), scenarios));
     }
     if blueprint.spec.edge.ingress == raw::Ingress::GoogleGlobal {

@@ -74,7 +74,8 @@ fn move_commands(change: &ClientMove<'_>) -> MoveCommands {
 
 /// `to` is the region that gets the clients.
 fn move_view<'a>(blueprint: &'a Blueprint, name: &'a str, to: Option<&'a Region>) -> RegionMoveView<'a> {
-    let (spec, tested) = (&blueprint.spec, to.map_or(name, |region| region.name.as_str()));
+    let spec = &blueprint.spec;
+    let tested = to.map_or(name, |region| region.name.as_str());
     let change = match to {
         Some(_) if tested == name => ClientMove { blueprint, from: vec![&blueprint.primary().name], to: name },
         Some(_) => ClientMove { blueprint, from: vec![name], to: tested },
@@ -135,7 +136,8 @@ pub(super) fn render_pages(plan: &Plan<'_>, jobs: &mut Jobs<'_>) {
         let file = runbook_file(&page, template, vec![path!["regions", view.name]]);
         jobs.push(file, &GooglePageContext { recovery, ..page_context(blueprint, view) });
     };
-    let (has_plans, home) = (replaces_recovery(blueprint), &blueprint.primary().name);
+    let has_plans = replaces_recovery(blueprint);
+    let home = &blueprint.primary().name;
     for region in &blueprint.regions {
         let name = &region.name;
         let survivor = Intent::choose_survivor(blueprint, name).and_then(|other| blueprint.region(&other));

@@ -16,7 +16,8 @@ pub(super) fn add_resources(plan: &Plan<'_>, roots: &mut Roots) {
     let blueprint = plan.blueprint;
     route53::add_records(plan, roots);
     let Some(settings) = &blueprint.spec.platform.aws else { return };
-    let (account, stores) = (policy::Account(&settings.account), aws::s3_stores(blueprint));
+    let account = policy::Account(&settings.account);
+    let stores = aws::s3_stores(blueprint);
     for store in stores.values() {
         buckets::add_buckets(blueprint, account, store, roots);
         roles::add_replication_role(account, store, roots);

@@ -22,7 +22,8 @@ fn with_policy(role: HclBlock, name: &str, statements: Vec<Expr>) -> [HclBlock; 
 
 pub(super) fn add_replication_role(account: Account<'_>, store: &S3Store<'_>, roots: &mut Roots) {
     let Some(replica) = store.replica else { return };
-    let (name, source) = (policy::replication_role(store.own), bucket_arn(store.own));
+    let name = policy::replication_role(store.own);
+    let source = bucket_arn(store.own);
     let service = [("Principal", Expr::object([("Service", "s3.amazonaws.com")]))];
     let role = HclBlock::resource("aws_iam_role", &name)
         .with_comment(format!("S3 copies {} to {}.", store.own.name, replica.name));
@@ -102,7 +103,8 @@ pub(super) fn add_workload_role(
     stores: &BTreeMap<String, S3Store<'_>>,
     roots: &mut Roots,
 ) {
-    let (name, root) = (workload.role.name, roots.root_mut(GLOBAL));
+    let name = workload.role.name;
+    let root = roots.root_mut(GLOBAL);
     let subjects = workload.accounts.iter().map(|item| format!("system:serviceaccount:{}:{item}", blueprint.namespace));
     let subjects: Vec<String> = subjects.collect();
     let (variables, trusted): (Vec<_>, Vec<_>) =

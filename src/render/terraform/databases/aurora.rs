@@ -32,7 +32,8 @@ fn add_global_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres, versio
 
 /// A global database needs a minor version, which the blueprint lacks. The validation ties it to the major one.
 fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> Expr {
-    let (item, major) = (site.store.item_ref(), cluster.spec.version);
+    let item = site.store.item_ref();
+    let major = cluster.spec.version;
     let description = format!("{item}: the exact version, {major}.MINOR. Every region needs the same.");
     let variable = HclBlock::variable(&format!("{}_version", site.name), "string", &description);
     let check = HclBlock::new("validation")
@@ -42,13 +43,15 @@ fn add_version_variable(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) -> E
 }
 
 pub(super) fn add_cluster(site: &mut AwsStoreBuilder<'_>, cluster: &Postgres) {
-    let (major, region) = (cluster.spec.version, site.region.aws_region());
+    let major = cluster.spec.version;
+    let region = site.region.aws_region();
     let version = match site.store.is_replicated() {
         true => add_version_variable(site, cluster),
         false => major.to_string().into(),
     };
-    let ((subnets, groups), key, global) =
-        (site.network_variables(), site.kms_key_variable(), add_global_cluster(site, cluster, &version));
+    let (subnets, groups) = site.network_variables();
+    let key = site.kms_key_variable();
+    let global = add_global_cluster(site, cluster, &version);
     let mut block = site
         .resource("aws_rds_cluster")
         .set("cluster_identifier", &site.id)

@@ -30,9 +30,11 @@ fn parameter_group(site: &AwsStoreBuilder<'_>, redis: &Redis, is_cluster: bool) 
 }
 
 pub(super) fn add_replication_group(site: &mut AwsStoreBuilder<'_>, redis: &Redis) {
-    let (is_cluster, replicas) = (redis.provided_as_cluster() == Some(true), site.store.standby_count());
+    let is_cluster = redis.provided_as_cluster() == Some(true);
+    let replicas = site.store.standby_count();
     let shards = is_cluster.then(|| redis.spec.shards());
-    let ((subnets, groups), mut parameters) = (site.network_variables(), parameter_group(site, redis, is_cluster));
+    let (subnets, groups) = site.network_variables();
+    let mut parameters = parameter_group(site, redis, is_cluster);
     let group = site
         .resource("aws_elasticache_replication_group")
         .set("replication_group_id", &site.id)

@@ -28,7 +28,8 @@ pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
     for store in vendor::managed_stores(&blueprint.spec) {
         let Some(class) = store.instance_class() else { continue };
         for region in blueprint.regions.iter().filter(|region| store.in_region(region)) {
-            let (id, name) = (store.id_in(region), store.resource_name());
+            let id = store.id_in(region);
+            let name = store.resource_name();
             let mut site = AwsStoreBuilder { store: &store, region, class, id, name, blocks: Vec::new() };
             match (store.vendor, blueprint.postgres(store.name), blueprint.redis(store.name)) {
                 (Vendor::Rds, Some(cluster), _) => rds::add_instance(&mut site, blueprint, cluster),
@@ -46,8 +47,8 @@ pub(super) fn add_resources(blueprint: &Blueprint, roots: &mut Roots) {
                     roots.root_mut(&other.name).release_store(&store.blueprint_path(), &site.blocks);
                 }
             }
-            let (root, title) =
-                (roots.root_mut(&region.name), format!("{} at {}.", store.item_ref(), store.vendor.offer().name));
+            let root = roots.root_mut(&region.name);
+            let title = format!("{} at {}.", store.item_ref(), store.vendor.offer().name);
             readme_notes(&site).into_iter().for_each(|note| root.add_note(note));
             if matches!(store.engine, StoreSpec::Redis(own) if own.auth.enabled) {
                 root.stores_secret("the password of ElastiCache");

@@ -10,7 +10,8 @@ const MAX_STORAGE_GIB: u64 = 65_536;
 
 pub(super) fn add_instance(site: &mut AwsStoreBuilder<'_>, blueprint: &Blueprint, cluster: &Postgres) {
     let size = cluster.spec.storage.as_ref().map_or(0, |storage| storage.size.mebibytes().div_ceil(1024));
-    let ((subnets, groups), key) = (site.network_variables(), site.kms_key_variable());
+    let (subnets, groups) = site.network_variables();
+    let key = site.kms_key_variable();
     let instance = site.resource("aws_db_instance").set("identifier", &site.id).set("instance_class", site.class);
     let instance = if site.is_copy() {
         let source = site.add_variable("source", "string", "the ARN that the primary region prints as its output.");

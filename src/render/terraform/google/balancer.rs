@@ -14,7 +14,8 @@ const TITLE: &str = "The global load balancer. It sends each client to the neare
 const SCHEME: &str = "EXTERNAL_MANAGED";
 
 pub(crate) fn add_balancer(scope: ProjectScope<'_>, roots: &mut Roots) {
-    let (blueprint, at) = (scope.blueprint, path!["edge", "ingress"]);
+    let blueprint = scope.blueprint;
+    let at = path!["edge", "ingress"];
     let hosts = services_by_host(blueprint);
     if hosts.is_empty() {
         return;
@@ -135,7 +136,8 @@ fn https_resources(
     hosts: &BTreeMap<&str, Vec<&Service>>,
     address: &HclBlock,
 ) -> Vec<HclBlock> {
-    let (system, [nowhere, map]) = (&scope.blueprint.name, url_map(scope, hosts));
+    let system = &scope.blueprint.name;
+    let [nowhere, map] = url_map(scope, hosts);
     let certificate = |host: &&str| {
         scope
             .resource("google_compute_managed_ssl_certificate", host)

@@ -12,7 +12,8 @@ pub(crate) fn add_buckets(scope: ProjectScope<'_>, roots: &mut Roots) {
         if scope.blueprint.spec.lost_regions.contains_key(place) {
             continue;
         }
-        let (root, block) = (roots.root_mut(place), bucket_resource(scope, &bucket));
+        let root = roots.root_mut(place);
+        let block = bucket_resource(scope, &bucket);
         root.add_blocks("gcs", "Buckets in Cloud Storage.", &bucket.origin, [block]);
         root.add_note(
             "If one of these buckets holds the state, create it first with a local state: `terraform apply \

@@ -63,7 +63,8 @@ impl MemorystoreInstance<'_> {
     }
 
     fn add_secret(&self, suffix: &str, value: Expr, root: &mut Root) -> SecretManagerRef {
-        let (scope, label) = (self.scope, format!("{}_{suffix}", self.store.name));
+        let scope = self.scope;
+        let label = format!("{}_{suffix}", self.store.name);
         let placement = HclBlock::new("user_managed").nest(HclBlock::new("replicas").set("location", &self.region));
         let secret = scope
             .resource("google_secret_manager_secret", &label)
@@ -91,9 +92,11 @@ pub(crate) fn add_instance<'a>(
     stored: &MemorystoreDeployment<'a>,
     root: &mut Root,
 ) -> MemorystoreInstance<'a> {
-    let (scope, store, region) =
-        (ProjectScope { always_on: stored.provisioned, ..scope }, stored.store, &site.region.name);
-    let (spec, at) = (&store.spec, path!["redis", &store.name]);
+    let scope = ProjectScope { always_on: stored.provisioned, ..scope };
+    let store = stored.store;
+    let region = &site.region.name;
+    let spec = &store.spec;
+    let at = path!["redis", &store.name];
     let has_readers = spec.replicas_per_shard > 1;
     let eviction = serde_json::json!(store.eviction).as_str().unwrap_or_default().to_owned();
     let keeps_keys = matches!(spec.usage, raw::Usage::Sessions | raw::Usage::Queue);
@@ -132,7 +135,9 @@ pub(crate) fn add_instance<'a>(
 }
 
 fn export_resources(instance: &MemorystoreInstance<'_>, export: &MemorystoreExport<'_>) -> Vec<HclBlock> {
-    let (scope, id, region) = (instance.scope, instance.id(), &instance.region);
+    let scope = instance.scope;
+    let id = instance.id();
+    let region = &instance.region;
     let [starts, writes] = ["export", "write"].map(|suffix| format!("{}_{suffix}", instance.store.name));
     let account = access::service_account(scope, &starts, &format!("{id}-export"), region);
     // Google reserves the id of a deleted role for weeks, so the roles outlive a drill that builds a reserve and

@@ -52,7 +52,8 @@ pub(crate) fn add_monitoring(scope: ProjectScope<'_>, roots: &mut Roots) {
 }
 
 fn add_channels(scope: ProjectScope<'_>, root: &mut Root) -> NotificationChannelIds {
-    let (system, at) = (&scope.blueprint.name, path!["operations", "escalation"]);
+    let system = &scope.blueprint.name;
+    let at = path!["operations", "escalation"];
     let [pager, mailbox] = alerts::recipients(&scope.blueprint.spec.operations);
     let channel = |kind: &str, name: &str| {
         scope
@@ -111,7 +112,8 @@ fn alert_policy(
     policy: &GoogleAlertPolicy,
     channels: &NotificationChannelIds,
 ) -> HclBlock {
-    let (kind, subject) = (policy.kind, policy.subject.title());
+    let kind = policy.kind;
+    let subject = policy.subject.title();
     let condition = if policy.reads_logs() {
         HclBlock::new("condition_matched_log").set("filter", &policy.query)
     } else {

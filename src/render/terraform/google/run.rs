@@ -61,7 +61,8 @@ pub(crate) fn add_service(
     stores: &BTreeMap<&str, MemorystoreInstance<'_>>,
     root: &mut Root,
 ) {
-    let (service, region) = (deployed.client.service, &site.region.name);
+    let service = deployed.client.service;
+    let region = &site.region.name;
     let name = google::service_name(&scope.blueprint.spec, &service.name);
     let account = access::service_account(scope, &service.name, &name, region);
     let mut builder = CloudRunBuilder { scope, site, service, account, root, settings: CloudRunSettings::default() };
@@ -133,7 +134,8 @@ impl CloudRunBuilder<'_> {
         let is_given = |name: &str| own.env.contains_key(name) || own.secrets.contains_key(name);
         let mut secrets = deployed.client.secret_variables();
         for connection in &deployed.client.connections {
-            let (need, prefix) = (&connection.need, names::env_prefix(&connection.need.name));
+            let need = &connection.need;
+            let prefix = names::env_prefix(&connection.need.name);
             let known = connection.settings.iter().map(|(key, value)| (*key, value.clone()));
             for (key, value) in known.chain(resilience_settings(need, false)) {
                 self.settings.set_plain(format!("{prefix}_{key}"), value);
@@ -204,13 +206,16 @@ impl CloudRunBuilder<'_> {
 
     /// An internal service on Cloud Run. Its address is made of names, because two services may call each other.
     fn connect_service(&mut self, need: &Need) -> bool {
-        let (scope, spec, region) = (self.scope, &self.scope.blueprint.spec, &self.site.region.name);
+        let scope = self.scope;
+        let spec = &self.scope.blueprint.spec;
+        let region = &self.site.region.name;
         let callee = scope.blueprint.service(&need.name).filter(|_| need.target == NeedTarget::Service);
         if !callee.is_some_and(|item| spec.creates_cloud_run(&item.spec) && !item.is_public()) {
             return false;
         }
         let project = HclBlock::labelled("data", &["google_project", "this"]).set("project_id", scope.project);
-        let (name, prefix) = (google::service_name(spec, &need.name), names::env_prefix(&need.name));
+        let name = google::service_name(spec, &need.name);
+        let prefix = names::env_prefix(&need.name);
         let host = [format!("{name}-").into(), project.attribute("number"), format!(".{region}.run.app").into()];
         let url = Expr::Joined(["https://".into()].into_iter().chain(host.clone()).collect());
         self.settings.set_plain(format!("{prefix}_HOST"), Expr::Joined(host.into()));
@@ -246,8 +251,8 @@ impl CloudRunBuilder<'_> {
         else {
             return false;
         };
-        let (label, member) =
-            (format!("{}_uses_{}", self.service.name, need.name), self.scope.attribute(&self.account, "member"));
+        let label = format!("{}_uses_{}", self.service.name, need.name);
+        let member = self.scope.attribute(&self.account, "member");
         let grant = access::grant_role(self.scope, &label, "roles/storage.objectUser".into(), member);
         self.settings.grants.push(grant.nest(access::prefix_condition(bucket, "")));
         true
@@ -261,7 +266,8 @@ fn revision_template(
     account: &HclBlock,
     settings: &CloudRunSettings,
 ) -> HclBlock {
-    let (spec, (cpu, memory)) = (&service.spec, google::instance_size(&service.spec.resources));
+    let spec = &service.spec;
+    let (cpu, memory) = google::instance_size(&service.spec.resources);
     let variable = |(name, value): (&String, &CloudRunEnvValue)| match value {
         CloudRunEnvValue::Plain(value) => HclBlock::new("env").set("name", name).set("value", value.clone()),
         CloudRunEnvValue::Secret(secret) => {

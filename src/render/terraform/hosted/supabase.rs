@@ -12,7 +12,8 @@ use crate::render::terraform::roots::{Root, Roots};
 
 pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
     let Some(spec) = &blueprint.spec.platform.supabase else { return };
-    let (root, origin) = (roots.root_mut(home_region(blueprint, spec)), path!["platform", "supabase"]);
+    let root = roots.root_mut(home_region(blueprint, spec));
+    let origin = path!["platform", "supabase"];
     let database = blueprint.supabase_database().map(|cluster| &cluster.spec);
     let organization = HclBlock::variable("supabase_organization", "string", "The slug of the project's organization.");
     let project = HclBlock::resource("supabase_project", "main")
@@ -61,7 +62,8 @@ fn add_functions(blueprint: &Blueprint, project: &Expr, root: &mut Root) {
     let checkout = HclBlock::variable("repository", "string", "The directory of a checkout with the functions' code.");
     let mut shared = BTreeMap::new();
     for function in blueprint.edge_functions() {
-        let (name, origin) = (&function.name, path!["services", &function.name]);
+        let name = &function.name;
+        let origin = path!["services", &function.name];
         let source = function.spec.source.clone().unwrap_or_else(|| format!("supabase/functions/{name}/index.ts"));
         let resource = HclBlock::resource("supabase_edge_function", name)
             .set("project_ref", project.clone())

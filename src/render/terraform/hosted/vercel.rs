@@ -39,7 +39,8 @@ fn data_region<'a>(blueprint: &'a Blueprint, service: &Service) -> &'a str {
 
 pub(super) fn add_project(blueprint: &Blueprint, roots: &mut Roots) {
     let Some((spec, service)) = blueprint.on_vercel() else { return };
-    let (root, origin) = (roots.root_mut(GLOBAL), path!["services", &service.name]);
+    let root = roots.root_mut(GLOBAL);
+    let origin = path!["services", &service.name];
     let existing =
         HclBlock::variable("vercel_project_id", "string", "The id of the project, from its settings: prj_….");
     let region = REGIONS.iter().find(|(aws, _)| *aws == data_region(blueprint, service)).map(|(_, region)| *region);

@@ -121,7 +121,8 @@ fn cited_facts(shared: &ValueInterner) -> BTreeMap<&'static str, &'static str> {
 
 /// All scenarios and budgets, the values that rows share, and the facts that steps cite.
 pub(crate) fn assessment_json(assessment: &Assessment) -> Value {
-    let (mut shared, mut scenarios) = (ValueInterner::default(), Vec::new());
+    let mut shared = ValueInterner::default();
+    let mut scenarios = Vec::new();
     for scenario in &assessment.scenarios {
         let [rows, second] = [&scenario.rows, &scenario.second].map(|rows| {
             rows.iter().map(|entry| row_json(scenario, entry, &assessment.items, &mut shared)).collect::<Vec<_>>()

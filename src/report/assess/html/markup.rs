@@ -45,7 +45,8 @@ fn render_point(point: &ReportPoint) -> String {
         [first, _, ..] => format!("{}<ul>{}</ul>", render_element("p", first), render_elements("li", &lines[1..])),
         _ => render_elements("p", lines),
     };
-    let (text, details) = (render_element("span", &point.text), String::from_iter(point.details.iter().map(entry)));
+    let text = render_element("span", &point.text);
+    let details = String::from_iter(point.details.iter().map(entry));
     format!("<div class=\"concern\">{badge}<div><p>{link} {text}</p><div class=\"note\">{details}</div></div></div>")
 }
 
@@ -64,7 +65,8 @@ pub(crate) fn render_blocks(blocks: &[ReportBlock]) -> String {
         }
         ReportBlock::Table(rows) => {
             let body: Vec<_> = rows[1..].iter().map(|row| format!("<tr>{}</tr>", render_elements("td", row))).collect();
-            let (head, body) = (render_elements("th", &rows[0]), body.join("\n"));
+            let head = render_elements("th", &rows[0]);
+            let body = body.join("\n");
             format!(
                 "<div class=\"card scrolls\"><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table></div>"
             )

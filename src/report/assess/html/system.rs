@@ -49,7 +49,8 @@ impl ReplicaCounts {
 }
 
 fn region_json(blueprint: &Blueprint, plan: &RegionPlan<'_>) -> Value {
-    let (region, zones) = (plan.region, &plan.region.spec.zones);
+    let region = plan.region;
+    let zones = &plan.region.spec.zones;
     let mut all: BTreeMap<String, BTreeMap<&str, ReplicaCounts>> = BTreeMap::new();
     for component in &plan.components {
         let Some((item, part)) = item_and_part(component) else { continue };

@@ -109,7 +109,8 @@ impl<'a> FindingWriter<'a> {
     /// The field that would give an item a way around a step that has all that it needs.
     fn deciding_field(&self, scenario: &str, item: &str, cause: &RootCause<'_>) -> Path {
         let at: Path = item.parse().unwrap_or_default();
-        let (is_rollback, service) = (scenario == BAD_DEPLOYMENT.id, ItemRef::service_name(item));
+        let is_rollback = scenario == BAD_DEPLOYMENT.id;
+        let service = ItemRef::service_name(item);
         if service.is_some() && scenario == PROCESS_HANG.id && matches!(cause.kind, CauseKind::Manual) {
             return at.key("probes").key("liveness");
         }
@@ -125,7 +126,9 @@ impl<'a> FindingWriter<'a> {
     }
 
     fn word_cause(&self, scenario: &str, cause: &RootCause<'_>) -> CauseWording {
-        let (what, worst, total) = (&cause.step.what, cause.step.time.worst, cause.own.time.worst);
+        let what = &cause.step.what;
+        let worst = cause.step.time.worst;
+        let total = cause.own.time.worst;
         let extent = if cause.own.time.bound == Bound::Known { "up to" } else { "more than" };
         let reason = match cause.kind {
             CauseKind::Need(need) => {

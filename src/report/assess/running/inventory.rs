@@ -98,7 +98,8 @@ pub(super) fn list_stores(
         let all = items.iter().filter_map(|item| callers.get(item)).flatten().map(|caller| (*caller).clone());
         words::unique(all.filter(|caller| !items.contains(caller)))
     };
-    let (mut all, mut in_stores) = (Vec::new(), BTreeSet::new());
+    let mut all = Vec::new();
+    let mut in_stores = BTreeSet::new();
     for (name, store) in blueprint.declared_stores() {
         let services = Vec::from_iter(store.services.iter().filter_map(|name| blueprint.service(name.as_str())));
         in_stores.extend(services.iter().map(|service| &service.name));
@@ -124,7 +125,8 @@ pub(super) fn list_stores(
         });
     }
     for service in workloads(blueprint).filter(|it| !it.spec.is_job() && !in_stores.contains(&it.name)) {
-        let (backups, item) = (volume_backups(blueprint, service), ItemRef::Service(&service.name).to_string());
+        let backups = volume_backups(blueprint, service);
+        let item = ItemRef::Service(&service.name).to_string();
         if !backups.is_empty() {
             all.push(RecognisedStore {
                 engine: None,
@@ -142,7 +144,8 @@ pub(super) fn list_stores(
 
 impl RecognisedStore {
     pub(super) fn describe(&self) -> String {
-        let (name, engine) = (bare_name(&self.item), self.engine.as_deref().unwrap_or("data on a volume"));
+        let name = bare_name(&self.item);
+        let engine = self.engine.as_deref().unwrap_or("data on a volume");
         let members =
             self.members.map_or_else(|| "members unknown".to_owned(), |it| words::count_noun(it as usize, "member"));
         let callers = if self.callers.is_empty() { NONE_FOUND.to_owned() } else { name_items(&self.callers) };

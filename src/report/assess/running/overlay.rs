@@ -94,7 +94,8 @@ pub(super) fn find_blanks<'a>(rows: impl Iterator<Item = &'a Row>, document: &Do
 /// The whole file, or nothing without blanks.
 pub(super) fn overlay_lines(blanks: &[OverlayBlank]) -> Vec<String> {
     let head = ["apiVersion: hagen.dev/v1", "kind: Overlay"].into_iter().filter(|_| !blanks.is_empty());
-    let (mut lines, mut open) = (Vec::from_iter(head.map(str::to_owned)), Vec::new());
+    let mut lines = Vec::from_iter(head.map(str::to_owned));
+    let mut open = Vec::new();
     for blank in blanks {
         let mut keys = path_keys(&blank.at);
         let Some(last) = keys.pop() else { continue };

@@ -78,7 +78,8 @@ fn name_subjects(findings: &[&RunningFinding]) -> String {
 }
 
 fn name_cause(finding: &RunningFinding) -> String {
-    let (items, reason) = (name_items(&finding.items), &finding.reason);
+    let items = name_items(&finding.items);
+    let reason = &finding.reason;
     let names_item = reason.split([' ', ',', '`', ':', ';']).any(|word| word == items);
     if names_item { reason.clone() } else { format!("{items}: {reason}") }
 }
@@ -159,7 +160,8 @@ pub(super) fn list_points(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Vec
             .iter()
             .map(|alike| [vec![describe_alike(alike)], describe_fix(alike, usize::MAX)].concat())
             .collect();
-        let ((label, tone), text) = (entry.label_and_tone(), words::capitalize(&entry.describe_figures()) + ".");
+        let (label, tone) = entry.label_and_tone();
+        let text = words::capitalize(&entry.describe_figures()) + ".";
         ReportPoint { label, tone, anchor: entry.scenario.id, title: entry.scenario.title.to_owned(), text, details }
     });
     points.collect()
@@ -169,7 +171,8 @@ pub(super) fn list_points(all: &[ScenarioFindings<'_>], is_verbose: bool) -> Vec
 pub(super) fn list_others(all: &[ScenarioFindings<'_>], is_verbose: bool) -> ReportBlock {
     let others = all.iter().filter(|it| it.findings.is_empty() || !(it.is_covered || is_verbose));
     let mut labelled = Vec::from_iter(others.map(|entry| {
-        let (scenario, title) = (entry.scenario, entry.scenario.title);
+        let scenario = entry.scenario;
+        let title = entry.scenario.title;
         let figures = Vec::from_iter(scenario.figures());
         let timed = format!("{title} ({})", entry.describe_figures());
         let (label, text) = match scenario.standing() {

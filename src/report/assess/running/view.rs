@@ -63,7 +63,8 @@ impl RunningView {
         names: ObjectNames<'_>,
         imported: &Imported,
     ) -> Self {
-        let (writer, dependencies) = (FindingWriter::new(blueprint, names), inventory::list_calls(blueprint, names));
+        let writer = FindingWriter::new(blueprint, names);
+        let dependencies = inventory::list_calls(blueprint, names);
         let is_alone = assessment.scenarios.len() == 1;
         let covered = Vec::from_iter(assessment.scenarios.iter().filter(|it| is_alone || is_covered(blueprint, it)));
         let blanks = overlay::find_blanks(covered.iter().flat_map(|scenario| &scenario.rows), names.document);
